@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Core.Api;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Settings;
@@ -119,12 +120,12 @@ internal sealed partial class OpeningRehearsal(
         await waiting;
         await rehearsal.FollowAsync(term, ct);
 
-        // The next leader finds it open, in the snapshot too.
+        // The next leader finds it open, in the snapshot too. Until then it hides all that comes from those who read what is committed.
         await rehearsal.BeginAsync(term, ct);
-        var next = await rehearsal.ReadAsync(1, ct);
+        var next = await rehearsal.ReadAsync(1, Isolation.Committed, ct);
         for (var round = 1; round <= Rounds; round++)
         {
-            var reading = rehearsal.ReadAsync(next, ct);
+            var reading = rehearsal.ReadAsync(next, Isolation.All, ct);
             await Task.WhenAll(Enumerable.Range(0, Producers).Select(p => rehearsal.AppendAsync(term, p, first + round, ct)));
             await rehearsal.TransactAsync(term, commit: round % 2 == 0, ct);
             next = await reading;

@@ -156,9 +156,11 @@ internal sealed class RehearsalNode : IAsyncDisposable
     }
 
     /// <summary>Reads what is there, or waits for what comes next.</summary>
-    public async Task<long> ReadAsync(long from, CancellationToken ct)
+    public async Task<long> ReadAsync(long from, Isolation isolation, CancellationToken ct)
     {
-        var path = string.Create(CultureInfo.InvariantCulture, $"channels/{Channel}/messages?from={from}&max=1000&waitMs=1000");
+        var shown = isolation == Isolation.All ? "all" : "committed";
+        var path = string.Create(
+            CultureInfo.InvariantCulture, $"channels/{Channel}/messages?from={from}&max=1000&waitMs=1000&isolation={shown}");
         return (await _client.GetFromJsonAsync<ReadResponse>(path, BatonJson.Options, ct))!.NextLsn;
     }
 
