@@ -28,7 +28,10 @@ internal sealed partial class FailureReports(
 
     /// <summary>When the next report of each node may go, as a timestamp.</summary>
     private readonly ConcurrentDictionary<(string NodeId, long? Incarnation), long> _nextAt = new();
-    private readonly Channel<Report> _queue = Channel.CreateBounded<Report>(MaxQueued);
+
+    // A report sets out on its finder's thread: in the pool it would wait behind all the requests that broke in the same moment.
+    private readonly Channel<Report> _queue =
+        Channel.CreateBounded<Report>(new BoundedChannelOptions(MaxQueued) { AllowSynchronousContinuations = true });
 
     /// <summary>A node could not be reached. Costs a look into a table where that was said within the second.</summary>
     public void Unreachable(string nodeId, long? incarnation, string reason)

@@ -8,8 +8,8 @@ namespace Baton.Gateway.Routing;
 
 /// <summary>
 /// Follows the route, by long polls at two nodes, and at the control plane only where no node of the route answers. While requests wait
-/// for a newer route, up to three nodes are asked to look into the storage for it. While nobody answers the last route stays: nodes serve
-/// on, and so does the gateway.
+/// for a newer route, a node is asked to look into the storage for it, and two more where that takes long. While nobody answers the last
+/// route stays: nodes serve on, and so does the gateway.
 /// </summary>
 internal sealed partial class RouteFollower(
     RouteClient client, RouteTable routes, RouteDemand demand, ProducerPools producers, GatewayMetrics metrics, TimeProvider time,
@@ -23,6 +23,14 @@ internal sealed partial class RouteFollower(
     /// <summary>Short: only at its end does a node say that there is no newer route, for which unknown channels wait.</summary>
     private static readonly TimeSpan LookWait = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>
+    /// After which one more node looks, since the one before may hang. Most failovers are over by then, and need the storage themselves.
+    /// </summary>
+    private static readonly TimeSpan NextLookAfter = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>For those who waited to find that a newer route is what they wanted.</summary>
+    private static readonly TimeSpan AfterNews = TimeSpan.FromMilliseconds(20);
+
     private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
 
@@ -35,25 +43,28 @@ internal sealed partial class RouteFollower(
     // Gateways begin at different nodes, and so do those that ask here: a node that hangs keeps one of them only.
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var first = Random.Shared.Next(ushort.MaxValue);
-        var polls = Enumerable.Range(0, PollsAtOnce).Select(i => AskOnAsync(first + i, looks: false, i == 0, stoppingToken));
-        var looks = Enumerable.Range(0, LooksAtOnce).Select(i => AskOnAsync(first + i, looks: true, i == 0, stoppingToken));
+        var first = Random.Shared.Next(ushort.MaxValue, int.MaxValue / 2);
+        var polls = Enumerable.Range(0, PollsAtOnce).Select(i => AskOnAsync(first + i, looks: false, i, stoppingToken));
+        var looks = Enumerable.Range(0, LooksAtOnce).Select(i => AskOnAsync(first + PollsAtOnce + i, looks: true, i, stoppingToken));
         return Task.WhenAll(polls.Concat(looks));
     }
 
-    private async Task AskOnAsync(int first, bool looks, bool asksControlPlane, CancellationToken ct)
+    private async Task AskOnAsync(int first, bool looks, int rank, CancellationToken ct)
     {
+        // Past a node that does not answer the first goes the other way round, so as not to join the second.
+        var (step, asksControlPlane) = rank == 0 ? (-1, true) : (1, false);
         var (misses, pauses, isAway) = (0, NewPauses(), false);
         while (!ct.IsCancellationRequested)
         {
             if (looks && demand.Wanted is { IsCompleted: false } wanted)
             {
                 await wanted.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await PauseAsync(rank * NextLookAfter, ct);
                 (misses, pauses) = (0, NewPauses());
                 continue;
             }
 
-            var node = misses < routes.Nodes ? routes.AnyNode(first + misses)?.Leader : null;
+            var node = misses < routes.Nodes ? routes.AnyNode(first + (step * misses)) : null;
             var failure = node is not null || asksControlPlane ? await AskAsync(node, looks, ct) : "no node answers";
             if (failure is null)
             {
@@ -73,18 +84,21 @@ internal sealed partial class RouteFollower(
             }
 
             (misses, isAway) = (0, true);
-            await Task.Delay(pauses.Next(), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await PauseAsync(pauses.Next(), ct);
         }
     }
 
+    private async Task PauseAsync(TimeSpan pause, CancellationToken ct) =>
+        await Task.Delay(pause, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
     /// <summary>Asks a node, or the control plane where that is null.</summary>
     /// <returns>Null where it may be asked again at once; why not otherwise.</returns>
-    private async Task<string?> AskAsync(RouteEntry? node, bool looks, CancellationToken ct)
+    private async Task<string?> AskAsync(Destination? asked, bool looks, CancellationToken ct)
     {
-        var (began, newer, since) = (time.GetTimestamp(), routes.Superseded, routes.Version);
+        var (node, began, newer, since) = (asked?.Leader, time.GetTimestamp(), routes.Superseded, routes.Version);
 
-        // A poll for what another one has brought is of no use.
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, looks ? CancellationToken.None : newer);
+        // Giving up a poll costs its connection, so a node keeps it for as long as it is in the route. The control plane is to sleep.
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, looks ? CancellationToken.None : asked?.Left ?? newer);
         try
         {
             var route = node is not null
@@ -101,6 +115,7 @@ internal sealed partial class RouteFollower(
             if (looks)
             {
                 demand.Confirm(isNews && node is not null ? began - (long)(OldestNews.TotalSeconds * time.TimestampFrequency) : began);
+                await PauseAsync(isNews ? AfterNews : TimeSpan.Zero, ct);
             }
 
             return isNews || time.GetElapsedTime(began) >= (looks ? LookWait / 2 : TooSoon) ? null
