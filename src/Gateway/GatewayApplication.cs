@@ -86,7 +86,8 @@ internal static partial class GatewayApplication
         StdinWatch.Add(services, builder.Configuration);
     }
 
-    private static void AddServices(IServiceCollection services)
+    /// <summary>What follows the route, forwards and reports.</summary>
+    internal static void AddServices(IServiceCollection services)
     {
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton(s => new BodyBudget(Settings(s).MaxRequestBytesInFlight, $"{GatewaySettings.Section}:{nameof(GatewaySettings.MaxRequestBytesInFlight)}", s.GetRequiredService<TimeProvider>()));

@@ -5,6 +5,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Edge.Hosting;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
 using Baton.Node.Channels;
@@ -214,24 +215,5 @@ internal sealed class RehearsalNode : IAsyncDisposable
         return answer.IsSuccessStatusCode
             ? answer
             : throw new InvalidOperationException($"{path}: {(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync(ct)}");
-    }
-
-    /// <summary>Takes the log's entries as they would be printed, and drops them.</summary>
-    private sealed class UnseenLog : ILoggerProvider, ILogger
-    {
-        public ILogger CreateLogger(string categoryName) => this;
-
-        public IDisposable? BeginScope<TState>(TState state)
-            where TState : notnull => null;
-
-        public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
-
-        public void Log<TState>(
-            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
-            _ = formatter(state, exception);
-
-        public void Dispose()
-        {
-        }
     }
 }
