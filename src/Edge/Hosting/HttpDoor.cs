@@ -1,6 +1,7 @@
 using System.Net;
 using Baton.Edge.Bodies;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
@@ -49,5 +50,6 @@ public static class HttpDoor
             kestrel.Limits.MinResponseDataRate = BodyLimits.LeastRate;
             kestrel.AddServerHeader = false;
         });
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>, SocketMemory>();
     }
 }

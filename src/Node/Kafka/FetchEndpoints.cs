@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Node.Access;
 using Baton.Node.Answers;
@@ -200,12 +201,8 @@ internal static class FetchEndpoints
             httpContext.Response.ContentType = "application/octet-stream";
             httpContext.Response.ContentLength = length.Length + head.Length + Bytes;
             var ct = httpContext.RequestAborted;
-            await httpContext.Response.Body.WriteAsync(length, ct);
-            await httpContext.Response.Body.WriteAsync(head, ct);
-            foreach (var piece in pieces)
-            {
-                await httpContext.Response.Body.WriteAsync(piece, ct);
-            }
+            await httpContext.Response.StartAsync(ct);
+            await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], ct);
         }
     }
 }

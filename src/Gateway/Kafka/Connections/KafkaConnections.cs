@@ -1,8 +1,8 @@
-using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
+using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Status;
@@ -27,11 +27,10 @@ internal sealed partial class KafkaConnections(
     /// <summary>Requests of one connection that are worked on together; librdkafka sends as many as it is let.</summary>
     private const int MaxUnderWay = 128;
 
-    /// <summary>What is written before the client is waited for.</summary>
-    private const int PieceBytes = 64 * 1024;
-
-    /// <summary>How long a client may take nothing of its answer: others need the memory.</summary>
-    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
+    /// <summary>
+    /// Their bytes, above which the connection is not read on. More would only wait here instead of at the client, in the room of others.
+    /// </summary>
+    internal const int MaxBytesUnderWay = 16 * 1024 * 1024;
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
@@ -65,10 +64,20 @@ internal sealed partial class KafkaConnections(
         var stopping =
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(gone, stopping);
+        var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
         while (await RequestBuffer.ReadAsync(connection.Transport.Input, client.Login.IsDone, budget, end.Token) is { } request)
         {
             // Begun here, so that batches keep their order.
-            await underWay.WriteAsync(AnswerAsync(request, client, gone), CancellationToken.None);
+            var answered = AnswerAsync(request, client, gone);
+            await underWay.WriteAsync(answered, CancellationToken.None);
+            begun.Enqueue((answered, request.Bytes.Length));
+            bytes += request.Bytes.Length;
+            while (begun.TryPeek(out var oldest) && (oldest.Answered.IsCompleted || bytes > MaxBytesUnderWay))
+            {
+                // Whoever sends its answer sees its failure.
+                await oldest.Answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                bytes -= begun.Dequeue().Bytes;
+            }
         }
     }
 
@@ -128,36 +137,11 @@ internal sealed partial class KafkaConnections(
         }
     }
 
-    private static async Task WriteAsync(PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> answer, CancellationToken gone)
+    private static Task WriteAsync(PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> answer, CancellationToken gone)
     {
         BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), answer.Sum(p => p.Length));
         output.Advance(sizeof(int));
-        var waiting = sizeof(int);
-        foreach (var piece in answer)
-        {
-            for (var sent = 0; sent < piece.Length; sent += PieceBytes)
-            {
-                var part = piece.Slice(sent, Math.Min(PieceBytes, piece.Length - sent));
-                output.Write(part.Span);
-                waiting += part.Length;
-                if (waiting >= PieceBytes)
-                {
-                    await FlushAsync(output, gone);
-                    waiting = 0;
-                }
-            }
-        }
-
-        await FlushAsync(output, gone);
-    }
-
-    private static async ValueTask FlushAsync(PipeWriter output, CancellationToken gone)
-    {
-        var flushed = output.FlushAsync(gone);
-        if (!flushed.IsCompletedSuccessfully)
-        {
-            await flushed.AsTask().WaitAsync(MaxStall, gone);
-        }
+        return output.WritePiecesAsync(answer, gone);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The connection of the Kafka client at {Host} ends: {Reason}")]

@@ -1,0 +1,44 @@
+using System.Buffers;
+using System.IO.Pipelines;
+
+namespace Baton.Edge.Answers;
+
+/// <summary>Sends an answer that lies in pieces: small ones together, large ones in parts.</summary>
+public static class AnswerPieces
+{
+    /// <summary>What the server is given, and copies, before the receiver is waited for.</summary>
+    private const int PartBytes = 512 * 1024;
+
+    /// <summary>How long a receiver may take for one part: others need the memory.</summary>
+    private static readonly TimeSpan MaxStall = TimeSpan.FromMinutes(1);
+
+    /// <summary>Writes and flushes <paramref name="pieces"/>.</summary>
+    /// <exception cref="TimeoutException">The receiver does not take them.</exception>
+    public static async Task WritePiecesAsync(this PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> pieces, CancellationToken ct)
+    {
+        ArgumentNullException.ThrowIfNull(output);
+        ArgumentNullException.ThrowIfNull(pieces);
+        var room = PartBytes;
+        foreach (var piece in pieces)
+        {
+            var rest = piece;
+            while (rest.Length > room)
+            {
+                output.Write(rest.Span[..room]);
+                await FlushAsync(output, ct);
+                (rest, room) = (rest[room..], PartBytes);
+            }
+
+            output.Write(rest.Span);
+            room -= rest.Length;
+        }
+
+        await FlushAsync(output, ct);
+    }
+
+    private static async ValueTask FlushAsync(PipeWriter output, CancellationToken ct)
+    {
+        var flushed = output.FlushAsync(ct);
+        _ = flushed.IsCompleted ? await flushed : await flushed.AsTask().WaitAsync(MaxStall, ct);
+    }
+}
