@@ -111,13 +111,10 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
             Samples.Ms(raw.Direct.Median),
             $"{Samples.Ms(raw.ThroughGateway.Median)} (× {raw.ThroughGateway.Median / raw.Direct.Median:0.00})");
         var nodes = cluster.RunningNodes.Select(cluster.NodeProcessId).ToList();
-
-        // The control plane's host comes first, then the gateway.
-        var gateway = cluster.ProcessIds.Except(nodes).Last();
         budgets.AddText(
             "resident memory at the end: the nodes together, the gateway",
             Resident(nodes),
-            Resident([gateway]));
+            Resident([cluster.GatewayProcessId]));
 
         static string Resident(IEnumerable<int> processIds) => $"{processIds.Sum(ResidentBytes) >> 20} MiB";
     }

@@ -19,6 +19,12 @@ internal static class KafkaBench
     private const string Topic = "bench";
     private const int MessageBytes = 1_024;
 
+    /// <summary>Each row takes turns with its raw call: the machine's own pace changes.</summary>
+    private const int Turns = 3;
+
+    /// <summary>What has just started still compiles its code, and takes half of the machine for it.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
+
     public static Command Command()
     {
         var seconds = WholeNumber.Option("--seconds", "How long each row runs", 1, 600, () => 10);
@@ -44,15 +50,23 @@ internal static class KafkaBench
             var channel = created.Topics![0].Partitions[0].Channel;
             var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
             await storage.Blobs.GetBlobContainerClient("raw").CreateIfNotExistsAsync(cancellationToken: ct);
-            var client = new KafkaClients(cluster.Kafka.ToString(), Topic, MessageBytes);
+            using var client = new KafkaClients(cluster.Kafka.ToString(), Topic, MessageBytes);
+            (string, int)[] processes =
+            [
+                ("client", Environment.ProcessId), ("gateway", cluster.GatewayProcessId), ("node", cluster.NodeProcessId(0)),
+                ("storage", machine.Azurite.Process.Id),
+            ];
+            ProcessorTimes producing = new(processes), reading = new(processes);
 
-            await client.ProduceAsync(TimeSpan.FromSeconds(2), ct);
-            var produced = await client.ProduceAsync(duration, ct);
+            await client.ProduceAsync(WarmUp, ct);
             var block = await Appends.BytesPerBlockAsync(storage, channel, ct);
-            var raw = await Appends.RawRateAsync(storage, block, duration, ct);
+            var turn = duration / Turns;
+            var (produced, raw) = await InTurnsAsync(
+                () => producing.OfAsync(() => client.ProduceAsync(turn, ct)), () => Appends.RawRateAsync(storage, block, turn, ct));
             var http = await OverHttpAsync(cluster, duration, ct);
             var delay = await client.DelaysAsync(duration, ct);
-            var (read, downloaded) = (await client.ReadBackAsync(ct), await DownloadAsync(storage, channel, ct));
+            var (read, downloaded) = await InTurnsAsync(
+                () => reading.OfAsync(() => client.ReadBackAsync(turn, ct)), () => DownloadAsync(storage, channel, turn, ct));
 
             var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio", "must reach");
             var appended = Text($"{MegaBytes(raw)} (AppendBlock of {block:N0} B)");
@@ -63,6 +77,7 @@ internal static class KafkaBench
             var ranges = Text($"{MegaBytes(downloaded)} (ranged download)");
             table.AddRow("reading back", MegaBytes(read), ranges, Ratio(read / downloaded), "≥ 0.8");
             AnsiConsole.Write(table);
+            Console.WriteLine($"Milliseconds of processor time for a megabyte. Written: {producing}. Read back: {reading}.");
             Console.WriteLine(
                 $"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Confluent.Kafka with its defaults, "
                     + $"Azurite in memory, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
@@ -72,6 +87,18 @@ internal static class KafkaBench
         {
             Directory.Delete(folder, recursive: true);
         }
+    }
+
+    private static async Task<(double Baton, double Raw)> InTurnsAsync(Func<Task<double>> batonAsync, Func<Task<double>> rawAsync)
+    {
+        var (baton, raw) = (0d, 0d);
+        for (var turn = 0; turn < Turns; turn++)
+        {
+            baton += await batonAsync() / Turns;
+            raw += await rawAsync() / Turns;
+        }
+
+        return (baton, raw);
     }
 
     private static async Task<double> OverHttpAsync(LocalCluster cluster, TimeSpan duration, CancellationToken ct)
@@ -87,14 +114,14 @@ internal static class KafkaBench
         return load.Messages * (double)LoadMessages.MessageBytes / Stopwatch.GetElapsedTime(started).TotalSeconds;
     }
 
-    private static async Task<double> DownloadAsync(BatonStorage storage, string channel, CancellationToken ct)
+    private static async Task<double> DownloadAsync(BatonStorage storage, string channel, TimeSpan duration, CancellationToken ct)
     {
         var container = storage.Blobs.GetBlobContainerClient("wal");
         var range = new byte[4 * 1024 * 1024];
         var (bytes, started) = (0L, Stopwatch.GetTimestamp());
         await foreach (var item in container.GetBlobsAsync(new GetBlobsOptions { Prefix = $"{channel}/" }, ct))
         {
-            for (var length = item.Properties.ContentLength!.Value; length > 0;)
+            for (var length = item.Properties.ContentLength!.Value; length > 0 && Stopwatch.GetElapsedTime(started) < duration;)
             {
                 var at = item.Properties.ContentLength!.Value - length;
                 using var answer = (await container.GetBlobClient(item.Name).DownloadStreamingAsync(

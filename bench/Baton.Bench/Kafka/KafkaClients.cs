@@ -4,15 +4,21 @@ using Confluent.Kafka;
 namespace Baton.Bench.Kafka;
 
 /// <summary>What Confluent's client does with its defaults at one partition.</summary>
-internal sealed class KafkaClients(string address, string topic, int messageBytes)
+internal sealed class KafkaClients(string address, string topic, int messageBytes) : IDisposable
 {
     private readonly TopicPartition _partition = new(topic, 0);
+
+    // One for all turns, as the raw calls have one client: no turn waits for a connection.
+    private readonly IProducer<Null, byte[]> _producer =
+        new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address }).Build();
+
     private long _written;
+
+    public void Dispose() => _producer.Dispose();
 
     /// <summary>Produces as fast as the client takes it; bytes a second of what was delivered.</summary>
     public async Task<double> ProduceAsync(TimeSpan duration, CancellationToken ct)
     {
-        using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address }).Build();
         var payload = new byte[messageBytes];
         new Random(1).NextBytes(payload);
         var (delivered, failed) = (0L, 0L);
@@ -24,7 +30,7 @@ internal sealed class KafkaClients(string address, string topic, int messageByte
                 {
                     try
                     {
-                        producer.Produce(_partition, new Message<Null, byte[]> { Value = payload }, report =>
+                        _producer.Produce(_partition, new Message<Null, byte[]> { Value = payload }, report =>
                         {
                             _ = report.Error.IsError ? Interlocked.Increment(ref failed) : Interlocked.Increment(ref delivered);
                         });
@@ -35,7 +41,7 @@ internal sealed class KafkaClients(string address, string topic, int messageByte
                     }
                 }
 
-                producer.Flush(TimeSpan.FromSeconds(60));
+                _producer.Flush(TimeSpan.FromSeconds(60));
             },
             ct);
         _written += delivered;
@@ -68,16 +74,20 @@ internal sealed class KafkaClients(string address, string topic, int messageByte
         return samples;
     }
 
-    /// <summary>Reads all that was written; bytes a second.</summary>
-    public async Task<double> ReadBackAsync(CancellationToken ct)
+    /// <summary>Reads what was written from the first message on; bytes a second.</summary>
+    public async Task<double> ReadBackAsync(TimeSpan duration, CancellationToken ct)
     {
         using var consumer = Consumer("back");
+
+        // The clock begins when it has a connection.
+        consumer.QueryWatermarkOffsets(_partition, TimeSpan.FromSeconds(60));
         consumer.Assign(new TopicPartitionOffset(_partition, Offset.Beginning));
         var clock = Stopwatch.StartNew();
+        var read = 0L;
         await Task.Run(
             () =>
             {
-                for (var read = 0L; read < _written; read++)
+                for (; read < _written && clock.Elapsed < duration; read++)
                 {
                     if (consumer.Consume(ct).Offset != read)
                     {
@@ -86,7 +96,7 @@ internal sealed class KafkaClients(string address, string topic, int messageByte
                 }
             },
             ct);
-        return _written * (double)messageBytes / clock.Elapsed.TotalSeconds;
+        return read * (double)messageBytes / clock.Elapsed.TotalSeconds;
     }
 
     private IConsumer<Ignore, byte[]> Consumer(string group) =>

@@ -210,6 +210,9 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>The process id of a node, since its last start.</summary>
     public int NodeProcessId(int index) => Started(index).Id;
 
+    /// <summary>The gateway's process.</summary>
+    public int GatewayProcessId => _gateway?.Id ?? throw new InvalidOperationException("The gateway has not been started.");
+
     /// <summary>The file with the output of a node, or of another process of this cluster.</summary>
     public string LogOf(string process) => Path.Combine(_options.LogFolder, process + ".log");
 
