@@ -189,7 +189,8 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
 /// <summary>What a node goes by that looks at the others: settings of the control plane.</summary>
 /// <param name="HeartbeatTimeoutMs">Silence after which a node is reported: <c>Failover:HeartbeatTimeoutMs</c>.</param>
 /// <param name="ReadyLag">Records that a replica may be behind its leader and still count as in sync: <c>Recovery:ReadyLag</c>.</param>
-public sealed record WatchRules(int HeartbeatTimeoutMs, long ReadyLag)
+/// <param name="LeaderPolicy">By which a node works out whether it will lead next: <c>Placement:LeaderPolicy</c>.</param>
+public sealed record WatchRules(int HeartbeatTimeoutMs, long ReadyLag, LeaderPolicy LeaderPolicy = LeaderPolicy.PreferCoordinator)
 {
     /// <summary>The defaults of these settings.</summary>
     public static WatchRules Default { get; } = new(3_000, 10_000);

@@ -81,7 +81,7 @@ internal sealed class NodeJoin(
         var answer = new JoinNodeResponse(nodeId, incarnation, assignments, standing)
         {
             Metadata = MetadataChannel.LeaderIn(state),
-            Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag),
+            Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy),
         };
         return Results.Json(answer, BatonJson.Options);
     }

@@ -7,15 +7,17 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Channels;
 
 /// <summary>
-/// Reads the logs of channels that this node will most likely lead in a moment, while their leader's death is still being reported and
-/// decided on. Who leads next follows from the state that every node knows, by the rule that the control plane uses.
-/// <para>
-/// Where this node has a copy of a log, only its end is fetched. A log of many small writes takes the storage seconds to read.
-/// </para>
-/// <para>
-/// It is a guess. What is read and not needed is forgotten after <see cref="Kept"/>; it decides nothing, and an opening finds by itself
-/// what came into the log since.
-/// </para>
+/// The states of channels that this node may have to lead, made before it is told to. Where it has a copy of a log, only the log's end is
+/// fetched: a log of many small writes takes the storage seconds to read.
+/// <code>
+/// a log is      since                                                   an opening
+/// not held      the start, an opening, or its time ran out              reads a snapshot and the copy behind it
+/// kept up with  its copy grew while the leader lived                    reads what the copy got since
+/// ready         its leader was lost, and this node will most likely     takes it as it is
+///               lead, by the rule that the control plane uses
+/// </code>
+/// Reads of one log go one after the other, each on the state of the one before; one that fails leaves nothing. All of it is in memory and
+/// decides nothing: behind its fence an opening finds by itself what came into the log since.
 /// </summary>
 internal sealed partial class LogsAhead(
     WalStore store,
@@ -26,15 +28,25 @@ internal sealed partial class LogsAhead(
     TimeProvider time,
     ILogger<LogsAhead> log)
 {
-    /// <summary>How long what was read is kept.</summary>
-    public static readonly TimeSpan Kept = TimeSpan.FromSeconds(5);
+    /// <summary>Channels at a time, of which half may be kept up with: the states of larger ones take a megabyte each.</summary>
+    public const int Most = 32;
 
-    /// <summary>Channels at a time: the states of larger ones take a megabyte each.</summary>
-    public const int Most = 16;
+    /// <summary>Keeping up rests so many times as long as it has worked.</summary>
+    private const int RestPerWork = 20;
+
+    /// <summary>How long a log stays ready, and a read may take.</summary>
+    private static readonly TimeSpan ReadyFor = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long a state is kept whose copy grows no more.</summary>
+    private static readonly TimeSpan KeptUpFor = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, Task<LogAhead?>> _read = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, HeldLog> _read = new(StringComparer.Ordinal);
+    private Task _keepingUp = Task.CompletedTask;
     private (string NodeId, long Incarnation, long At) _lost = ("", 0, 0);
+
+    /// <summary>How the control plane chooses among equally good nodes, as this node's join told it.</summary>
+    public LeaderPolicy Policy { get; set; } = LeaderPolicy.PreferCoordinator;
 
     /// <summary>Logs that were read, or are being read, and nobody has taken.</summary>
     public int Held
@@ -56,7 +68,7 @@ internal sealed partial class LogsAhead(
             && IsNews(leader, state.Nodes[leader].Incarnation))
         {
             var report = new FailureEvidence(leader, FailureEvidenceKind.Suspicion);
-            var plan = FailoverPlanner.Plan(state, report, FailoverPlanner.DefaultSuspicionCooldown, time.GetUtcNow());
+            var plan = FailoverPlanner.Plan(state, report, FailoverPlanner.DefaultSuspicionCooldown, time.GetUtcNow(), Policy);
             foreach (var move in plan.Moves.Where(m => m.To == node.Value.Id).Take(Most))
             {
                 Read(move.Channel);
@@ -64,29 +76,77 @@ internal sealed partial class LogsAhead(
         }
     }
 
-    /// <summary>Reads a channel's log, unless that has been done, or there are too many.</summary>
+    /// <summary>Makes a channel's log ready, unless it is, or there are too many.</summary>
     public void Read(string channel)
     {
         lock (_gate)
         {
-            if (_read.Count < Most && !_read.ContainsKey(channel))
+            if (MayRead(channel, Most))
             {
-                var reading = ReadAsync(channel);
-                _read.Add(channel, reading);
-                _ = ForgetAsync(channel, reading);
+                Hold(channel, ReadAnyhowAsync(channel, Release(channel)), isReady: true);
             }
         }
     }
 
     /// <summary>
-    /// What was read of a log, for its opening alone. Where that is nothing, this node's copy is read now; null where there is none.
+    /// The copy of <paramref name="channel"/> has grown: its state keeps up, where there is room and time for that. Returns at once.
+    /// </summary>
+    public void CopyGrown(string channel)
+    {
+        lock (_gate)
+        {
+            if (_keepingUp.IsCompleted && MayRead(channel, Most / 2))
+            {
+                var reading = ReadCopyAsync(channel, Release(channel));
+                Hold(channel, reading, isReady: false);
+                _keepingUp = RestAfterAsync(reading);
+            }
+        }
+    }
+
+    /// <summary>
+    /// What was read of a log, for its opening alone. Where it is not ready, this node's copy is read now; null where there is none.
     /// </summary>
     public Task<LogAhead?> TakeAsync(string channel)
     {
         lock (_gate)
         {
-            return _read.Remove(channel, out var reading) ? reading : ReadCopyAsync(channel);
+            var held = Release(channel);
+            return held is { IsReady: true } ? held.Reading : ReadCopyAsync(channel, held);
         }
+    }
+
+    private bool MayRead(string channel, int most) => _read.TryGetValue(channel, out var held) ? !held.IsReady : _read.Count < most;
+
+    private void Hold(string channel, Task<LogAhead?> reading, bool isReady)
+    {
+        var expiry = time.CreateTimer(_ => Forget(channel, reading), null, isReady ? ReadyFor : KeptUpFor, Timeout.InfiniteTimeSpan);
+        _read.Add(channel, new HeldLog(reading, isReady, expiry));
+    }
+
+    private HeldLog? Release(string channel)
+    {
+        _read.Remove(channel, out var held);
+        held?.Expiry.Dispose();
+        return held;
+    }
+
+    private void Forget(string channel, Task<LogAhead?> reading)
+    {
+        lock (_gate)
+        {
+            if (_read.GetValueOrDefault(channel)?.Reading == reading)
+            {
+                Release(channel);
+            }
+        }
+    }
+
+    private async Task RestAfterAsync(Task work)
+    {
+        var began = time.GetTimestamp();
+        await work;
+        await Task.Delay(RestPerWork * time.GetElapsedTime(began), time);
     }
 
     // All followers of its channels say so in the same moment, and again with every attempt to reach it.
@@ -94,7 +154,7 @@ internal sealed partial class LogsAhead(
     {
         lock (_gate)
         {
-            if (_lost.NodeId == nodeId && _lost.Incarnation == incarnation && time.GetElapsedTime(_lost.At) < Kept)
+            if (_lost.NodeId == nodeId && _lost.Incarnation == incarnation && time.GetElapsedTime(_lost.At) < ReadyFor)
             {
                 return false;
             }
@@ -104,16 +164,22 @@ internal sealed partial class LogsAhead(
         }
     }
 
-    private async Task<LogAhead?> ReadAsync(string channel) =>
-        await ReadCopyAsync(channel) ?? await TryAsync(channel, token => ReadAsync(channel, copy: null, token));
+    private async Task<LogAhead?> ReadAnyhowAsync(string channel, HeldLog? held) =>
+        await ReadCopyAsync(channel, held) ?? await TryAsync(channel, token => ReadAsync(channel, copy: null, before: null, token));
 
-    private Task<LogAhead?> ReadCopyAsync(string channel) =>
-        TryAsync(channel, token => copies.Value.ReadAsync(channel, copy => ReadAsync(channel, copy, token), token));
-
-    private async Task<LogAhead?> ReadAsync(string channel, WalCopy? copy, CancellationToken cancellationToken)
+    private async Task<LogAhead?> ReadCopyAsync(string channel, HeldLog? held)
     {
-        var recovery = new ChannelRecovery(settings.Value.Id, channel, log);
-        var read = await store.ReadAheadAsync(channel, recovery.Replay, copy, cancellationToken);
+        var before = held is null ? null : await held.Reading;
+        return (before is null ? null : await BehindAsync(before)) ?? await BehindAsync(null);
+
+        Task<LogAhead?> BehindAsync(LogAhead? read) =>
+            TryAsync(channel, token => copies.Value.ReadAsync(channel, copy => ReadAsync(channel, copy, read, token), token));
+    }
+
+    private async Task<LogAhead?> ReadAsync(string channel, WalCopy? copy, LogAhead? before, CancellationToken cancellationToken)
+    {
+        var recovery = before?.Recovery ?? new ChannelRecovery(settings.Value.Id, channel, log);
+        var read = await store.ReadAheadAsync(channel, recovery.Replay, copy, before?.Read, cancellationToken);
         return read is null ? null : new LogAhead(recovery, read);
     }
 
@@ -122,7 +188,7 @@ internal sealed partial class LogsAhead(
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            using var limit = new CancellationTokenSource(Kept, time);
+            using var limit = new CancellationTokenSource(ReadyFor, time);
             return await readAsync(limit.Token);
         }
         catch (Exception e)
@@ -133,20 +199,10 @@ internal sealed partial class LogsAhead(
         }
     }
 
-    private async Task ForgetAsync(string channel, Task<LogAhead?> reading)
-    {
-        await Task.Delay(Kept, time);
-        lock (_gate)
-        {
-            if (_read.GetValueOrDefault(channel) == reading)
-            {
-                _read.Remove(channel);
-            }
-        }
-    }
-
     [LoggerMessage(Level = LogLevel.Debug, Message = "The log of channel {Channel} was not read ahead: {Reason}")]
     private static partial void LogNotRead(ILogger log, string channel, string reason);
+
+    private sealed record HeldLog(Task<LogAhead?> Reading, bool IsReady, ITimer Expiry);
 }
 
 /// <summary>A log that was read ahead.</summary>

@@ -34,6 +34,7 @@ internal sealed partial class Membership(
     ControlPlaneClient controlPlane,
     ICluster cluster,
     ChannelTable channels,
+    LogsAhead logsAhead,
     ReplicaTable replicas,
     WalStore store,
     Drain drain,
@@ -163,6 +164,7 @@ internal sealed partial class Membership(
                 var joined = await controlPlane.JoinAsync(join, ct);
                 Incarnation = joined.Incarnation;
                 Watch = joined.Watch ?? WatchRules.Default;
+                logsAhead.Policy = Watch.LeaderPolicy;
                 _standing.Heard();
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
                 cannotLead.Heard(Incarnation);

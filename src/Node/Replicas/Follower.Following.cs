@@ -8,6 +8,9 @@ namespace Baton.Node.Replicas;
 /// <content>Following by itself: compare, catch up, subscribe, append what is durable; and again from the beginning whenever something breaks.</content>
 internal sealed partial class Follower
 {
+    /// <summary>Batches after which the copy is said to have grown. Each was a call to the storage, and keeping up takes two.</summary>
+    private const int GrownByBatches = 100;
+
     /// <summary>Follows until it is stopped, or until only an order or another assignment can help.</summary>
     private Task<bool> FollowAsync(Assignment assignment, CancellationToken ct) => RetryAsync(
         async log =>
@@ -119,6 +122,7 @@ internal sealed partial class Follower
 
     private async Task TakeAsync(ReplicaLog log, long term, FeedBuffer buffer, CancellationToken ct)
     {
+        var pushed = 0L;
         while (true)
         {
             var moved = buffer.Moved;
@@ -130,6 +134,10 @@ internal sealed partial class Follower
                 await log.AppendAsync(term, batch, ct);
                 Appended(log.LastLsn);
                 InStep();
+                if (++pushed % GrownByBatches == 0)
+                {
+                    around.CopyGrown(Channel);
+                }
             }
             else if (step.FetchThroughLsn > 0)
             {

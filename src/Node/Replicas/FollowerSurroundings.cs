@@ -8,6 +8,7 @@ namespace Baton.Node.Replicas;
 /// <summary>What every follower of a node shares.</summary>
 /// <param name="Store">The logs in the storage.</param>
 /// <param name="LeaderLost">Hears of channels whose leader does not answer.</param>
+/// <param name="CopyGrown">Hears now and then of channels whose leader pushes.</param>
 /// <param name="Client">Calls to leaders.</param>
 /// <param name="Options">The replicas' own logs.</param>
 /// <param name="Settings">How to follow.</param>
@@ -16,6 +17,7 @@ namespace Baton.Node.Replicas;
 internal sealed record FollowerSurroundings(
     WalStore Store,
     Action<string> LeaderLost,
+    Action<string> CopyGrown,
     FeedClient Client,
     ReplicaLogOptions Options,
     FollowSettings Settings,

@@ -24,8 +24,15 @@ internal sealed class ReplicaTable(
     ILogger<Follower> log) : ICopies, IDisposable
 {
     private readonly ConcurrentDictionary<string, Follower> _followers = new(StringComparer.Ordinal);
-    private readonly FollowerSurroundings _around =
-        new(store, logsAhead.LeaderLost, client, Of($"{cluster.Value.Id}/{node.Value.Id}", options.Value), settings.Value, time, log);
+    private readonly FollowerSurroundings _around = new(
+        store,
+        logsAhead.LeaderLost,
+        logsAhead.CopyGrown,
+        client,
+        Of($"{cluster.Value.Id}/{node.Value.Id}", options.Value),
+        settings.Value,
+        time,
+        log);
 
     /// <summary>The channel, if this node follows it.</summary>
     public Follower? Find(string channel) => _followers.TryGetValue(channel, out var follower) && follower.Assigned ? follower : null;

@@ -5,7 +5,10 @@ namespace Baton.Storage.Wal;
 /// <content>With a copy at hand, of which only the last batch and what is behind it are fetched.</content>
 internal sealed partial class WalRecovery
 {
-    /// <summary>Hands on what <paramref name="replay"/> wants, and finds where the tail ends now.</summary>
+    /// <summary>
+    /// Hands on what <paramref name="replay"/> wants, and finds where the tail ends now. It goes on behind <paramref name="before"/>,
+    /// unless a snapshot is further.
+    /// </summary>
     /// <remarks>
     /// The copy is believed because its last batch stands in the log, byte for byte: whoever wrote it had all that is before it, and so
     /// has who copied it. Where it stands follows from the lengths of the batches before it. A place that is wrong, since a batch was
@@ -13,12 +16,18 @@ internal sealed partial class WalRecovery
     /// </remarks>
     /// <exception cref="InvalidDataException">The copy is not the log's. The state is of no use.</exception>
     /// <exception cref="WalDamagedException">The state cannot be rebuilt, or the end not found, or the copy is not the log's.</exception>
-    public async Task<WalRecovered> ReplayAsync(WalManifest manifest, WalReplay replay, WalCopy copy, CancellationToken cancellationToken)
+    public async Task<WalRecovered> ReplayAsync(
+        WalManifest manifest, WalReplay replay, WalCopy copy, WalRecovered? before, CancellationToken cancellationToken)
     {
         ThrowIfGap(manifest);
-        var damaged = new List<WalSnapshotEntry>();
-        var restored = await RestoreAsync(manifest, replay, damaged, cancellationToken).ConfigureAwait(false);
-        var next = restored?.Lsn + 1 ?? manifest.FirstLsn;
+        var damaged = new List<WalSnapshotEntry>(before?.DamagedSnapshots.Intersect(manifest.Snapshots) ?? []);
+        var next = before?.NextLsn ?? 0;
+        if (next < manifest.FirstLsn || (manifest.Snapshots is [.., var newest] && newest.Lsn >= next))
+        {
+            var restored = await RestoreAsync(manifest, replay, damaged, cancellationToken).ConfigureAwait(false);
+            next = restored?.Lsn + 1 ?? Math.Max(next, manifest.FirstLsn);
+        }
+
         if (await TakeAsync(manifest, copy, next, replay, cancellationToken).ConfigureAwait(false) is not { } last)
         {
             return await ReplayAsync(manifest, replay, new WalRecovered(next, null, damaged), cancellationToken).ConfigureAwait(false);
@@ -38,6 +47,8 @@ internal sealed partial class WalRecovery
             throw NotInLog(last.Batch);
         }
 
+        // Whoever reads on begins here: the opening, when it has sealed the tail.
+        index.Note(last.Segment.BlobName(manifest.Channel), reader.Place);
         next = there.LastLsn + 1;
         var read = await ReadAsync(manifest, last.Segment, reader, next, replay.OnRecord, cancellationToken).ConfigureAwait(false);
         var recovered = new WalRecovered(read.LastLsn + 1 ?? next, read, damaged);

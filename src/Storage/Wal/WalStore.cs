@@ -83,12 +83,16 @@ public sealed class WalStore
     /// <param name="channel">The channel.</param>
     /// <param name="replay">Is given the log. It is the opening's from then on.</param>
     /// <param name="copy">What need not be fetched; null where everything must be. The copy's end is compared with the log.</param>
+    /// <param name="before">What an earlier call has given the same <paramref name="replay"/>; null where there was none.</param>
     /// <param name="cancellationToken">Gives up; what <paramref name="replay"/> was given is of no use then.</param>
     /// <returns>What was read; null when the channel was never opened.</returns>
-    /// <exception cref="InvalidDataException">The copy is not the log's: read without it, into a new state.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The copy is not the log's, or <paramref name="before"/> was read under another holder: read without it, into a new state.
+    /// </exception>
     /// <exception cref="WalDamagedException">The log cannot be read to its end.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async Task<WalReadAhead?> ReadAheadAsync(string channel, WalReplay replay, WalCopy? copy, CancellationToken cancellationToken)
+    public async Task<WalReadAhead?> ReadAheadAsync(
+        string channel, WalReplay replay, WalCopy? copy, WalReadAhead? before, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
         ArgumentNullException.ThrowIfNull(replay);
@@ -99,9 +103,15 @@ public sealed class WalStore
             return null;
         }
 
+        // Under another holder it may be another log: that of a deleted channel begins at LSN 1 again.
+        if (before is not null && before.Manifest.Manifest.OpenId != manifest.Manifest.OpenId)
+        {
+            throw new InvalidDataException("the log has changed hands since it was read");
+        }
+
         var reading = copy is null
-            ? _recovery.ReplayAsync(manifest.Manifest, replay, before: null, cancellationToken)
-            : _recovery.ReplayAsync(manifest.Manifest, replay, copy, cancellationToken);
+            ? _recovery.ReplayAsync(manifest.Manifest, replay, before?.Read, cancellationToken)
+            : _recovery.ReplayAsync(manifest.Manifest, replay, copy, before?.Read, cancellationToken);
         return new WalReadAhead(manifest, await reading.ConfigureAwait(false));
     }
 

@@ -65,6 +65,65 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await Eventually.HoldsAsync(() => ahead.Held == 0, "they are forgotten");
     }
 
+    [Theory]
+    [InlineData(LeaderPolicy.PreferCoordinator, false)]
+    [InlineData(LeaderPolicy.Spread, true)]
+    public async Task Who_leads_next_is_worked_out_by_the_cluster_s_own_policy(LeaderPolicy policy, bool isRead)
+    {
+        // Both others have a copy, and node-3 leads all the rest.
+        var ahead = LogsAhead(await WriteAsync(_mine), change: state => state with
+        {
+            Channels = new Dictionary<string, ChannelState>
+            {
+                [_mine] = state.Channels[_mine] with { Replicas = [.. state.Channels.Values.SelectMany(c => c.Replicas)] },
+                [_others] = new("node-3", 1, 1, [], 1),
+                [MetadataChannel.Name] = new("node-3", 1, 1, [], 2),
+            },
+        });
+        ahead.Policy = policy;
+
+        ahead.LeaderLost(_mine);
+
+        Assert.Equal(isRead, await ahead.TakeAsync(_mine) is not null);
+    }
+
+    [Theory]
+    [InlineData(false, 2)]
+    [InlineData(true, 1)]
+    public async Task A_state_that_kept_up_reads_only_what_came_since_unless_the_log_has_changed_hands(bool changesHands, long readFrom)
+    {
+        var store = await WriteAsync();
+        await using var first = await store.OpenAsync(_mine, 1, "first", null, CancellationToken.None);
+        await AppendAsync(first);
+        var copies = new WholeCopies(store);
+        var ahead = LogsAhead(fixture.OpenStore(), copies);
+        ahead.CopyGrown(_mine);
+        await copies.WasRead.Task;
+        await using var second = changesHands ? await store.OpenAsync(_mine, 2, "second", null, CancellationToken.None) : null;
+        await AppendAsync(second ?? first);
+
+        var read = await ahead.TakeAsync(_mine);
+
+        Assert.Equal((2, 2), (read!.Recovery.Machine.LastLsn, read.Recovery.Records));
+        Assert.Equal([1, readFrom], copies.ReadFrom);
+    }
+
+    [Fact]
+    public async Task Keeping_up_leaves_room_for_the_logs_of_a_lost_leader()
+    {
+        var ahead = LogsAhead(await WriteAsync(_mine));
+        for (var i = 0; i < Baton.Node.Channels.LogsAhead.Most / 2; i++)
+        {
+            ahead.Read(NodeFixture.NewChannel());
+        }
+
+        ahead.CopyGrown(_others);
+        ahead.LeaderLost(_mine);
+
+        Assert.NotNull(await ahead.TakeAsync(_mine));
+        Assert.Equal(Baton.Node.Channels.LogsAhead.Most / 2, ahead.Held);
+    }
+
     private async Task<WalStore> WriteAsync(params string[] channels)
     {
         var store = fixture.OpenStore();
@@ -82,7 +141,7 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
         writer.Append([new() { Type = WalRecordType.Message, TimeTick = writer.LastDurableLsn + 1, Payload = new byte[1] }]).Durable;
 
     // Node-1 leads both. Of the others, each has a copy of one.
-    private LogsAhead LogsAhead(WalStore store)
+    private LogsAhead LogsAhead(WalStore store, ICopies? copies = null, Func<ClusterState, ClusterState>? change = null)
     {
         var state = new ClusterState(
             "c",
@@ -91,8 +150,8 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
             new Dictionary<string, ChannelState> { [_mine] = Led(0, "node-2"), [_others] = Led(1, "node-3") });
         return new LogsAhead(
             store,
-            new Lazy<ICopies>(new NoCopies()),
-            new KnownCluster(state),
+            new Lazy<ICopies>(copies ?? new NoCopies()),
+            new KnownCluster(change?.Invoke(state) ?? state),
             Options.Create(new NodeSettings { Id = "node-2" }),
             Options.Create(new ClusterSettings { Id = "c" }),
             _timers,
@@ -107,6 +166,30 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         public Task<T?> ReadAsync<T>(string channel, Func<WalCopy, Task<T?>> read, CancellationToken ct)
             where T : class => Task.FromResult<T?>(null);
+    }
+
+    private sealed class WholeCopies(WalStore store) : ICopies
+    {
+        public List<long> ReadFrom { get; } = [];
+
+        public TaskCompletionSource WasRead { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public async Task<T?> ReadAsync<T>(string channel, Func<WalCopy, Task<T?>> read, CancellationToken ct)
+            where T : class
+        {
+            try
+            {
+                return await read((from, token) =>
+                {
+                    ReadFrom.Add(from);
+                    return store.ReadBatchesAsync(channel, from, long.MaxValue, token);
+                });
+            }
+            finally
+            {
+                WasRead.TrySetResult();
+            }
+        }
     }
 
     private sealed class KnownCluster(ClusterState state) : ICluster

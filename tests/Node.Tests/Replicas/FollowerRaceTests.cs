@@ -87,7 +87,7 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         var settings = Options.Create(new FollowSettings());
         var client = new FeedClient(http, Options.Create(new NodeSettings()), Options.Create(new ClusterSettings()), settings, TimeProvider.System);
         return new FollowerSurroundings(
-            store, _ => { }, client, new ReplicaLogOptions { Folder = scene.Folder }, settings.Value, TimeProvider.System, log);
+            store, _ => { }, _ => { }, client, new ReplicaLogOptions { Folder = scene.Folder }, settings.Value, TimeProvider.System, log);
     }
 
     /// <summary>Keeps whoever first logs a text in that call.</summary>

@@ -39,7 +39,8 @@ public sealed class WalCopyTests
         await writer.AppendAsync(texts[^1]);
         var (state, read) = (new LogState(), new TaskCompletionSource<WalReadAhead?>(TaskCreationOptions.RunContinuationsAsynchronously));
 
-        _model.Start(Reader, async storage => read.SetResult(await Store(storage).ReadAheadAsync("ch", state.Replay, copy.ReadAsync, CancellationToken.None)));
+        _model.Start(Reader, async storage => read.SetResult(
+            await Store(storage).ReadAheadAsync("ch", state.Replay, copy.ReadAsync, before: null, CancellationToken.None)));
         while (_model.Settle().Count > 0)
         {
             _model.Take(Reader, 0, Fate.Done);
@@ -71,7 +72,7 @@ public sealed class WalCopyTests
         var copy = new LogCopy([.. (await LogCopy.OfAsync(Store(), "ch")).Batches.Take(copied)]);
 
         var state = new LogState();
-        var read = await Store().ReadAheadAsync("ch", state.Replay, copy.ReadAsync, CancellationToken.None);
+        var read = await Store().ReadAheadAsync("ch", state.Replay, copy.ReadAsync, before: null, CancellationToken.None);
 
         Assert.Equal(100, read!.LastLsn);
         Assert.Equal(texts, state.Texts);
@@ -94,7 +95,7 @@ public sealed class WalCopyTests
             var state = new LogState();
             try
             {
-                var ahead = await Store().ReadAheadAsync(channel, state.Replay, copy.ReadAsync, CancellationToken.None);
+                var ahead = await Store().ReadAheadAsync(channel, state.Replay, copy.ReadAsync, before: null, CancellationToken.None);
                 Assert.True(texts.SequenceEqual(state.Texts), $"seed {seed}: another state than the log's");
                 Assert.Equal(texts.Count, ahead!.LastLsn);
                 taken++;
@@ -107,6 +108,64 @@ public sealed class WalCopyTests
         }
 
         Assert.True(taken > 100 && refused > 30, $"{taken} taken, {refused} refused");
+    }
+
+    [Fact]
+    public async Task A_state_that_keeps_up_is_the_log_s_over_snapshots_rolls_trims_and_a_copy_that_lags()
+    {
+        var options = new WalOptions { MaxSegmentBlocks = 5, RetainMs = 0 };
+        for (var seed = 0; seed < Sampled.Count(100, 5_000); seed++)
+        {
+            var (random, channel) = (new Random(seed), string.Create(CultureInfo.InvariantCulture, $"ch-{seed}"));
+            var leader = new WalStore(_model.Direct(), options, TimeProvider.System, NullLoggerFactory.Instance);
+            await using var writer = await leader.OpenAsync(channel, 1);
+            var (follower, written, state) = (Store(), new LogState(), new LogState());
+            WalReadAhead? ahead = null;
+            for (var step = 0; step < 30; step++)
+            {
+                await writer.AppendAsync($"{step}");
+                written.Add($"{step}");
+                if (random.Next(6) == 0)
+                {
+                    await writer.WriteSnapshotAsync(step + 1, written.Content, CancellationToken.None);
+                    await writer.TrimAsync(step + 1, CancellationToken.None);
+                }
+
+                if (random.Next(3) == 0)
+                {
+                    var copy = new LogCopy([.. (await LogCopy.OfAsync(Store(), channel)).Batches.SkipLast(random.Next(4))]);
+                    ahead = await follower.ReadAheadAsync(channel, state.Replay, copy.ReadAsync, ahead, CancellationToken.None);
+                    Assert.True(written.Texts.SequenceEqual(state.Texts), $"seed {seed}, step {step}: another state than the log's");
+                }
+            }
+
+            await using var next = await follower.OpenAsync(channel, 2, "next", state.Replay, ahead, CancellationToken.None);
+            Assert.True(written.Texts.SequenceEqual(state.Texts), $"seed {seed}: opened with another state than the log's");
+        }
+    }
+
+    [Fact]
+    public async Task Behind_its_seal_an_opening_reads_on_where_the_copy_has_ended()
+    {
+        await using var writer = await Store().OpenAsync("ch", 1);
+        await writer.AppendAsync("a");
+        await writer.AppendAsync("b");
+        var (copy, state) = (await LogCopy.OfAsync(Store(), "ch"), new LogState());
+
+        _model.Start(Reader, async storage =>
+        {
+            var store = Store(storage);
+            var ahead = await store.ReadAheadAsync("ch", state.Replay, copy.ReadAsync, before: null, CancellationToken.None);
+            await using var next = await store.OpenAsync("ch", 2, "next", state.Replay, ahead, CancellationToken.None);
+        });
+        while (_model.Settle().Count > 0)
+        {
+            _model.Take(Reader, 0, Fate.Done);
+        }
+
+        var end = new WalSegment(1, 1).HeaderSizeBytes("ch") + copy.Batches.Sum(b => b.Bytes.Length);
+        Assert.EndsWith(
+            $" from {end}: Done", _model.Trace.Last(t => t.Contains(".seg from", StringComparison.Ordinal)), StringComparison.Ordinal);
     }
 
     private WalStore Store(IWalStorage? storage = null) =>

@@ -63,7 +63,7 @@ public sealed class WalOpeningOrderTests
     {
         await LeadAsync(terms: 3);
         var store = new WalStore(_model.Direct(), new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
-        var ahead = await store.ReadAheadAsync("ch", _state.Replay, copy: null, CancellationToken.None);
+        var ahead = await store.ReadAheadAsync("ch", _state.Replay, copy: null, before: null, CancellationToken.None);
         var opening = Begin(term: 4, ahead);
         await TakeAllAsync("write manifest term 4 with 3 segments");
 

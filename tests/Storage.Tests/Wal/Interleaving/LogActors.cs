@@ -133,8 +133,16 @@ internal sealed class LogActors(WalOptions options)
         try
         {
             var state = new LogState();
-            var copy = hasCopy ? await LogCopy.OfAsync(store, Channel) : null;
-            return (state, await store.ReadAheadAsync(Channel, state.Replay, copy is null ? null : copy.ReadAsync, CancellationToken.None));
+            WalReadAhead? ahead = null;
+
+            // Who has a copy has kept up with it.
+            for (var reads = hasCopy ? 2 : 1; reads > 0; reads--)
+            {
+                WalCopy? copy = hasCopy ? (await LogCopy.OfAsync(store, Channel)).ReadAsync : null;
+                ahead = await store.ReadAheadAsync(Channel, state.Replay, copy, ahead, CancellationToken.None);
+            }
+
+            return (state, ahead);
         }
         catch (Exception failure) when (failure is WalFaultedException or WalDamagedException or WalTrimmedException or InvalidDataException)
         {
