@@ -1408,6 +1408,25 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/OffsetsAnswer'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /channels/{channel}/messages/delete:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: deleteMessages
+      summary: Has a partition of a topic begin later for its readers.
+      description: 404 for a channel that is no topic's, 416 behind its end.
+      tags: [messages]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/channel'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/DeleteMessagesRequest'}}}
+      responses:
+        '200':
+          description: Where it begins now.
+          content: {application/json: {schema: {$ref: '#/components/schemas/DeletedMessages'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /groups/join:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -2073,6 +2092,12 @@ components:
       properties:
         type: {const: DeleteConsumerGroup}
         groupId: {type: string}
+    DeleteMessagesRequest:
+      type: object
+      required: [beforeLsn]
+      additionalProperties: false
+      properties:
+        beforeLsn: {type: integer, format: int64, description: 'The first LSN that stays, or -1 for none.'}
     DeleteTopic:
       description: 'Ends a topic, with its partitions'' places and the groups'' offsets on it.'
       type: object
@@ -2089,6 +2114,11 @@ components:
       properties:
         metadataTerm: {type: integer, format: int64}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelOfTopic'}, minItems: 1, maxItems: 1000}
+    DeletedMessages:
+      type: object
+      required: [firstLsn]
+      properties:
+        firstLsn: {type: integer, format: int64}
     DeletedTopicChannels:
       type: object
       required: [version, deleted]
@@ -2204,6 +2234,15 @@ components:
         offsets: {type: array, items: {$ref: '#/components/schemas/GroupOffsetView'}, description: 'Where it goes on,
           by topic and partition; absent in lists.'}
         name: {type: string}
+    GrowTopic:
+      description: Gives a topic more partitions.
+      type: object
+      required: [type, name, partitions]
+      additionalProperties: false
+      properties:
+        type: {const: GrowTopic}
+        name: {type: string}
+        partitions: {type: integer, format: int32, description: How many it has afterwards.}
     HealthView:
       description: What a probe is told.
       type: object
@@ -2383,7 +2422,8 @@ components:
           last.'}
     MetadataCommand:
       description: 'A change of the catalogue. `type` says which.'
-      oneOf: [{$ref: '#/components/schemas/CreateTopic'}, {$ref: '#/components/schemas/DeleteTopic'}, {$ref:
+      oneOf: [{$ref: '#/components/schemas/CreateTopic'}, {$ref: '#/components/schemas/GrowTopic'}, {$ref:
+        '#/components/schemas/DeleteTopic'}, {$ref:
         '#/components/schemas/UpdateTopicConfig'}, {$ref: '#/components/schemas/RegisterNode'}, {$ref:
         '#/components/schemas/UpdateNodeStatus'}, {$ref: '#/components/schemas/RemoveNode'}, {$ref:
         '#/components/schemas/AssignPartition'}, {$ref: '#/components/schemas/SetPartitionLeader'}, {$ref:
@@ -3443,3 +3483,4 @@ components:
           Failover:HeartbeatTimeoutMs.'}
         readyLag: {type: integer, format: int64, description: 'Records that a replica may be behind its leader and still
           count as in sync: Recovery:ReadyLag.'}
+        leaderPolicy: {type: string, enum: [preferCoordinator, spread], description: 'Placement:LeaderPolicy.'}

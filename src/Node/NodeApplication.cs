@@ -87,6 +87,7 @@ internal static class NodeApplication
         app.MapClusterStatus();
         app.MapMessages();
         app.MapFetch();
+        app.MapDeletion();
         app.MapTransactions();
         app.MapControl();
         app.MapReplicate();

@@ -67,3 +67,16 @@ public sealed record OffsetsAnswer(IReadOnlyList<FoundOffset> Channels);
 /// <param name="Lsn">The LSN; 0 where no message is as late.</param>
 /// <param name="Timestamp">The time of that message, or −1.</param>
 public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn = 0, long Timestamp = -1);
+
+/// <summary><c>POST /channels/{channel}/messages/delete</c>.</summary>
+/// <param name="BeforeLsn">The first LSN that stays, or <see cref="All"/>.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record DeleteMessagesRequest([property: JsonRequired] long BeforeLsn) : IRequestBody
+{
+    /// <summary>Stands for the LSN behind the last message.</summary>
+    public const long All = -1;
+}
+
+/// <summary>Its 200.</summary>
+/// <param name="FirstLsn">Where the channel begins for its readers now.</param>
+public sealed record DeletedMessages(long FirstLsn);

@@ -68,6 +68,7 @@ public static class KafkaNames
                 c.Config ?? new Dictionary<string, string>(StringComparer.Ordinal), StringComparer.Ordinal)
             { [Setting] = c.Name },
         },
+        GrowTopic c => c with { Name = Meant(c.Name) },
         DeleteTopic c => c with { Name = Meant(c.Name) },
         UpdateTopicConfig c => c with { Name = Meant(c.Name) },
         CommitOffset c => c with { Topic = Meant(c.Topic) },

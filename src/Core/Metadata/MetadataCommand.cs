@@ -20,6 +20,7 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(CommitOffset), nameof(CommitOffset))]
 [JsonDerivedType(typeof(DeleteConsumerGroup), nameof(DeleteConsumerGroup))]
 [JsonDerivedType(typeof(SetGroupMembership), nameof(SetGroupMembership))]
+[JsonDerivedType(typeof(GrowTopic), nameof(GrowTopic))]
 public abstract record MetadataCommand
 {
     /// <summary>Only the cluster itself may send it: what it says follows from the cluster's state.</summary>
@@ -37,6 +38,12 @@ public abstract record MetadataCommand
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record CreateTopic(
     [property: JsonRequired] string Name, int? Partitions = null, int? ReplicationFactor = null, IReadOnlyDictionary<string, string>? Config = null) : MetadataCommand;
+
+/// <summary>Gives a topic more partitions. Those that it has stay as they are.</summary>
+/// <param name="Name">The topic.</param>
+/// <param name="Partitions">How many it has afterwards.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record GrowTopic([property: JsonRequired] string Name, [property: JsonRequired] int Partitions) : MetadataCommand;
 
 /// <summary>Ends a topic, with its partitions' places and the groups' offsets on it.</summary>
 /// <param name="Name">The topic.</param>

@@ -13,6 +13,8 @@ internal static class MetadataFit
         CreateTopic c => state.Topics.ContainsKey(c.Name) ? ApiError.Conflict($"Topic '{c.Name}' exists. Use it, or delete it first.")
             : state.NextGeneration(c.Name) > MetadataLimits.MaxGeneration ? ApiError.Conflict($"Topic '{c.Name}' has been created too often: use another name.")
             : null,
+        GrowTopic c => Topic(state, c.Name, null, out var topic) ?? (c.Partitions > topic!.PartitionCount ? null
+            : ApiError.Conflict($"Topic '{c.Name}' has {topic.PartitionCount} partitions: it can only get more.")),
         DeleteTopic c => Topic(state, c.Name, c.TopicId, out _),
         UpdateTopicConfig c => Topic(state, c.Name, null, out _),
         RegisterNode c => state.Nodes.TryGetValue(c.NodeId, out var node) && c.Incarnation < node.Incarnation

@@ -16,6 +16,7 @@ internal static class MetadataForms
                 ?? Range(c.Partitions ?? MetadataLimits.DefaultPartitions, 1, MetadataLimits.MaxPartitionsPerTopic, "partitions")
                 ?? Range(c.ReplicationFactor ?? 1, 1, MetadataLimits.MaxReplicationFactor, "replicationFactor")
                 ?? (c.Config is null ? null : Config(c.Config!, ref left) ?? (c.Config.Any(e => e.Value is null) ? "A setting of a new topic has no value." : null)),
+            GrowTopic c => TopicName(c.Name) ?? Range(c.Partitions, 1, MetadataLimits.MaxPartitionsPerTopic, "partitions"),
             DeleteTopic c => TopicName(c.Name) ?? Id(c.TopicId),
             UpdateTopicConfig c => TopicName(c.Name) ?? (c.Config is { Count: > 0 } ? Config(c.Config!, ref left) : "config must name a setting."),
             RegisterNode c => Name(c.NodeId, "nodeId") ?? Endpoint(c.Endpoint) ?? Position(c.Incarnation, 1, "incarnation") ?? Text(c.Zone, MetadataLimits.MaxZoneLength, "zone", ref left)

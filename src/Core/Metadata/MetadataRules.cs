@@ -48,6 +48,8 @@ public static class MetadataRules
     {
         CreateTopic when state.Topics.Count >= MetadataLimits.MaxTopics => Full($"{MetadataLimits.MaxTopics} topics"),
         CreateTopic c when state.PartitionCount + (c.Partitions ?? MetadataLimits.DefaultPartitions) > MetadataLimits.MaxPartitions => Full($"{MetadataLimits.MaxPartitions} partitions of all topics"),
+        GrowTopic c when state.PartitionCount + c.Partitions - state.Topics[c.Name].PartitionCount > MetadataLimits.MaxPartitions =>
+            Full($"{MetadataLimits.MaxPartitions} partitions of all topics"),
         UpdateTopicConfig c when EntriesAfter(state.Topics[c.Name], c) > MetadataLimits.MaxConfigEntries => Full($"{MetadataLimits.MaxConfigEntries} settings of a topic"),
         RegisterNode c when state.Nodes.Count >= MetadataLimits.MaxNodes && !state.Nodes.ContainsKey(c.NodeId) => Full($"{MetadataLimits.MaxNodes} nodes"),
         SetGroupMembership c when state.Groups.Count >= MetadataLimits.MaxGroups && !state.Groups.ContainsKey(c.GroupId) =>

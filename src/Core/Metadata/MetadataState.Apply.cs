@@ -8,6 +8,7 @@ public sealed partial record MetadataState
     private MetadataState Changed(long lsn, DateTimeOffset at, MetadataCommand command) => command switch
     {
         CreateTopic c => Created(lsn, at, c),
+        GrowTopic c => Grown(Topics[c.Name], c.Partitions),
         DeleteTopic c => Removed(lsn, c.Name),
         UpdateTopicConfig c => Configured(c),
         RegisterNode c => Registered(c),
@@ -48,6 +49,13 @@ public sealed partial record MetadataState
             DeletedOrder = known ? DeletedOrder.Remove(deleted!.Lsn) : DeletedOrder,
         };
     }
+
+    private MetadataState Grown(TopicState topic, int partitions) => this with
+    {
+        Topics = Topics.SetItem(topic.Name, topic with { PartitionCount = partitions }),
+        UnassignedTopics = UnassignedTopics.Add(topic.Name),
+        PartitionCount = PartitionCount + partitions - topic.PartitionCount,
+    };
 
     private MetadataState Removed(long lsn, string name)
     {

@@ -24,6 +24,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<IValidateOptions<KafkaSettings>, KafkaSettingsCheck>();
         builder.Services.AddSingleton<AdvertisedBroker>();
         builder.Services.AddSingleton<LoginSecrets>();
+        builder.Services.AddSingleton<LeaderCalls>();
         builder.Services.AddSingleton<Catalogue>();
         builder.Services.AddSingleton<TopicDirectory>();
         builder.Services.AddSingleton<TopicAnswers>();
@@ -33,6 +34,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<ChannelReads>();
         builder.Services.AddSingleton<Fetches>();
         builder.Services.AddSingleton<OffsetLists>();
+        builder.Services.AddSingleton<RecordDeletions>();
         builder.Services.AddSingleton<GroupRequests>();
         builder.Services.AddSingleton<RequestAnswers>();
         builder.WebHost.ConfigureKestrel(kestrel =>

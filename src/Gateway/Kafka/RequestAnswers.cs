@@ -17,6 +17,7 @@ internal sealed class RequestAnswers(
     Appends appends,
     Fetches fetches,
     OffsetLists offsets,
+    RecordDeletions deletions,
     GroupRequests groups,
     GatewayMetrics metrics)
 {
@@ -67,7 +68,7 @@ internal sealed class RequestAnswers(
         CreateTopicsRequest r => await changes.CreateAsync(r, call.Aborted),
         DeleteTopicsRequest r => await changes.DeleteAsync(r, call.Aborted),
         CreatePartitionsRequest r => await changes.AddPartitionsAsync(r, call.Aborted),
-        DeleteRecordsRequest r => TopicChanges.DeleteRecords(r),
+        DeleteRecordsRequest r => await deletions.AnswerAsync(r, call.Aborted),
         DescribeConfigsRequest r => await configs.DescribeAsync(r, call.Aborted),
         AlterConfigsRequest r => await configs.ReplaceAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),

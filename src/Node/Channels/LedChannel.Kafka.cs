@@ -31,7 +31,7 @@ internal sealed partial class LedChannel
     /// <exception cref="ApiException">RangeNotSatisfiable outside the log; Unavailable where it cannot be read.</exception>
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
-        var (through, confirmed, first) = (LastDurableLsn, ConfirmedLsn, _writer.History.FirstLsn);
+        var (through, confirmed, first) = (LastDurableLsn, ConfirmedLsn, _writer.FirstWantedLsn);
         var all = await LastShownAsync(Isolation.All, first, through, through, ct);
         var committed = await LastShownAsync(Isolation.Committed, first, confirmed, through, ct);
         if (from < first || from > through + 1)
@@ -56,7 +56,7 @@ internal sealed partial class LedChannel
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
     public Task<(long Lsn, long UnixMs)?> FirstAtAsync(long unixMs, Isolation isolation, CancellationToken ct)
     {
-        var (through, first) = (LastDurableLsn, _writer.History.FirstLsn);
+        var (through, first) = (LastDurableLsn, _writer.FirstWantedLsn);
         return ReadAsync(first, async () =>
         {
             var (low, high) = (first, through + 1);
@@ -70,8 +70,34 @@ internal sealed partial class LedChannel
             }
 
             var end = isolation == Isolation.All ? through : ConfirmedLsn;
-            return await new KafkaLogReader(RecordsAsync, through, isolation).FirstAtAsync(low, end, unixMs, ct);
+            return await new KafkaLogReader(RecordsAsync, through, isolation).FirstAtAsync(first, low, end, unixMs, ct);
         });
+    }
+
+    /// <summary>Has the channel begin at an LSN for its readers, unless it begins later already.</summary>
+    /// <exception cref="ApiException">RangeNotSatisfiable behind the last message; NotLeader; Unavailable: it is done or not.</exception>
+    public async Task<DeletedMessages> DeleteMessagesAsync(long beforeLsn, CancellationToken ct)
+    {
+        var end = (await FetchAsync(LastDurableLsn + 1, maxBytes: 0, Isolation.All, ct)).EndLsn;
+        if (beforeLsn > end)
+        {
+            throw new ApiException(ApiErrorCode.RangeNotSatisfiable, $"beforeLsn is {beforeLsn}: channel {Name} ends before LSN {end}");
+        }
+
+        try
+        {
+            // Carried through: what the storage has taken, this leader must know.
+            await _writer.GiveUpBelowAsync(beforeLsn == DeleteMessagesRequest.All ? end : beforeLsn, CancellationToken.None);
+            return new DeletedMessages(_writer.FirstWantedLsn);
+        }
+        catch (Exception e) when (e is WalFencedException or ObjectDisposedException)
+        {
+            throw _around.NotLeader(Name);
+        }
+        catch (WalFaultedException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"{e.Message} Send it again.") { RetryAfterSeconds = 1 };
+        }
     }
 
     // One answer tells of many channels: what is wrong with this one must not hide the others.
@@ -135,7 +161,7 @@ internal sealed partial class LedChannel
         var isAll = isolation == Isolation.All;
         if ((isAll ? Volatile.Read(ref _lastShown) : Volatile.Read(ref _lastCommitted)) is > 0 and var known)
         {
-            return known;
+            return Math.Max(known, first - 1);
         }
 
         var found = isAll ? _foundAll : _foundCommitted;

@@ -246,6 +246,11 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
     private async Task<Look> LookAsync(LogRead read, CancellationToken ct)
     {
+        if (_writer.FirstWantedLsn is var first && read.From < first)
+        {
+            throw LogReader.BelowHistory(first);
+        }
+
         try
         {
             var (messages, next) = await LogReader.ReadAsync(RecordsAsync, read, ct);

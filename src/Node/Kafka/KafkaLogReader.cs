@@ -100,8 +100,11 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
         return last;
     }
 
-    /// <summary>The first message from <paramref name="fromLsn"/> on with this time or a later one; null where there is none.</summary>
-    public async Task<(long Lsn, long UnixMs)?> FirstAtAsync(long fromLsn, long endLsn, long unixMs, CancellationToken ct)
+    /// <summary>
+    /// The first message with this time or a later one, from the record that holds <paramref name="fromLsn"/> on, and not before
+    /// <paramref name="firstLsn"/>; null where there is none.
+    /// </summary>
+    public async Task<(long Lsn, long UnixMs)?> FirstAtAsync(long firstLsn, long fromLsn, long endLsn, long unixMs, CancellationToken ct)
     {
         await foreach (var entry in log(fromLsn, endLsn, ct))
         {
@@ -120,7 +123,7 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
             }
             else if (RecordBatch.First(entry.Record.Payload) is { } batch && batch.MaxTimestamp >= unixMs)
             {
-                var first = KafkaMessages.Of(entry).FirstOrDefault(m => m.Kafka?.At.ToUnixTimeMilliseconds() >= unixMs);
+                var first = KafkaMessages.Of(entry, firstLsn).FirstOrDefault(m => m.Kafka?.At.ToUnixTimeMilliseconds() >= unixMs);
                 return first is null ? (entry.Lsn, batch.MaxTimestamp) : (first.Lsn, first.Kafka!.At.ToUnixTimeMilliseconds());
             }
         }

@@ -80,7 +80,8 @@ internal static class LogReader
         return firstAvailable is null || answer.Messages.Count > 0 ? (answer.Messages, next) : throw BelowHistory(firstAvailable.Value);
     }
 
-    private static ApiException BelowHistory(long firstAvailable) =>
+    /// <summary>What a reader gets who asks for records that are gone.</summary>
+    public static ApiException BelowHistory(long firstAvailable) =>
         new(ApiErrorCode.RangeNotSatisfiable, $"what was asked for is below the retained history: read from LSN {firstAvailable}") { FirstAvailable = firstAvailable };
 
     /// <summary>What the entry shows; null for a commit of messages that are below the retained history.</summary>

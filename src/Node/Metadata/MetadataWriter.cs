@@ -16,10 +16,10 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
     public async Task<MetadataCommandsResponse> WriteAsync(LedChannel led, IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer, CancellationToken ct)
     {
         IReadOnlyList<MetadataCommand> whole = [.. commands.Select(c => MetadataRules.WithDefaults(c, settings.Value.DefaultPartitions, settings.Value.DefaultReplicationFactor))];
-        List<CreateTopic> created = [.. whole.OfType<CreateTopic>()];
-        if (created.Count > 0)
+        List<string> toPlace = [.. whole.Select(c => (c as CreateTopic)?.Name ?? (c as GrowTopic)?.Name).OfType<string>()];
+        if (toPlace.Count > 0)
         {
-            await RefuseImpossibleAsync(created, ct);
+            await RefuseImpossibleAsync(whole, ct);
         }
 
         var written = await led.CommandAsync(whole, producer);
@@ -29,9 +29,9 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
             await ConfirmAsync(led, written.LastLsn, ct);
         }
 
-        if (created.Count > 0)
+        if (toPlace.Count > 0)
         {
-            await initializer.InitializeAsync(led, [.. created.Select(c => c.Name)], TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), ct);
+            await initializer.InitializeAsync(led, toPlace, TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), ct);
         }
 
         return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, led.Term, node.Value.Id, MetadataViews.Created(copy.State, whole, written.FirstLsn, written.LastLsn));
@@ -39,14 +39,10 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
 
     // A topic whose channels cannot be would be in the log for good, and never have leaders. What the state refuses, or has done already,
     // is left to it; a channel that comes up a moment later is met by the initializer.
-    private async Task RefuseImpossibleAsync(List<CreateTopic> topics, CancellationToken ct)
+    private async Task RefuseImpossibleAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
     {
         var state = copy.State;
-        var wanted = topics
-            .Where(t => !state.Topics.ContainsKey(t.Name))
-            .SelectMany(t => Enumerable.Range(0, Math.Clamp(t.Partitions!.Value, 0, MetadataLimits.MaxPartitionsPerTopic)).Select(p => (Topic: t.Name, Channel: PartitionChannels.NameOf(t.Name, p, state.NextGeneration(t.Name)))))
-            .Take(PartitionInitializer.MaxChannels)
-            .ToList();
+        var wanted = commands.SelectMany(c => NewChannels(state, c)).Distinct().Take(PartitionInitializer.MaxChannels).ToList();
         if (wanted.Count == 0 || await hints.AllThereAsync(ct) is not { } there)
         {
             return;
@@ -58,14 +54,28 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
         {
             throw new ApiException(
                 ApiErrorCode.Conflict,
-                $"topic {topic} cannot be created: its partitions need channels of their own, and there is a channel {taken} already, "
-                + "which is no topic's. Choose another name");
+                $"topic {topic} cannot {(state.Topics.ContainsKey(topic) ? "grow" : "be created")}: its partitions need channels of "
+                + $"their own, and there is a channel {taken} already, which is no topic's. Choose another name");
         }
 
         if (PartitionInitializer.CheckRoom(there.Count, wanted.Count(w => !there.Contains(w.Channel))) is { } full)
         {
             throw full.ToException();
         }
+    }
+
+    private static IEnumerable<(string Topic, string Channel)> NewChannels(MetadataState state, MetadataCommand command)
+    {
+        var (name, partitions) = command switch
+        {
+            CreateTopic c when !state.Topics.ContainsKey(c.Name) => (c.Name, c.Partitions!.Value),
+            GrowTopic c => (c.Name, c.Partitions),
+            _ => ("", 0),
+        };
+        var topic = state.Topics.GetValueOrDefault(name);
+        return Enumerable.Range(0, Math.Clamp(partitions, 0, MetadataLimits.MaxPartitionsPerTopic))
+            .Skip(topic?.PartitionCount ?? 0)
+            .Select(p => (name, PartitionChannels.NameOf(name, p, topic?.Generation ?? state.NextGeneration(name))));
     }
 
     private async Task ConfirmAsync(LedChannel led, long lsn, CancellationToken ct)

@@ -25,6 +25,12 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// </summary>
     public LogPosition? LastGone { get; init; }
 
+    /// <summary>
+    /// Records below it were given up: clients are not shown them, and neither age nor size keeps their segments. 0 where none were.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long WantedFromLsn { get; init; }
+
     /// <summary>The snapshots kept, oldest first; the last is the current one.</summary>
     public IReadOnlyList<WalSnapshotEntry> Snapshots { get; init; } = [];
 

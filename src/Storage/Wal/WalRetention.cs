@@ -39,7 +39,8 @@ internal static class WalRetention
         foreach (var segment in manifest.Segments)
         {
             var isOld = segment.SealedAt is { } sealedAt && now - sealedAt >= TimeSpan.FromMilliseconds(options.RetainMs);
-            if (segment.LastLsn is not { } last || last >= keptFrom || (!isOld && bytes <= options.RetainBytes))
+            var isRetained = !isOld && bytes <= options.RetainBytes && segment.LastLsn >= manifest.WantedFromLsn;
+            if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
             {
                 break;
             }

@@ -17,6 +17,26 @@ public sealed partial class WalWriter
         }
     }
 
+    /// <summary>The first LSN that is retained and was not given up: where the channel begins for its clients.</summary>
+    public long FirstWantedLsn => Math.Max(_held.Manifest.FirstLsn, _held.Manifest.WantedFromLsn);
+
+    /// <summary>
+    /// Gives up the records below <paramref name="lsn"/>, for every later holder too, by one change of the manifest. They stay in the log
+    /// for those who need them, until a trim finds that nobody does.
+    /// </summary>
+    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not answer: they are given up or not, and doing it again is right.</exception>
+    /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
+    public async Task GiveUpBelowAsync(long lsn, CancellationToken cancellationToken)
+    {
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(lsn, LastDurableLsn + 1);
+        _queue.ThrowIfClosed();
+        await _listed.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var change = await _fence.ChangeAsync(_held, m => m.WantedFromLsn >= lsn ? m : m with { WantedFromLsn = lsn }, cancellationToken)
+            .ConfigureAwait(false);
+        Hold(change.Now);
+    }
+
     /// <summary>Makes <paramref name="content"/> the channel's current snapshot. One that is not above the current one is not needed: nothing happens.</summary>
     /// <param name="lsn">The last LSN whose effect is in it; at most <see cref="LastDurableLsn"/>.</param>
     /// <param name="content">The state, at most <see cref="WalOptions.MaxSnapshotBytes"/>.</param>

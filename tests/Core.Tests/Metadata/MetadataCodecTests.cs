@@ -13,6 +13,7 @@ public sealed class MetadataCodecTests
         { """{"v":1,"type":"CreateTopic","name":"orders","partitions":3,"replicationFactor":2,"config":{"a":"b"}}""", new CreateTopic("orders", 3, 2, new Dictionary<string, string>(StringComparer.Ordinal) { ["a"] = "b" }) },
         { """{"v":1,"type":"CreateTopic","name":"orders"}""", new CreateTopic("orders") },
         { """{"v":1,"type":"DeleteTopic","name":"orders","topicId":7}""", new DeleteTopic("orders", 7) },
+        { """{"v":1,"type":"GrowTopic","name":"orders","partitions":4}""", new GrowTopic("orders", 4) },
         { """{"v":1,"type":"UpdateTopicConfig","name":"orders","config":{"a":"\"é\"","b":null}}""", new UpdateTopicConfig("orders", new Dictionary<string, string?>(StringComparer.Ordinal) { ["a"] = "\"é\"", ["b"] = null }) },
         { """{"v":1,"type":"RegisterNode","nodeId":"n1","endpoint":"http://n1:80","incarnation":4,"zone":"z","capacity":2}""", new RegisterNode("n1", new Uri("http://n1:80"), 4, "z", 2) },
         { """{"v":1,"type":"UpdateNodeStatus","nodeId":"n1","status":"failed","incarnation":4}""", new UpdateNodeStatus("n1", NodeStatus.Failed, 4) },

@@ -15,6 +15,7 @@ public sealed class MetadataRulesTests
 
     public static TheoryData<MetadataCommand> Accepted { get; } = new()
     {
+        new GrowTopic("t", 4), new GrowTopic("t", 1_000),
         new CreateTopic("u", 1_000, 7), new CreateTopic("page_views"), new CreateTopic("gone", 2), new DeleteTopic("t"), new DeleteTopic("t", 2), new UpdateTopicConfig("t", Settings(64)), new RegisterNode("n1", Endpoint, 3), new RegisterNode("n1", Endpoint, 4),
         new RegisterNode("n2", Endpoint, 1), new UpdateNodeStatus("n1", NodeStatus.Failed), new UpdateNodeStatus("n1", NodeStatus.Failed, 3), new RemoveNode("n1"), Catalogue.Assign("t", 2, null, 0, "n9"),
         Catalogue.Assign("t", 0, "n1", 5, "n3"), Catalogue.Assign("t", 0, null, 5, "n1"), Catalogue.Assign("t", 0, "n2", 6, "n2"), new SetPartitionLeader("t", 0, "n1", 5), new SetPartitionLeader("t", 0, null, 5, 2),
@@ -30,6 +31,8 @@ public sealed class MetadataRulesTests
         { ApiErrorCode.NotFound, new DeleteTopic("u") },
         { ApiErrorCode.NotFound, new DeleteTopic("gone") },
         { ApiErrorCode.Conflict, new DeleteTopic("t", 3) },
+        { ApiErrorCode.NotFound, new GrowTopic("gone", 4) },
+        { ApiErrorCode.Conflict, new GrowTopic("t", 3) },
         { ApiErrorCode.NotFound, new UpdateTopicConfig("u", Settings(1)) },
         { ApiErrorCode.Conflict, new RegisterNode("n1", Endpoint, 2) },
         { ApiErrorCode.NotFound, new UpdateNodeStatus("n2", NodeStatus.Live) },
@@ -74,6 +77,7 @@ public sealed class MetadataRulesTests
         new CreateTopic("T"), new CreateTopic(new string('a', 45) + "_v1"), new CreateTopic(new string('a', 49)), new CreateTopic(null!), new CreateTopic("u", 0), new CreateTopic("u", 1_001), new CreateTopic("u", 1, 0), new CreateTopic("u", 1, 8),
         new CreateTopic("u", Config: Settings(65)!), new CreateTopic("u", Config: Setting("k", null)!), new CreateTopic("u", Config: Setting("", "v")!), new CreateTopic("u", Config: Setting(new string('k', 129), "v")!),
         new CreateTopic("u", Config: Setting("k", new string('v', 4_097))!), new CreateTopic("u", Config: Setting("k", "\uD800")!), new CreateTopic("u", Config: Settings(40, 4_096)!), new DeleteTopic("t", 0),
+        new GrowTopic("t", 0), new GrowTopic("t", 1_001),
         new UpdateTopicConfig("t", Settings(0)), new UpdateTopicConfig("t", Setting("k", "\uDC00\uD800")), new RegisterNode("N", Endpoint, 1), new RegisterNode("n", null!, 1), new RegisterNode("n", new Uri("/n", UriKind.Relative), 1),
         new RegisterNode("n", new Uri("ftp://n"), 1), new RegisterNode("n", Endpoint, 0), new RegisterNode("n", Endpoint, 1, new string('z', 129)), new RegisterNode("n", Endpoint, 1, null, 0),
         new UpdateNodeStatus("n1", (NodeStatus)9), new UpdateNodeStatus("n1", NodeStatus.Live, 0), new RemoveNode(""), Catalogue.Assign("t", -1, "n1", 5, "n1"),

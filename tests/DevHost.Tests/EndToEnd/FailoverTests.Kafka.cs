@@ -1,11 +1,9 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using System.Reflection;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
 using Baton.Testing;
 using Confluent.Kafka;
 
@@ -79,13 +77,10 @@ public sealed partial class FailoverTests
     public async Task K14_K18_K23_kafkajs_reads_on_where_its_group_has_stopped()
     {
         await fixture.WholeAsync();
-        var built = typeof(FailoverTests).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().ToDictionary(
-            m => m.Key, m => m.Value!);
 
-        var said = await ClientProgram.RunAsync(
-            "node", "", built["KafkajsGroup"], built["KafkajsFolder"], fixture.KafkaServers, "fromJavaScript");
+        var said = await Kafkajs.RunAsync("kafkajs-group.cjs", fixture.KafkaServers, "fromJavaScript");
 
-        Assert.Equal("""{"read":[["one","two"],["three"]],"end":"3","offset":"3","errors":[]}""", said.TrimEnd());
+        Assert.Equal("""{"read":[["one","two"],["three"]],"end":"3","offset":"3","errors":[]}""", said);
     }
 
     [LongFact]

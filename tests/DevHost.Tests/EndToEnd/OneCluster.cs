@@ -18,8 +18,8 @@ public abstract class OneCluster(string name) : IAsyncLifetime
     /// <summary>Where its data and its logs are.</summary>
     protected string Folder { get; } = Directory.CreateTempSubdirectory($"baton-{name}-").FullName;
 
-    /// <summary>Starts it where its tests run: all of them are long.</summary>
-    public Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
+    /// <summary>Starts it where its tests run, which as a rule are all long.</summary>
+    public virtual Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
 
     protected virtual async Task StartAsync()
     {

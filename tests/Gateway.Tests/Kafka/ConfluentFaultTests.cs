@@ -138,7 +138,7 @@ public sealed class ConfluentFaultTests : ConfluentTests
     }
 
     [Fact]
-    public async Task K20_K21Clients_go_on_with_a_topic_that_is_deleted_and_created_again()
+    public async Task K20_clients_go_on_with_a_topic_that_is_deleted_and_created_again()
     {
         using var admin = Clients.Admin();
         using var producer = Clients.Producer();

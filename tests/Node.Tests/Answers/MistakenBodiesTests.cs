@@ -75,6 +75,7 @@ public sealed class MistakenBodiesTests(NodeFixture fixture) : IClassFixture<Nod
                 {"clusterId":"a","channel":"src-followed-3","records":[{"lsn":424242,"timeTick":424242,"type":"broadcast",
                 "vchannel":"src-followed-3_v1","broadcastId":424242,"payload":"{{dropped}}"}]}
                 """, "followed-3"),
+            new("channels/plain/messages/delete", """{"beforeLsn":1}""", Takes: false),
             new("channels/plain/replicas/n2", """{"term":1,"flushedLsn":0}""", "plain"),
 
             // Nobody has assigned this one, so that the next heartbeat closes it whatever these say.

@@ -60,6 +60,19 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(batch[16..], bytes[16..]);
     }
 
+    [Theory]
+    [InlineData(DeleteMessagesRequest.All, HttpStatusCode.NotFound)]
+    [InlineData(0, HttpStatusCode.BadRequest)]
+    public async Task Clients_delete_no_message_of_a_channel_that_is_no_topic_s(long beforeLsn, HttpStatusCode refusal)
+    {
+        await _node.AppendAsync(_channel, "stays");
+
+        using var answer = await _node.PostAsync($"channels/{_channel}/messages/delete", new DeleteMessagesRequest(beforeLsn));
+
+        Assert.Equal(refusal, answer.StatusCode);
+        Assert.Single((await _node.ReadAsync(_channel)).Messages);
+    }
+
     [Fact]
     public async Task Pages_of_http_readers_may_end_within_a_batch()
     {

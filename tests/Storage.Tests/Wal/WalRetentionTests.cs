@@ -18,6 +18,17 @@ public sealed class WalRetentionTests
     }
 
     [Theory]
+    [InlineData(0, 100, 1)]
+    [InlineData(20, 100, 11)]
+    [InlineData(21, 100, 21)]
+    [InlineData(41, 15, 11)]
+    public void Segments_that_were_given_up_whole_go_however_young_unless_they_are_needed(long wanted, long needed, long first)
+    {
+        var log = Log(snapshots: [40]) with { WantedFromLsn = wanted };
+        Assert.Equal(first, WalRetention.Trim(log, needed, OneHour, Now.AddYears(-1)).FirstLsn);
+    }
+
+    [Theory]
     [InlineData(20, 21)]
     [InlineData(19, 11)]
     [InlineData(9, 1)]

@@ -5,11 +5,9 @@ using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Topics;
 
-/// <summary>Topics that admin clients create and delete.</summary>
+/// <summary>Topics that admin clients create, grow and delete.</summary>
 internal sealed class TopicChanges(TopicDirectory topics, Catalogue catalogue)
 {
-    private const string CannotGrow = "a topic of Baton keeps the partitions that it was created with";
-
     public async Task<CreateTopicsResponse> CreateAsync(CreateTopicsRequest request, CancellationToken ct)
     {
         var created = new List<CreatedTopic>();
@@ -35,31 +33,46 @@ internal sealed class TopicChanges(TopicDirectory topics, Catalogue catalogue)
         return new DeleteTopicsResponse(0, deleted);
     }
 
-    /// <summary>Refused in words: channels cannot be added to a topic.</summary>
     public async Task<CreatePartitionsResponse> AddPartitionsAsync(CreatePartitionsRequest request, CancellationToken ct)
     {
         var results = new List<TopicResult>();
         foreach (var asked in request.Topics)
         {
-            try
-            {
-                results.Add(await topics.LookUpAsync(asked.Name, ct) is null
-                    ? new TopicResult(asked.Name, KafkaError.UnknownTopicOrPartition, null)
-                    : new TopicResult(asked.Name, KafkaError.InvalidPartitions, CannotGrow));
-            }
-            catch (ApiException e)
-            {
-                results.Add(new TopicResult(asked.Name, e.ToKafka(), e.Message));
-            }
+            var (error, message) = await GrowAsync(asked, request.ValidateOnly, ct);
+            results.Add(new TopicResult(asked.Name, error, message));
         }
 
         return new CreatePartitionsResponse(0, results);
     }
 
-    /// <summary>Refused: how long records are kept is the cluster's to say.</summary>
-    public static DeleteRecordsResponse DeleteRecords(DeleteRecordsRequest request) => new(
-        0, [.. request.Topics.Select(t => new DeletedRecordsTopic(
-            t.Name, [.. t.Partitions.Select(p => new DeletedRecordsPartition(p.Index, -1, KafkaError.PolicyViolation))]))]);
+    private async Task<(KafkaError Error, string? Message)> GrowAsync(MorePartitions asked, bool validateOnly, CancellationToken ct)
+    {
+        const int Most = MetadataLimits.MaxPartitionsPerTopic;
+        try
+        {
+            if (await topics.LookUpAsync(asked.Name, ct) is not { View: var topic })
+            {
+                return (KafkaError.UnknownTopicOrPartition, null);
+            }
+
+            if (asked.Count <= topic.Partitions.Count || asked.Count > Most)
+            {
+                return (KafkaError.InvalidPartitions, $"the topic has {topic.Partitions.Count} partitions: ask for more, {Most} at most");
+            }
+
+            if (!validateOnly)
+            {
+                await catalogue.WriteAsync(new GrowTopic(topic.Name, asked.Count), ct);
+            }
+
+            return (KafkaError.None, null);
+        }
+        catch (ApiException e)
+        {
+            var isRefused = e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.InvalidArgument;
+            return (isRefused ? KafkaError.InvalidPartitions : e.ToKafka(), e.Message);
+        }
+    }
 
     private async Task<CreatedTopic> CreateAsync(NewTopic topic, bool validateOnly, CancellationToken ct)
     {

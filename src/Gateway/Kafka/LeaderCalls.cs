@@ -1,0 +1,41 @@
+using System.Net;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka;
+
+/// <summary>Asks the leader of a channel, or without one that of the catalogue, as an HTTP client of this gateway does.</summary>
+internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings> settings)
+{
+    /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
+    /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
+    public async Task<T?> GetAsync<T>(string? channel, string path, QueryString query, CancellationToken ct)
+        where T : class
+    {
+        using var answer = await AskAsync(
+            new ForwardedRequest(HttpMethod.Get, channel, path, query, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null)), ct);
+        return answer.Status == HttpStatusCode.NotFound ? null : await ReadAsync<T>(answer, ct);
+    }
+
+    /// <summary>The answer to <paramref name="body"/>, which may be sent more than once: an append gets a stamp for that.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public async Task<T> PostAsync<T>(string? channel, string path, object body, bool isAppend, CancellationToken ct)
+    {
+        var content = new RepeatableBody(JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options), "application/json");
+        var request = new ForwardedRequest(HttpMethod.Post, channel, path, QueryString.Empty, content) { IsAppend = isAppend };
+        using var answer = await AskAsync(request, ct);
+        return await ReadAsync<T>(answer, ct);
+    }
+
+    private Task<NodeAnswer> AskAsync(ForwardedRequest request, CancellationToken ct) =>
+        forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
+
+    private static async Task<T> ReadAsync<T>(NodeAnswer answer, CancellationToken ct)
+    {
+        answer.ThrowIfRefused();
+        return JsonSerializer.Deserialize<T>((await answer.BodyAsync(ct)).Span, BatonJson.Options)!;
+    }
+}

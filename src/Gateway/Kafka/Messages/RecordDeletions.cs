@@ -1,0 +1,56 @@
+using Baton.Core.Api;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Messages;
+
+/// <summary>Moves the beginnings of partitions on, for admin clients and for stream processors that clear what they have read.</summary>
+internal sealed class RecordDeletions(TopicDirectory topics, LeaderCalls leaders)
+{
+    /// <summary>The offset that stands for a partition's end.</summary>
+    private const long End = -1;
+
+    public async Task<DeleteRecordsResponse> AnswerAsync(DeleteRecordsRequest request, CancellationToken ct)
+    {
+        var answers = new List<DeletedRecordsTopic>();
+        foreach (var topic in request.Topics)
+        {
+            var partitions = new List<DeletedRecordsPartition>();
+            foreach (var partition in topic.Partitions)
+            {
+                partitions.Add(await DeleteAsync(topic.Name, partition, ct));
+            }
+
+            answers.Add(new DeletedRecordsTopic(topic.Name, partitions));
+        }
+
+        return new DeleteRecordsResponse(0, answers);
+    }
+
+    private async Task<DeletedRecordsPartition> DeleteAsync(string topic, DeleteRecordsPartition asked, CancellationToken ct)
+    {
+        DeletedRecordsPartition Refused(KafkaError error) => new(asked.Index, -1, error);
+        if (asked.Offset != End && !ExactNumbers.IsPosition(asked.Offset + 1))
+        {
+            return Refused(KafkaError.OffsetOutOfRange);
+        }
+
+        try
+        {
+            if (await topics.FindAsync(topic, asked.Index, ct) is not { Channel: var channel })
+            {
+                return Refused(KafkaError.UnknownTopicOrPartition);
+            }
+
+            var body = new DeleteMessagesRequest(asked.Offset == End ? DeleteMessagesRequest.All : asked.Offset + 1);
+            var deleted = await leaders.PostAsync<DeletedMessages>(
+                channel, $"/channels/{channel}/messages/delete", body, isAppend: false, ct);
+            return new DeletedRecordsPartition(asked.Index, deleted.FirstLsn - 1, KafkaError.None);
+        }
+        catch (ApiException e)
+        {
+            return Refused(e.ToKafka());
+        }
+    }
+}

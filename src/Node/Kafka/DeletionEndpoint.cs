@@ -1,0 +1,40 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Node.Access;
+using Baton.Node.Answers;
+using Baton.Node.Channels;
+using Baton.Node.Leadership;
+using Baton.Node.Metadata;
+
+namespace Baton.Node.Kafka;
+
+/// <summary>
+/// Kafka's DeleteRecords. Only of partitions: clients may delete a whole topic anyway, and other channels are the operator's.
+/// </summary>
+internal static class DeletionEndpoint
+{
+    /// <summary>For this node's copy of the catalogue to hear of a topic that was created just now.</summary>
+    private static readonly TimeSpan CatalogueWait = TimeSpan.FromMilliseconds(500);
+
+    public static void MapDeletion(this IEndpointRouteBuilder routes) =>
+        routes.MapPost("/channels/{channel}/messages/delete", DeleteAsync).Takes(Caller.Client);
+
+    private static async Task<IResult> DeleteAsync(
+        string channel, HttpRequest request, ChannelTable channels, MetadataCopy copy, Drain drain)
+    {
+        ChannelNames.Check(channel);
+        var before = (await JsonBody.ReadAsync<DeleteMessagesRequest>(request)).BeforeLsn;
+        if (before != DeleteMessagesRequest.All && !ExactNumbers.IsPosition(before))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"beforeLsn is {before}: give an LSN, or -1 for all messages");
+        }
+
+        return await drain.AnswerAsync(request.HttpContext, async ct =>
+        {
+            var led = channels.Led(channel);
+            return await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct)
+                ? Results.Json(await led.DeleteMessagesAsync(before, ct), BatonJson.Options)
+                : throw new ApiException(ApiErrorCode.NotFound, $"no topic has a partition on channel {channel}: its messages stay");
+        });
+    }
+}

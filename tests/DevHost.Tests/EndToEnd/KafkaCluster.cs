@@ -1,0 +1,18 @@
+using Baton.DevHost.Clusters;
+
+namespace Baton.DevHost.Tests.EndToEnd;
+
+/// <summary>The smallest cluster that Kafka's clients can use, and so one that the gate has time for.</summary>
+public sealed class KafkaCluster() : OneCluster("kafka")
+{
+    public override Task InitializeAsync() => StartAsync();
+
+    protected override LocalClusterOptions Options(LocalClusterOptions options) => options with
+    {
+        Nodes = 1,
+        Channels = 1,
+        KafkaPort = 0,
+        GatewaySettings = Settings(("Gateway__HoldMs", "60000"), ("Kafka__HoldMs", "45000")),
+        NodeSettings = Settings(("Metadata__GroupDelayMs", "0"), ("Node__RehearseOpening", "false")),
+    };
+}
