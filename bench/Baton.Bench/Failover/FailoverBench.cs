@@ -13,7 +13,7 @@ internal static class FailoverBench
     {
         var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 1, 10_000, () => 30);
         var seed = WholeNumber.Option("--seed", "What is drawn: whom a round hits", 0, int.MaxValue, () => 1121);
-        var seconds = WholeNumber.Option("--seconds", "No further round begins after so many seconds of a part", 1, 100_000, () => 600);
+        var seconds = WholeNumber.Option("--seconds", "No further round begins after so many seconds of a part", 1, 100_000, () => 1_200);
         var routine = WholeNumber.Option("--routine", "Routine messages that wait while urgent ones are sent", 1, 100_000, () => 5_000);
         var pause = WholeNumber.Option(
             "--pause", "Milliseconds that a client waits at most between two requests; half of it in the mean", 1, 10_000, () => 20);
