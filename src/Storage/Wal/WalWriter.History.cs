@@ -25,7 +25,7 @@ public sealed partial class WalWriter
     /// for those who need them, until a trim finds that nobody does.
     /// </summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
-    /// <exception cref="WalFaultedException">The storage did not answer: they are given up or not, and doing it again is right.</exception>
+    /// <exception cref="WalFaultedException">The storage did not answer: it is done or not, and doing it again is right.</exception>
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
     public async Task GiveUpBelowAsync(long lsn, CancellationToken cancellationToken)
     {
