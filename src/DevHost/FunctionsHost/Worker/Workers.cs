@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Connections;
+
 namespace Baton.DevHost.FunctionsHost.Worker;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Baton.DevHost.FunctionsHost.Worker;
 internal sealed class Workers : IAsyncDisposable
 {
     private const int EndsThatStopTheHost = 3;
+    private const int PortsTried = 3;
     private static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(30);
     private readonly Func<CancellationToken, Task<WorkerProcess>> _start;
     private readonly ILogger _logger;
@@ -33,7 +36,7 @@ internal sealed class Workers : IAsyncDisposable
     public static async Task<Workers> StartAsync(
         Func<CancellationToken, Task<WorkerProcess>> start, ILogger logger, CancellationToken cancellationToken)
     {
-        var workers = new Workers(await start(cancellationToken), start, logger);
+        var workers = new Workers(await StartAtFreePortAsync(start, logger, cancellationToken), start, logger);
         workers._watch = workers.WatchAsync();
         return workers;
     }
@@ -49,6 +52,24 @@ internal sealed class Workers : IAsyncDisposable
         await _watch;
         await Current.DisposeAsync();
         _stopping.Dispose();
+    }
+
+    // The worker's library finds a free port, lets go of it, and listens there a moment later: by then somebody else may.
+    private static async Task<WorkerProcess> StartAtFreePortAsync(
+        Func<CancellationToken, Task<WorkerProcess>> start, ILogger logger, CancellationToken cancellationToken)
+    {
+        for (var tried = 1; ; tried++)
+        {
+            try
+            {
+                return await start(cancellationToken);
+            }
+            catch (InvalidFunctionAppException e)
+                when (tried < PortsTried && e.Message.Contains(nameof(AddressInUseException), StringComparison.Ordinal))
+            {
+                logger.LogWarning("The port that the function app had chosen was taken: it is started again");
+            }
+        }
     }
 
     private async Task WatchAsync()
@@ -91,7 +112,7 @@ internal sealed class Workers : IAsyncDisposable
         var old = Current;
         _ready = new TaskCompletionSource<WorkerProcess>(TaskCreationOptions.RunContinuationsAsynchronously);
         old.IsReplaced();
-        Volatile.Write(ref _current, await _start(_stopping.Token));
+        Volatile.Write(ref _current, await StartAtFreePortAsync(_start, _logger, _stopping.Token));
         await old.DisposeAsync();
         _ready.SetResult(Current);
     }
