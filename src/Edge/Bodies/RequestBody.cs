@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net.Mime;
 using System.Numerics;
 using Baton.Core.Api;
+using Baton.Core.Channels;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using Microsoft.Extensions.DependencyInjection;
@@ -91,6 +92,9 @@ public sealed class RequestBody : IDisposable
         var first = BufferBytes((int)Math.Min(announced ?? BodyLimits.SmallBytes, BodyLimits.SmallBytes));
         _budget.TakeSmall(first, urgent);
         UseBuffer(ArrayPool<byte>.Shared.Rent(first));
+
+        // A gateway has all of such a batch before it sends any: it needs no room that grows, with a copy each time.
+        var whole = request.ContentType == KafkaBatch.MediaType && announced <= ChannelLimits.KafkaBatchBytes ? (int)announced : 0;
         var length = 0;
         while (length != announced)
         {
@@ -107,7 +111,7 @@ public sealed class RequestBody : IDisposable
 
             if (length == _buffer.Length)
             {
-                await GrowAsync(ct);
+                await GrowAsync(BufferBytes(Math.Max(2 * length, whole)), ct);
             }
 
             var read = await source.ReadAsync(_buffer.AsMemory(length), ct);
@@ -122,10 +126,10 @@ public sealed class RequestBody : IDisposable
         return _buffer.AsMemory(0, length);
     }
 
-    private async ValueTask GrowAsync(CancellationToken ct)
+    private async ValueTask GrowAsync(int bytes, CancellationToken ct)
     {
-        await _budget.GrowAsync(_buffer.Length, _buffer.Length * 2, ct);
-        var larger = ArrayPool<byte>.Shared.Rent(_buffer.Length * 2);
+        await _budget.GrowAsync(_buffer.Length, bytes, ct);
+        var larger = ArrayPool<byte>.Shared.Rent(bytes);
         _buffer.AsSpan().CopyTo(larger);
         UseBuffer(larger);
     }

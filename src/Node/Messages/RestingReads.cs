@@ -11,8 +11,8 @@ namespace Baton.Node.Messages;
 /// <param name="time">The clock.</param>
 internal sealed class RestingReads(Func<string, long, long, CancellationToken, IAsyncEnumerable<WalEntry>> begin, TimeProvider time)
 {
-    /// <summary>At most: each has up to two ranges and a batch in memory.</summary>
-    public const int Most = 8;
+    /// <summary>At most: each has a batch and a range in memory, and its share of what readers fetch ahead.</summary>
+    public const int Most = 32;
 
     /// <summary>How long a read rests at most.</summary>
     public static readonly TimeSpan Rest = TimeSpan.FromSeconds(2);

@@ -21,6 +21,7 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
     private TaskCompletionSource? _room;
     private long _nextLsn = nextLsn;
     private long _waitingBytes;
+    private int _likelyBytes;
     private bool _taking;
     private Func<Exception>? _closed;
 
@@ -70,6 +71,8 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
                 (batch, _filling) = (_filling is { Count: > 0 } ? _filling : null, null);
             }
 
+            // The largest of the last few.
+            _likelyBytes = Math.Max(Math.Min(batch?.LengthBytes ?? 0, options.MaxBatchBytes), _likelyBytes - (_likelyBytes / 4));
             _taking = batch is not null;
             return _taking;
         }
@@ -177,7 +180,7 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
 
         if (_filling is null)
         {
-            _filling = new WalBatchBuffer(_nextLsn);
+            _filling = new WalBatchBuffer(_nextLsn, _likelyBytes);
             _fillingSince = options.LingerMs == 0 ? 0 : time.GetTimestamp();
         }
 

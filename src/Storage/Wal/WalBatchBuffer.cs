@@ -4,7 +4,9 @@ using Baton.Core.Wal;
 namespace Baton.Storage.Wal;
 
 /// <summary>A batch being filled, in memory from the pool. Everything that is in it becomes durable at once, so all appends share one task.</summary>
-internal sealed class WalBatchBuffer(long firstLsn) : IBufferWriter<byte>
+/// <param name="firstLsn">LSN of its first record.</param>
+/// <param name="likelyBytes">What it grows to at once, when it has to: each growth is a copy.</param>
+internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWriter<byte>
 {
     private const int FirstSizeBytes = 16 * 1024;
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(FirstSizeBytes);
@@ -94,7 +96,7 @@ internal sealed class WalBatchBuffer(long firstLsn) : IBufferWriter<byte>
             return;
         }
 
-        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(2 * _bytes.Length, LengthBytes + bytes));
+        var larger = ArrayPool<byte>.Shared.Rent(Math.Max(Math.Max(2 * _bytes.Length, likelyBytes), LengthBytes + bytes));
         _bytes.AsSpan(0, LengthBytes).CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_bytes);
         _bytes = larger;

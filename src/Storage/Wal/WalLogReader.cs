@@ -7,7 +7,12 @@ namespace Baton.Storage.Wal;
 internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rangeBytes = WalOptions.DefaultReadRangeBytes)
 {
     private const int MaxManifests = 4_096;
+
+    /// <summary>What all reads together fetch ahead, each its share: one alone is fast, and hundreds take no more memory for it.</summary>
+    private const int AheadBytes = 64 * 1024 * 1024;
+
     private readonly RecentlyUsed<WalManifest> _manifests = new(MaxManifests);
+    private int _reads;
 
     /// <summary>Where batches begin, as far as reads and appends have shown.</summary>
     public WalSegmentIndex Index { get; } = new();
@@ -65,6 +70,7 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
     {
         var next = fromLsn;
         var fresh = false;
+        var way = new Way(this);
         if (!_manifests.TryGet(channel, out var manifest))
         {
             (manifest, fresh) = (await RefreshAsync(channel, cancellationToken).ConfigureAwait(false), true);
@@ -81,7 +87,7 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
             WalDamagedException? missing = null;
             if (segment is not null)
             {
-                var batches = SegmentAsync(form, channel, segment, next, cancellationToken).GetAsyncEnumerator(cancellationToken);
+                var batches = SegmentAsync(form, channel, segment, next, way, cancellationToken).GetAsyncEnumerator(cancellationToken);
                 await using var closing = batches.ConfigureAwait(false);
                 (var batch, missing) = await NextAsync(batches).ConfigureAwait(false);
                 for (; batch is not null; (batch, missing) = await NextAsync(batches).ConfigureAwait(false))
@@ -117,22 +123,41 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
     /// <summary>The batches of <paramref name="segment"/> from the one that holds <paramref name="fromLsn"/>; for a sealed segment, through its end.</summary>
     /// <exception cref="WalDamagedException">One cannot be read, or a sealed segment ends too early.</exception>
     public IAsyncEnumerable<WalBatch> SegmentAsync(string channel, WalSegment segment, long fromLsn, CancellationToken cancellationToken) =>
-        SegmentAsync(WalBatchForm.Decoded, channel, segment, fromLsn, cancellationToken);
+        SegmentAsync(WalBatchForm.Decoded, channel, segment, fromLsn, new Way(this), cancellationToken);
 
-    private async IAsyncEnumerable<T> SegmentAsync<T>(WalBatchForm<T> form, string channel, WalSegment segment, long fromLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    private async IAsyncEnumerable<T> SegmentAsync<T>(
+        WalBatchForm<T> form,
+        string channel,
+        WalSegment segment,
+        long fromLsn,
+        Way way,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : class
     {
         var blob = segment.BlobName(channel);
-        var reader = new WalSegmentReader(storage, retry, channel, segment, Index.Find(blob, segment, fromLsn), rangeBytes);
-        await using var closing = reader.ConfigureAwait(false);
-        while (await reader.NextAsync(form, cancellationToken).ConfigureAwait(false) is { } batch)
+        var reader = new WalSegmentReader(storage, retry, channel, segment, Index.Find(blob, segment, fromLsn), rangeBytes)
         {
-            Index.Note(blob, reader.Place);
-            cancellationToken.ThrowIfCancellationRequested();
-            if (form.LastLsn(batch) >= fromLsn)
+            ShareBytes = way.ShareBytes,
+        };
+        Interlocked.Increment(ref _reads);
+        try
+        {
+            var offset = reader.Place.Offset;
+            while (await reader.NextAsync(form, cancellationToken).ConfigureAwait(false) is { } batch)
             {
-                yield return batch;
+                (way.Bytes, offset) = (way.Bytes + reader.Place.Offset - offset, reader.Place.Offset);
+                Index.Note(blob, reader.Place);
+                cancellationToken.ThrowIfCancellationRequested();
+                if (form.LastLsn(batch) >= fromLsn)
+                {
+                    yield return batch;
+                }
             }
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _reads);
+            await reader.DisposeAsync().ConfigureAwait(false);
         }
 
         if (segment.LastLsn is { } last && reader.Place.Lsn != last + 1)
@@ -200,5 +225,15 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
         }
 
         return read?.Manifest;
+    }
+
+    /// <summary>One read on its way through the segments. It may stop anywhere.</summary>
+    private sealed class Way(WalLogReader all)
+    {
+        /// <summary>What it has come through.</summary>
+        public long Bytes { get; set; }
+
+        /// <summary>What it may fetch ahead: no more than half of that, so that little is fetched in vain.</summary>
+        public int ShareBytes() => (int)Math.Min(AheadBytes / Volatile.Read(ref all._reads), Bytes / 2);
     }
 }

@@ -46,7 +46,10 @@ public sealed class WalOptions
     /// <summary>How long closing a writer waits for what is queued, in milliseconds. Then its end is left open: opening again shows it.</summary>
     public int CloseTimeoutMs { get; set; } = 5_000;
 
-    /// <summary>Bytes of the largest range that one call of a reader fetches; a reader holds twice as many at most, and only while it goes through a segment. Fewer: more calls. More: more memory, and more to fetch again when a call breaks.</summary>
+    /// <summary>
+    /// Bytes of the largest range that one call of a reader fetches; a reader holds four times as many at most, and only while it goes
+    /// through a segment. Fewer: more calls. More: more memory, and more to fetch again when a call breaks.
+    /// </summary>
     public int ReadRangeBytes { get; set; } = DefaultReadRangeBytes;
 
     /// <summary>How soon who follows a log looks again after something came, in milliseconds; doubles from there while nothing comes. A hint from the leader makes it look at once.</summary>

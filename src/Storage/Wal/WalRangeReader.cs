@@ -4,30 +4,46 @@ namespace Baton.Storage.Wal;
 
 /// <summary>A blob's bytes from one offset to where a look finds its end, fetched in ranges. One caller at a time.</summary>
 /// <remarks>
-/// Ranges grow fourfold from 64 KiB to a bound: a look at a tail costs little memory, a way through a whole segment few calls. Who needs a second full range in a row is on
-/// such a way: from then on the next range is fetched while this one is in use, one ahead and never more. A range that comes short is the end, whatever is appended
-/// behind it: whoever went on after a blob that grows as fast as it is read would never be through.
+/// Ranges grow fourfold from 64 KiB to a bound: a look at a tail costs little memory, a way through a whole segment few calls. Who needs a
+/// second full range in a row is on such a way: from then on the next is fetched while this one is in use. A range that comes short is the
+/// end, whatever is appended behind it: whoever went on after a blob that grows as fast as it is read would never be through.
 /// </remarks>
 /// <param name="blobs">Where the blob is.</param>
 /// <param name="blob">Its name.</param>
 /// <param name="offset">The first byte to read.</param>
-/// <param name="maxRangeBytes">Bytes of the largest range; twice as many are held at most.</param>
+/// <param name="maxRangeBytes">Bytes of the largest range.</param>
 /// <param name="endOffset">Where the blob ends for ever, if that is known: nothing is asked for behind it.</param>
-internal sealed class WalRangeReader(IAppendBlobs blobs, string blob, long offset, int maxRangeBytes = WalOptions.DefaultReadRangeBytes, long endOffset = long.MaxValue) : IAsyncDisposable
+/// <param name="shareBytes">
+/// For a reader that may stop anywhere: what it may fetch ahead now. Others read to the end, with one range ahead.
+/// </param>
+internal sealed class WalRangeReader(
+    IAppendBlobs blobs,
+    string blob,
+    long offset,
+    int maxRangeBytes = WalOptions.DefaultReadRangeBytes,
+    long endOffset = long.MaxValue,
+    Func<int>? shareBytes = null) : IAsyncDisposable
 {
     private const int FirstRangeBytes = 64 * 1024;
     private const int Growth = 4;
+
+    /// <summary>Ranges grow to this whatever the share: below it the call costs more than its bytes.</summary>
+    private const int WorthBytes = 1024 * 1024;
+
+    private const int MostAhead = 3;
+
     private readonly CancellationTokenSource _stop = new();
+    private readonly Queue<Fetch> _ahead = new();
     private int _rangeBytes = Math.Min(FirstRangeBytes, maxRangeBytes);
     private int _fullInARow;
     private long _next = offset;
-    private long _end = endOffset;
+    private bool _hasRead;
+    private bool _isThrough;
     private byte[]? _buffer;
     private ReadOnlyMemory<byte> _left;
-    private Fetch? _ahead;
 
-    /// <summary>Asks for the first range before it is needed. A failure shows when it is.</summary>
-    public void BeginAhead() => _ahead = Begin(_stop.Token);
+    /// <summary>Asks for the next range before it is needed. A failure shows when it is.</summary>
+    public void BeginAhead() => _ahead.Enqueue(Begin(_rangeBytes, _stop.Token));
 
     /// <summary>Fills <paramref name="target"/> as far as the blob goes; returns how many bytes there were. After a failure it cannot be used any more, only disposed of.</summary>
     /// <exception cref="WalStorageUncertainException">A range did not come; one that was fetched ahead says so here, where it is needed.</exception>
@@ -36,7 +52,7 @@ internal sealed class WalRangeReader(IAppendBlobs blobs, string blob, long offse
         var filled = 0;
         while (filled < target.Length)
         {
-            if (_left.IsEmpty && !await FillAsync(cancellationToken).ConfigureAwait(false))
+            if (_left.IsEmpty && !await FillAsync(target.Length - filled, cancellationToken).ConfigureAwait(false))
             {
                 break;
             }
@@ -54,9 +70,8 @@ internal sealed class WalRangeReader(IAppendBlobs blobs, string blob, long offse
     public async ValueTask DisposeAsync()
     {
         Release();
-        if (_ahead is { } ahead)
+        while (_ahead.TryDequeue(out var ahead))
         {
-            _ahead = null;
             await _stop.CancelAsync().ConfigureAwait(false);
 
             // Nobody needs these bytes any more, so nobody needs to know why they did not come.
@@ -70,15 +85,23 @@ internal sealed class WalRangeReader(IAppendBlobs blobs, string blob, long offse
         _stop.Dispose();
     }
 
-    private async ValueTask<bool> FillAsync(CancellationToken cancellationToken)
+    private async ValueTask<bool> FillAsync(int neededBytes, CancellationToken cancellationToken)
     {
         Release();
-        var fetch = _ahead ?? Begin(cancellationToken);
-        if (_ahead is not null)
+        if (_isThrough)
+        {
+            return false;
+        }
+
+        if (_ahead.TryPeek(out var fetch))
         {
             await ((Task)fetch.Read).WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancellationToken.ThrowIfCancellationRequested();
-            _ahead = null;
+            _ahead.Dequeue();
+        }
+        else
+        {
+            fetch = Begin(_hasRead ? Math.Clamp(neededBytes, _rangeBytes, maxRangeBytes) : _rangeBytes, cancellationToken);
         }
 
         // The buffer of a call that fails goes to the collector: its last bytes may still be on their way into it.
@@ -92,36 +115,39 @@ internal sealed class WalRangeReader(IAppendBlobs blobs, string blob, long offse
             (_buffer, _left) = (fetch.Buffer, fetch.Buffer.AsMemory(0, read));
         }
 
-        _next += read;
-        if (read < fetch.AskedBytes)
+        _isThrough = read < fetch.AskedBytes;
+        _hasRead = true;
+        if (!_isThrough)
         {
-            _end = _next;
+            Pace();
         }
 
-        Pace();
         return read > 0;
     }
 
     private void Pace()
     {
-        if (_next >= _end)
-        {
-            return;
-        }
+        var room = shareBytes?.Invoke() ?? maxRangeBytes;
 
-        _fullInARow++;
-        _rangeBytes = (int)Math.Min((long)Growth * _rangeBytes, maxRangeBytes);
-        if (_fullInARow > 1)
+        // The pool's buffers are powers of two.
+        var most = Math.Min(maxRangeBytes, room >= maxRangeBytes ? room : 1 << int.Log2(Math.Max(room, WorthBytes)));
+        _rangeBytes = Math.Min(Growth * _rangeBytes, most);
+
+        // Of a blob that may grow, one at a time: a later range could find its end, and an earlier one then half of a new batch.
+        var ahead = Math.Min(Math.Min(_fullInARow++, room / _rangeBytes), endOffset == long.MaxValue ? 1 : MostAhead);
+        while (_ahead.Count < ahead && _next < endOffset)
         {
-            _ahead = Begin(_stop.Token);
+            BeginAhead();
         }
     }
 
-    private Fetch Begin(CancellationToken cancellationToken)
+    private Fetch Begin(int bytes, CancellationToken cancellationToken)
     {
-        var asked = (int)Math.Clamp(_end - _next, 0, _rangeBytes);
+        var asked = (int)Math.Clamp(endOffset - _next, 0, bytes);
         var buffer = ArrayPool<byte>.Shared.Rent(asked);
-        return new Fetch(buffer, asked, asked == 0 ? Task.FromResult(0) : blobs.ReadAsync(blob, _next, buffer.AsMemory(0, asked), cancellationToken));
+        var read = asked == 0 ? Task.FromResult(0) : blobs.ReadAsync(blob, _next, buffer.AsMemory(0, asked), cancellationToken);
+        _next += asked;
+        return new Fetch(buffer, asked, read);
     }
 
     private void Release()

@@ -28,6 +28,9 @@ internal sealed class WalSegmentReader : IAsyncDisposable
         Place = start;
     }
 
+    /// <summary>What it may fetch ahead, where it may be stopped anywhere: see <see cref="WalRangeReader"/>.</summary>
+    public Func<int>? ShareBytes { get; init; }
+
     /// <summary>The next batch's LSN and offset; offset 0 is before the header.</summary>
     public WalSegmentPlace Place { get; private set; }
 
@@ -76,7 +79,8 @@ internal sealed class WalSegmentReader : IAsyncDisposable
         _bytes.BeginAhead();
     }
 
-    private WalRangeReader Bytes() => new(_storage.Segments, _blob, Place.Offset, _rangeBytes, _segment.LengthBytes ?? long.MaxValue);
+    private WalRangeReader Bytes() =>
+        new(_storage.Segments, _blob, Place.Offset, _rangeBytes, _segment.LengthBytes ?? long.MaxValue, ShareBytes);
 
     private async Task<T?> ReadNextAsync<T>(WalBatchForm<T> form, CancellationToken cancellationToken)
         where T : class

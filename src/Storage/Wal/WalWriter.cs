@@ -33,6 +33,9 @@ public sealed record WalEnd(WalEndReason Reason, Exception? Cause);
 /// </remarks>
 public sealed partial class WalWriter : IAsyncDisposable
 {
+    /// <summary>So much gains nothing by company: the storage would only stand idle meanwhile.</summary>
+    private const int WorthACallBytes = 512 * 1024;
+
     private readonly TaskCompletionSource<WalEnd> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stop = new();
     private readonly WalFence _fence;
@@ -207,8 +210,13 @@ public sealed partial class WalWriter : IAsyncDisposable
             {
                 await WriteAsync(batch).ConfigureAwait(false);
 
-                // What the processor has to do first: the answers to these appends, and requests that have arrived. Where it is what everybody waits for, more of them share the next call.
-                await Task.Yield();
+                // What the processor has to do first: the answers to these appends, and requests that have arrived. Where it is what
+                // everybody waits for, more of them share the next call.
+                if (_queue.WaitingBytes < WorthACallBytes)
+                {
+                    await Task.Yield();
+                }
+
                 await LingerAsync().ConfigureAwait(false);
             }
 
