@@ -13,6 +13,12 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     public const string MediaType = "application/vnd.kafka.recordbatch";
 
     /// <summary>
+    /// Batches of one producer that a leader knows again when they are repeated, and so the most that may be under way. Kafka has five.
+    /// With ten of a megabyte, a whole block of the log waits while another is being written.
+    /// </summary>
+    public const int MostUnderWay = 10;
+
+    /// <summary>
     /// How long a leader lets a batch that is ahead wait for the one before it: the error that it would get at once ends its producer.
     /// </summary>
     public static readonly TimeSpan SequenceWait = TimeSpan.FromSeconds(2);

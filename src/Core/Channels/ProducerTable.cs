@@ -62,13 +62,15 @@ internal sealed class ProducerTable(int producers, int sequences)
             return null;
         }
 
-        // Which side of the next one it is on, in numbers that begin again: the nearer one.
-        var ahead = (stamp.FirstSequence - next) & int.MaxValue;
-        return stamp.Epoch == epoch && ahead > int.MaxValue / 2
+        // What comes before the first batch that is known of a producer may never have been written: it must not be told that it was.
+        var writes = node.Value.Writes;
+        var isBeforeAll = writes.Count < KafkaBatch.MostUnderWay && writes[0].Sequence >> SequenceBits == epoch
+            && IsBefore(stamp.FirstSequence, writes[0].Sequence);
+        return stamp.Epoch == epoch && IsBefore(stamp.FirstSequence, next) && !isBeforeAll
             ? new ApiError(
                 ApiErrorCode.DuplicateSequence,
                 $"producer {stamp.ProducerId}: sequences {stamp.FirstSequence} to {stamp.FirstSequence + (long)count - 1} were written, "
-                    + $"and are not among the {sequences} batches remembered")
+                    + $"and are not among the {KafkaBatch.MostUnderWay} batches remembered")
             : new ApiError(
                 ApiErrorCode.OutOfOrderSequence,
                 $"producer {stamp.ProducerId}: sequence {stamp.FirstSequence} does not follow the last one; the next is {next}");
@@ -106,7 +108,7 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
 
         _oldestFirst.AddLast(node);
-        node.Value.Add(record, lsn, sequences);
+        node.Value.Add(record, lsn, record.Type == WalRecordType.KafkaBatch ? KafkaBatch.MostUnderWay : sequences);
         while (_byId.Count > producers)
         {
             _byId.Remove(_oldestFirst.First!.Value.Id);
@@ -158,6 +160,9 @@ internal sealed class ProducerTable(int producers, int sequences)
 
         return table;
     }
+
+    // Which side of another it is on, in numbers that begin again: the nearer one.
+    private static bool IsBefore(long sequence, long other) => ((sequence - other) & int.MaxValue) > int.MaxValue / 2;
 
     private sealed record Write(long Sequence, WriteAnswer Answer);
 

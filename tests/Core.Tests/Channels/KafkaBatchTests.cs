@@ -25,13 +25,21 @@ public sealed class KafkaBatchTests
     }
 
     [Fact]
-    public void A_repeat_of_one_of_the_last_five_gets_its_first_answer_and_an_older_one_is_told_so()
+    public void A_repeat_of_one_of_the_last_ten_gets_its_first_answer_and_an_older_one_is_told_so()
     {
-        var answers = Enumerable.Range(0, 6).Select(i => _channel.Append(Batch(10, sequence: i * 10)).Answer!).ToArray();
+        var answers = Enumerable.Range(0, 11).Select(i => _channel.Append(Batch(10, sequence: i * 10)).Answer!).ToArray();
 
-        Assert.Equal(answers[1..], Enumerable.Range(1, 5).Select(i => _channel.Append(Batch(10, sequence: i * 10)).Answer!));
+        Assert.Equal(answers[1..], Enumerable.Range(1, 10).Select(i => _channel.Append(Batch(10, sequence: i * 10)).Answer!));
         Assert.Equal(ApiErrorCode.DuplicateSequence, _channel.Append(Batch(10, sequence: 0)).Error!.Code);
-        Assert.Equal(60, _channel.Machine.LastLsn);
+        Assert.Equal(110, _channel.Machine.LastLsn);
+    }
+
+    [Fact]
+    public void A_batch_that_was_overtaken_before_its_producer_was_known_is_not_told_that_it_was_written()
+    {
+        _channel.Append(Batch(2, sequence: 3));
+
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, _channel.Append(Batch(3, sequence: 0)).Error!.Code);
     }
 
     [Fact]

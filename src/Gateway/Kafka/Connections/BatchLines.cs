@@ -9,8 +9,7 @@ namespace Baton.Gateway.Kafka.Connections;
 /// </summary>
 internal sealed class BatchLines
 {
-    /// <summary>Batches of one producer that a leader knows again when they are repeated, and so the most that may be under way.</summary>
-    private const int AtOnce = 5;
+    private const int AtOnce = KafkaBatch.MostUnderWay;
 
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, int Partition), Line> _lines = [];
@@ -40,7 +39,20 @@ internal sealed class BatchLines
             line.IsBroken = true;
             if (_lines.GetValueOrDefault(line.Key) == line)
             {
-                _lines[line.Key] = new Line(line.Key, line.Last == left ? KnownAsync(left) : line.Last);
+                _ = ForgetAsync(_lines[line.Key] = new Line(line.Key, line.Last == left ? KnownAsync(left) : line.Last));
+            }
+        }
+    }
+
+    // A client may name any number of partitions that are not there.
+    private async Task ForgetAsync(Line line)
+    {
+        await line.Last;
+        lock (_lock)
+        {
+            if (line.IsUnused)
+            {
+                _lines.Remove(line.Key);
             }
         }
     }
@@ -105,13 +117,15 @@ internal sealed class BatchLines
     {
         private readonly Task?[] _latest = new Task?[AtOnce];
         private volatile bool _isBroken;
-        private int _entered;
+        private long _entered;
         private int _sequence;
         private Task? _first;
 
         public (string Topic, int Partition) Key => key;
 
         public long ProducerId { get; } = NewProducerId();
+
+        public bool IsUnused => _first is null;
 
         public bool IsBroken
         {
