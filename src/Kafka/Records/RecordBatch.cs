@@ -64,8 +64,8 @@ public readonly struct RecordBatch
     private int Attributes => BinaryPrimitives.ReadInt16BigEndian(Bytes.Span[21..]);
 
     /// <summary>
-    /// The batch that a producer sent: whole, alone, undamaged, and one that a log may take. It is not unpacked, so that nothing is known
-    /// of its records.
+    /// The batch that a producer sent: whole, alone, undamaged, and one that a log may take. Its records are checked unless they are
+    /// packed: nothing is unpacked for that.
     /// </summary>
     /// <exception cref="KafkaFormatException">What is wrong, with the error that the producer is to get.</exception>
     public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes)
@@ -76,13 +76,14 @@ public readonly struct RecordBatch
             : checksum != Crc32C.Compute(batch.Bytes.Span[ChecksummedFrom..]) ? throw Corrupt("its checksum is another")
             : batch.IsControl ? throw Invalid("it is a control batch, which only a server writes")
             : batch.IsTransactional ? throw Invalid("it is of a transaction, which Kafka clients cannot have here")
-            : batch.Count < 1 || batch.Count > batch.Bytes.Length - HeaderBytes && batch.Compression == Compression.None
-                || batch.LastOffsetDelta != batch.Count - 1
-                    ? throw Invalid($"it has {batch.Count} records up to offset {batch.LastOffsetDelta}")
+            : batch.Count < 1 || batch.LastOffsetDelta != batch.Count - 1
+                ? throw Invalid($"it has {batch.Count} records up to offset {batch.LastOffsetDelta}")
             : batch.Compression > Compression.Zstd ? throw new KafkaFormatException(
                 KafkaError.UnsupportedCompressionType, $"compression {(int)batch.Compression} is not known here")
             : batch.ProducerId >= 0 && (batch.ProducerEpoch < 0 || batch.FirstSequence < 0)
                 ? throw Invalid("its producer gives no sequence")
+            : batch.Compression == Compression.None && !RecordCheck.AreWhole(batch.Bytes.Span[HeaderBytes..], batch.Count)
+                ? throw Invalid($"its bytes are not {batch.Count} records, numbered from 0")
             : batch;
     }
 

@@ -41,23 +41,32 @@ internal sealed class WireReader(ReadOnlyMemory<byte> bytes, KafkaError error)
     /// <summary>A number in groups of seven bits, the lowest first.</summary>
     public ulong Varint()
     {
-        var value = 0UL;
-        var left = _left.Span;
-        for (var i = 0; i < left.Length && i < 10; i++)
+        var taken = ReadVarint(_left.Span, out var value);
+        _left = taken > 0 ? _left[taken..] : throw Wrong("a number does not end");
+        return value;
+    }
+
+    /// <summary>The same for numbers that may be negative.</summary>
+    public long ZigZag() => Signed(Varint());
+
+    /// <summary>How many bytes the number takes with which <paramref name="bytes"/> begin; 0 where it does not end.</summary>
+    public static int ReadVarint(ReadOnlySpan<byte> bytes, out ulong value)
+    {
+        value = 0;
+        for (var i = 0; i < bytes.Length && i < 10; i++)
         {
-            value |= (ulong)(left[i] & 0x7F) << (7 * i);
-            if (left[i] < 0x80)
+            value |= (ulong)(bytes[i] & 0x7F) << (7 * i);
+            if (bytes[i] < 0x80)
             {
-                _left = _left[(i + 1)..];
-                return value;
+                return i + 1;
             }
         }
 
-        throw Wrong("a number does not end");
+        return 0;
     }
 
-    /// <summary>The same for numbers that may be negative: 0, −1, 1, −2 are 0, 1, 2, 3.</summary>
-    public long ZigZag() => (long)Varint() is var value ? (long)((ulong)value >> 1) ^ -(value & 1) : 0;
+    /// <summary>0, 1, 2, 3 stand for 0, −1, 1, −2.</summary>
+    public static long Signed(ulong value) => (long)(value >> 1) ^ -(long)(value & 1);
 
     public string Text(ReadOnlyMemory<byte> text)
     {

@@ -7,7 +7,7 @@ namespace Baton.Node.Kafka;
 /// <summary>A record batch of a Kafka client as the body of an append, as the gateway passes it on.</summary>
 internal static class KafkaBodies
 {
-    /// <summary>The append of a body that is one batch. Its records are not looked at.</summary>
+    /// <summary>The append of a body that is one batch.</summary>
     /// <param name="body">The body.</param>
     /// <param name="header">The sender's stamp, for a batch that has none of its own.</param>
     /// <exception cref="ApiException">400 where it is none that may be taken.</exception>

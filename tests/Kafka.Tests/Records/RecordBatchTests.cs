@@ -90,6 +90,9 @@ public sealed class RecordBatchTests
     [InlineData(KafkaError.InvalidRecord, 60, 0)]
     [InlineData(KafkaError.InvalidRecord, 57, 0x80)]
     [InlineData(KafkaError.InvalidRecord, 43, 0)]
+    [InlineData(KafkaError.InvalidRecord, 61, 0x7E)]
+    [InlineData(KafkaError.InvalidRecord, 65, 2)]
+    [InlineData(KafkaError.InvalidRecord, 66, 0x7E)]
     public void A_batch_that_a_log_must_not_take_is_refused_with_the_error_for_it(KafkaError error, int at, byte value)
     {
         var (_, _, bytes) = GoldenBytes.Read(GoldenBytes.BatchFiles).First();
