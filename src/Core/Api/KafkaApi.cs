@@ -7,7 +7,7 @@ namespace Baton.Core.Api;
 /// </summary>
 /// <param name="Channels">The channels, all led by the node that is asked: 1 to <see cref="MaxChannels"/>.</param>
 /// <param name="WaitMs">How long to wait for something to show.</param>
-/// <param name="MinBytes">The answer comes when there are so many.</param>
+/// <param name="MinBytes">The answer comes when there are so many, or a channel has more than fits.</param>
 /// <param name="MaxBytes">Bytes of the answer, but for one batch that is larger.</param>
 /// <param name="Isolation">What is visible.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
@@ -41,8 +41,9 @@ public sealed record FetchHead(IReadOnlyList<FetchedChannel> Channels);
 /// <param name="EndLsn">Behind the last message.</param>
 /// <param name="StableLsn">Behind the last message that readers of what is committed are shown.</param>
 /// <param name="Bytes">How many bytes of the answer are its batches.</param>
+/// <param name="HasMore">There are messages behind those, for which the answer had no room.</param>
 public sealed record FetchedChannel(
-    string Channel, ApiErrorCode? Error, long FirstLsn = 0, long EndLsn = 0, long StableLsn = 0, int Bytes = 0);
+    string Channel, ApiErrorCode? Error, long FirstLsn = 0, long EndLsn = 0, long StableLsn = 0, int Bytes = 0, bool HasMore = false);
 
 /// <summary><c>POST /channels/offsets</c>: where messages of a time begin.</summary>
 /// <param name="Channels">The channels, as many as of a <see cref="FetchRequest"/>.</param>

@@ -11,5 +11,14 @@ internal sealed class DurableProgress
     /// <summary>Something moved.</summary>
     public void Pulse() => Interlocked.Exchange(ref _moved, New()).TrySetResult();
 
+    /// <summary>Raises a position that several note, in any order.</summary>
+    public static void Raise(ref long value, long to)
+    {
+        for (var seen = Volatile.Read(ref value); seen < to;)
+        {
+            seen = Interlocked.CompareExchange(ref value, to, seen) is var now && now == seen ? to : now;
+        }
+    }
+
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

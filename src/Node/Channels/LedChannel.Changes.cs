@@ -42,6 +42,37 @@ internal sealed partial class LedChannel
         };
     }
 
+    /// <summary>A batch that has overtaken the one before it waits for that.</summary>
+    private async Task<AppendResponse> AppendKafkaAsync(AppendRequest request)
+    {
+        var started = _around.Time.GetTimestamp();
+        while (true)
+        {
+            var taken = _batchTaken.Moved;
+            try
+            {
+                return Written(await WriteAsync(Prepare));
+            }
+            catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence
+                && KafkaBatch.SequenceWait - _around.Time.GetElapsedTime(started) is { Ticks: > 0 } left)
+            {
+                await taken.WaitAsync(left, _around.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+
+        Prepared<WriteAnswer> Prepare(Moment now)
+        {
+            var prepared = _machine.PrepareAppend(request, now);
+            if (prepared.Error is null)
+            {
+                // Who is woken has the channel's turn after this one.
+                _batchTaken.Pulse();
+            }
+
+            return prepared;
+        }
+    }
+
     /// <summary>
     /// What a client asks for, unless the cluster's standing keeps clients out; then repeats too, so that none is told that its write is safe. What is heard later counts
     /// from the next change on: one that is decided already goes on.
@@ -120,7 +151,7 @@ internal sealed partial class LedChannel
         }
 
         Apply(append, prepared.Records);
-        _tail = WhenDurableAsync(append, (_machine.LastConfirmedLsn, _ends.All, _ends.Committed), _metadata?.Head, started);
+        _tail = WhenDurableAsync(append, _machine.LastConfirmedLsn, Kafka.Applied, _metadata?.Head, started);
         return _tail;
     }
 
@@ -155,7 +186,7 @@ internal sealed partial class LedChannel
                 _metadata?.Apply(lsn, record);
                 Cdc.Applied(lsn, record);
                 WatchExpiry(record);
-                _ends.Apply(lsn, record, _machine);
+                Kafka.Apply(lsn, record, _machine);
                 if (_sizes.Count > MaxSizesKept)
                 {
                     _sizes.Keep([.. _machine.OpenTransactions.Select(t => t.TxnId)]);
@@ -200,7 +231,7 @@ internal sealed partial class LedChannel
     }
 
     private async Task WhenDurableAsync(
-        WalAppend append, (long ConfirmedLsn, long Shown, long Committed) ends, MetadataState? metadata, long started)
+        WalAppend append, long confirmedLsn, (long All, long Committed) kafkaEnds, MetadataState? metadata, long started)
     {
         await append.Durable;
         if (metadata is not null)
@@ -215,9 +246,8 @@ internal sealed partial class LedChannel
             TraceFirst(_around.Time.GetElapsedTime(started));
         }
 
-        Raise(ref _confirmedLsn, ends.ConfirmedLsn);
-        Raise(ref _lastShown, ends.Shown);
-        Raise(ref _lastCommitted, ends.Committed);
+        DurableProgress.Raise(ref _confirmedLsn, confirmedLsn);
+        Kafka.Durable(kafkaEnds);
         _progress.Pulse();
     }
 
@@ -256,14 +286,6 @@ internal sealed partial class LedChannel
             WalEndReason.Fenced => LeadershipEnd.Fenced,
             _ => LeadershipEnd.Faulted,
         });
-    }
-
-    private static void Raise(ref long value, long to)
-    {
-        for (var seen = Volatile.Read(ref value); seen < to;)
-        {
-            seen = Interlocked.CompareExchange(ref value, to, seen) is var now && now == seen ? to : now;
-        }
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} (term {Term}) took a replicate configuration by broadcast {BroadcastId}: forceUpdate={forceUpdate} ignored={Ignored}; role {Role}, {RolledBack} transactions rolled back")]

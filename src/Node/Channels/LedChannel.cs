@@ -5,6 +5,7 @@ using Baton.Core.Replication;
 using Baton.Edge.Telemetry;
 using Baton.Node.Broadcasts;
 using Baton.Node.Cdc;
+using Baton.Node.Kafka;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Replicas.Feed;
@@ -52,6 +53,9 @@ internal sealed partial class LedChannel : IAsyncDisposable
     private readonly ChannelSurroundings _around;
     private readonly SemaphoreSlim _exclusive = new(1, 1);
     private readonly DurableProgress _progress = new();
+
+    /// <summary>A stamped batch of Kafka's was taken, and is not yet durable: one that has overtaken it may now share its write.</summary>
+    private readonly DurableProgress _batchTaken = new();
     private readonly LongPoll _readers;
     private readonly RecentBatches _recent;
     private readonly TaskCompletionSource<LeadershipEnd> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -71,6 +75,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _feed = new LeaderFeed(writer.LastDurableLsn, _recent);
         _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log);
         _expiry = new ExpiryWatch(EndExpiredAsync, around.Time);
+        Kafka = new KafkaLog(this, writer, store, RecordsAsync, around);
         Cdc = new ChannelCdc(
             new CdcSource(
                 machine.ClusterId,
@@ -93,6 +98,12 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
     /// <summary>What sends its records to other clusters.</summary>
     public ChannelCdc Cdc { get; }
+
+    /// <summary>What Kafka's clients read of it.</summary>
+    public KafkaLog Kafka { get; }
+
+    /// <summary>Completes at the next change of what can be read.</summary>
+    public Task Moved => _progress.Moved;
 
     /// <summary>The cluster's role in replication, as this log has it.</summary>
     public ClusterRole Role => _machine.Role;
@@ -220,8 +231,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
             _acks.Add(ack);
         }
 
-        _ends = recovery.Ends;
-        (_lastShown, _lastCommitted) = (_ends.All, _ends.Committed);
+        Kafka.Begin(recovery.Ends);
         _metadata?.Durable(_metadata.Head);
         _recent.Begin(recovery.Last);
         _ = ForgetRecoveredAsync();
@@ -277,11 +287,12 @@ internal sealed partial class LedChannel : IAsyncDisposable
             _metadata?.End();
             Cdc.Stop();
             _progress.Pulse();
+            _batchTaken.Pulse();
             _feed.End();
         }
     }
 
-    private void ThrowIfEnded()
+    public void ThrowIfEnded()
     {
         if (Ended)
         {
@@ -290,5 +301,5 @@ internal sealed partial class LedChannel : IAsyncDisposable
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} could not be read from LSN {FromLsn}")]
-    private static partial void LogReadFailed(ILogger log, Exception exception, string channel, long fromLsn);
+    public static partial void LogReadFailed(ILogger log, Exception exception, string channel, long fromLsn);
 }

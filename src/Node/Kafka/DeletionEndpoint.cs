@@ -33,7 +33,7 @@ internal static class DeletionEndpoint
         {
             var led = channels.Led(channel);
             return await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct)
-                ? Results.Json(await led.DeleteMessagesAsync(before, ct), BatonJson.Options)
+                ? Results.Json(await led.Kafka.DeleteMessagesAsync(before, ct), BatonJson.Options)
                 : throw new ApiException(ApiErrorCode.NotFound, $"no topic has a partition on channel {channel}: its messages stay");
         });
     }

@@ -1,7 +1,4 @@
-using System.Buffers.Binary;
-using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Node.Access;
 using Baton.Node.Answers;
@@ -16,9 +13,6 @@ namespace Baton.Node.Kafka;
 /// </summary>
 internal static class FetchEndpoints
 {
-    /// <summary>Bytes of one answer, but for one batch that is larger.</summary>
-    private const int MaxBytes = 64 * 1024 * 1024;
-
     public static void MapFetch(this IEndpointRouteBuilder routes)
     {
         routes.MapPost("/channels/fetch", FetchAsync).Takes(Caller.Client);
@@ -37,89 +31,8 @@ internal static class FetchEndpoints
         }
 
         using var place = request.WaitMs > 0 ? readers.Enter() : null;
-        return await drain.AnswerAsync(context, async ct => await WaitAsync(request, channels, time, ct));
-    }
-
-    /// <summary>Reads until there is enough, something is wrong, or the time is over.</summary>
-    private static async Task<FetchAnswer> WaitAsync(FetchRequest request, ChannelTable channels, TimeProvider time, CancellationToken ct)
-    {
-        var started = time.GetTimestamp();
-        while (true)
-        {
-            // Before the look: a move in between is then not missed.
-            var led = request.Channels!.Select(c => Led(channels, c.Channel, c.Term)).ToArray();
-            var moved = led.OfType<LedChannel>().Select(l => l.Moved).ToArray();
-            var answer = await LookAsync(request, led, ct);
-            var left = TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(started);
-            if (answer.Bytes >= Math.Max(1, request.MinBytes) || answer.HasError || left <= TimeSpan.Zero || moved.Length == 0)
-            {
-                return answer;
-            }
-
-            using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            await Task.WhenAny([.. moved, Task.Delay(left, time, over.Token)]);
-            await over.CancelAsync();
-            ct.ThrowIfCancellationRequested();
-        }
-    }
-
-    private static async Task<FetchAnswer> LookAsync(FetchRequest request, LedChannel?[] led, CancellationToken ct)
-    {
-        var found = new List<FetchedChannel>(led.Length);
-        var pieces = new List<ReadOnlyMemory<byte>>();
-        var left = Math.Clamp(request.MaxBytes, 0, MaxBytes);
-        for (var i = 0; i < led.Length; i++)
-        {
-            var wanted = request.Channels![i];
-            var (channel, batches) = await ReadAsync(
-                led[i], wanted, Math.Min(wanted.MaxBytes, left), pieces.Count == 0, request.Isolation, ct);
-            found.Add(channel);
-            pieces.AddRange(batches);
-            left = Math.Max(0, left - channel.Bytes);
-        }
-
-        return new FetchAnswer(found, pieces);
-    }
-
-    /// <summary>
-    /// One channel. The first that has something gives a whole batch, however little was asked for: else a client could never go on behind
-    /// a large one.
-    /// </summary>
-    private static async Task<(FetchedChannel Channel, IReadOnlyList<ReadOnlyMemory<byte>> Batches)> ReadAsync(
-        LedChannel? led, ChannelToFetch wanted, int maxBytes, bool isFirst, Isolation isolation, CancellationToken ct)
-    {
-        if (led is null)
-        {
-            return (new FetchedChannel(wanted.Channel, ApiErrorCode.NotLeader), []);
-        }
-
-        try
-        {
-            var read = await led.FetchAsync(wanted.FromLsn, isFirst ? Math.Max(1, maxBytes) : maxBytes, isolation, ct);
-            var bytes = read.Batches.Sum(b => b.Length);
-            return !isFirst && bytes > maxBytes
-                ? (new FetchedChannel(wanted.Channel, null, read.FirstLsn, read.EndLsn, read.StableLsn), [])
-                : (new FetchedChannel(wanted.Channel, null, read.FirstLsn, read.EndLsn, read.StableLsn, bytes), read.Batches);
-        }
-        catch (ApiException e) when (
-            e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable)
-        {
-            var ends = e.Error.Code == ApiErrorCode.RangeNotSatisfiable ? await EndsAsync(led, isolation, ct) : null;
-            return (new FetchedChannel(wanted.Channel, e.Error.Code, ends?.FirstLsn ?? 0, ends?.EndLsn ?? 0, ends?.StableLsn ?? 0), []);
-        }
-    }
-
-    private static async Task<KafkaRead?> EndsAsync(LedChannel led, Isolation isolation, CancellationToken ct)
-    {
-        try
-        {
-            return await led.FetchAsync(led.LastDurableLsn + 1, maxBytes: 0, isolation, ct);
-        }
-        catch (ApiException)
-        {
-            // It was trimmed or lost in this moment: the next request says so.
-            return null;
-        }
+        var fetch = new Fetch(request, (channel, term) => Led(channels, channel, term));
+        return await drain.AnswerAsync(context, async ct => await fetch.RunAsync(time, ct));
     }
 
     private static async Task<IResult> OffsetsAsync(HttpContext context, ChannelTable channels, Drain drain)
@@ -149,24 +62,15 @@ internal static class FetchEndpoints
                 return new FoundOffset(wanted.Channel, ApiErrorCode.NotLeader);
             }
 
-            var ends = await led.FetchAsync(led.LastDurableLsn + 1, maxBytes: 0, isolation, ct);
-            var end = isolation == Isolation.All ? ends.EndLsn : ends.StableLsn;
-            switch (wanted.Timestamp)
+            var ends = await led.Kafka.EndsAsync(ct);
+            var found = wanted.Timestamp switch
             {
-                case Latest:
-                    return new FoundOffset(wanted.Channel, null, end, -1);
-                case Earliest:
-                    return new FoundOffset(wanted.Channel, null, ends.FirstLsn, -1);
-                case HighestTime:
-                    // Times rise with the log but for producers whose clocks differ: the last message stands for it.
-                    return end > ends.FirstLsn
-                        ? new FoundOffset(wanted.Channel, null, end - 1, -1)
-                        : new FoundOffset(wanted.Channel, null);
-                default:
-                    return await led.FirstAtAsync(wanted.Timestamp, isolation, ct) is var (lsn, at)
-                        ? new FoundOffset(wanted.Channel, null, lsn, at)
-                        : new FoundOffset(wanted.Channel, null);
-            }
+                Latest => (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn, -1),
+                Earliest => (ends.FirstLsn, -1),
+                HighestTime => await led.Kafka.LatestAsync(isolation, ct),
+                _ => await led.Kafka.FirstAtAsync(wanted.Timestamp, isolation, ct),
+            };
+            return found is var (lsn, at) ? new FoundOffset(wanted.Channel, null, lsn, at) : new FoundOffset(wanted.Channel, null);
         }
         catch (ApiException e) when (
             e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable)
@@ -183,26 +87,6 @@ internal static class FetchEndpoints
         if (count is < 1 or > FetchRequest.MaxChannels)
         {
             throw new ApiException(ApiErrorCode.InvalidArgument, $"channels must be a list of 1 to {FetchRequest.MaxChannels}");
-        }
-    }
-
-    /// <summary>The answer: a length, as much JSON, and the batches of all channels behind it.</summary>
-    private sealed class FetchAnswer(IReadOnlyList<FetchedChannel> channels, IReadOnlyList<ReadOnlyMemory<byte>> pieces) : IResult
-    {
-        public int Bytes { get; } = channels.Sum(c => c.Bytes);
-
-        public bool HasError { get; } = channels.Any(c => c.Error is not null);
-
-        public async Task ExecuteAsync(HttpContext httpContext)
-        {
-            var head = JsonSerializer.SerializeToUtf8Bytes(new FetchHead(channels), BatonJson.Options);
-            var length = new byte[sizeof(int)];
-            BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
-            httpContext.Response.ContentType = "application/octet-stream";
-            httpContext.Response.ContentLength = length.Length + head.Length + Bytes;
-            var ct = httpContext.RequestAborted;
-            await httpContext.Response.StartAsync(ct);
-            await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], ct);
         }
     }
 }

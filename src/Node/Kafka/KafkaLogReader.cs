@@ -1,4 +1,3 @@
-using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Core.Wal;
@@ -18,64 +17,39 @@ namespace Baton.Node.Kafka;
 /// <param name="isolation">Whether messages of transactions are shown that were not committed.</param>
 internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolation)
 {
-    /// <summary>Messages of the HTTP API that are put into one batch.</summary>
-    private const int MaxRun = 1_000;
     private const int FirstLookBack = 64;
     private const int Growth = 8;
 
     private readonly TransactionOutcomes _outcomes = new(log, through);
 
+    /// <summary>When a record was appended, in Unix milliseconds.</summary>
+    public static long TimeOf(WalEntry entry) => TimeTicks.ToInstant(entry.Record.TimeTick).ToUnixTimeMilliseconds();
+
+    /// <summary>The highest time of its messages.</summary>
+    public static long HighestTimeOf(WalEntry entry) =>
+        entry.Record.Type == WalRecordType.KafkaBatch ? RecordBatch.First(entry.Record.Payload).MaxTimestamp : TimeOf(entry);
+
     /// <summary>
-    /// Batches from the one that holds <paramref name="fromLsn"/> on, up to <paramref name="endLsn"/>: the first whole, however large, and
-    /// as many more as <paramref name="maxBytes"/> has room for.
+    /// Fills <paramref name="batches"/> from the record that holds <paramref name="fromLsn"/> on, up to <paramref name="endLsn"/>.
     /// </summary>
-    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> ReadAsync(long fromLsn, long endLsn, int maxBytes, CancellationToken ct)
+    /// <returns>The LSN to go on from.</returns>
+    public async Task<long> ReadAsync(long fromLsn, long endLsn, FetchedBatches batches, CancellationToken ct)
     {
-        var answer = new Pieces(maxBytes);
-        var run = new List<KafkaRecord>();
-        var runBytes = 0;
         await foreach (var entry in log(fromLsn, endLsn, ct))
         {
             _outcomes.Pass(entry.Record);
-            if (!await IsShownAsync(entry, ct))
+            if (!await IsShownAsync(entry, ct) || batches.TryAdd(entry))
             {
-                continue;
+                fromLsn = entry.Lsn + 1;
             }
 
-            if (entry.Record.Type != WalRecordType.KafkaBatch)
+            if (batches.IsFull)
             {
-                run.Add(Message(entry));
-                runBytes += entry.Record.Payload.Length;
-                if (run.Count < MaxRun && answer.HasRoomFor(runBytes))
-                {
-                    continue;
-                }
-            }
-
-            if (run.Count > 0 && !answer.TryAdd(RecordBatch.Of(run)))
-            {
-                return answer.All;
-            }
-
-            run.Clear();
-            runBytes = 0;
-            if (entry.Record.Type == WalRecordType.KafkaBatch && !answer.TryAddPlaced(entry))
-            {
-                return answer.All;
-            }
-
-            if (!answer.HasRoomFor(1))
-            {
-                return answer.All;
+                break;
             }
         }
 
-        if (run.Count > 0)
-        {
-            answer.TryAdd(RecordBatch.Of(run));
-        }
-
-        return answer.All;
+        return fromLsn;
     }
 
     /// <summary>
@@ -109,26 +83,43 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
         await foreach (var entry in log(fromLsn, endLsn, ct))
         {
             _outcomes.Pass(entry.Record);
-            if (!await IsShownAsync(entry, ct))
+            if (await IsShownAsync(entry, ct) && FirstIn(entry, firstLsn, unixMs) is { } found)
             {
-                continue;
-            }
-
-            if (entry.Record.Type != WalRecordType.KafkaBatch)
-            {
-                if (TimeOf(entry) >= unixMs)
-                {
-                    return (entry.Lsn, TimeOf(entry));
-                }
-            }
-            else if (RecordBatch.First(entry.Record.Payload) is { } batch && batch.MaxTimestamp >= unixMs)
-            {
-                var first = KafkaMessages.Of(entry, firstLsn).FirstOrDefault(m => m.Kafka?.At.ToUnixTimeMilliseconds() >= unixMs);
-                return first is null ? (entry.Lsn, batch.MaxTimestamp) : (first.Lsn, first.Kafka!.At.ToUnixTimeMilliseconds());
+                return found;
             }
         }
 
         return null;
+    }
+
+    /// <summary>The first message with the highest time, from <paramref name="fromLsn"/> on; null where there is none.</summary>
+    public async Task<(long Lsn, long UnixMs)?> LatestAsync(long fromLsn, long endLsn, CancellationToken ct)
+    {
+        WalEntry? latest = null;
+        await foreach (var entry in log(fromLsn, endLsn, ct))
+        {
+            _outcomes.Pass(entry.Record);
+            if (await IsShownAsync(entry, ct) && (latest is null || HighestTimeOf(entry) > HighestTimeOf(latest.Value)))
+            {
+                latest = entry;
+            }
+        }
+
+        return latest is { } found ? FirstIn(found, fromLsn, HighestTimeOf(found)) : null;
+    }
+
+    private static (long Lsn, long UnixMs)? FirstIn(WalEntry entry, long firstLsn, long unixMs)
+    {
+        if (HighestTimeOf(entry) < unixMs)
+        {
+            return null;
+        }
+
+        // The last one stands for a batch that cannot be unpacked.
+        var first = entry.Record.Type == WalRecordType.KafkaBatch
+            ? KafkaMessages.Of(entry, firstLsn).FirstOrDefault(m => m.Kafka?.At.ToUnixTimeMilliseconds() >= unixMs)
+            : null;
+        return first is null ? (entry.Lsn, HighestTimeOf(entry)) : (first.Lsn, first.Kafka!.At.ToUnixTimeMilliseconds());
     }
 
     private async ValueTask<bool> IsShownAsync(WalEntry entry, CancellationToken ct) => entry.Record.Type switch
@@ -137,62 +128,4 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
         WalRecordType.TxnBody => isolation == Isolation.All || await _outcomes.IsCommittedAsync(entry, ct),
         _ => false,
     };
-
-    private static long TimeOf(WalEntry entry) => TimeTicks.ToInstant(entry.Record.TimeTick).ToUnixTimeMilliseconds();
-
-    private static KafkaRecord Message(WalEntry entry) => new(
-        entry.Lsn - 1,
-        TimeOf(entry),
-        entry.Record.Key is { } key ? Encoding.UTF8.GetBytes(key) : (ReadOnlyMemory<byte>?)null,
-        entry.Record.Payload,
-        []);
-
-    /// <summary>Batches collected under the bound of one answer.</summary>
-    private sealed class Pieces(int maxBytes)
-    {
-        /// <summary>Bytes in front of the checksum's.</summary>
-        private const int PlacedBytes = 16;
-
-        private readonly List<ReadOnlyMemory<byte>> _pieces = [];
-        private long _bytes;
-
-        public IReadOnlyList<ReadOnlyMemory<byte>> All => _pieces;
-
-        public bool HasRoomFor(int bytes) => _bytes + bytes <= maxBytes;
-
-        public bool TryAdd(ReadOnlyMemory<byte> batch)
-        {
-            if (!TryTake(batch.Length))
-            {
-                return false;
-            }
-
-            _pieces.Add(batch);
-            return true;
-        }
-
-        /// <summary>Adds a stored batch, whose bytes may be read by others: its place goes into a copy of its first few.</summary>
-        public bool TryAddPlaced(WalEntry entry)
-        {
-            var batch = entry.Record.Payload;
-            if (!TryTake(batch.Length))
-            {
-                return false;
-            }
-
-            var head = batch[..PlacedBytes].ToArray();
-            RecordBatch.Place(head, entry.FirstLsn - 1);
-            _pieces.Add(head);
-            _pieces.Add(batch[PlacedBytes..]);
-            return true;
-        }
-
-        // One batch alone always fits: a reader must get on.
-        private bool TryTake(int bytes)
-        {
-            var fits = _bytes == 0 || HasRoomFor(bytes);
-            _bytes += fits ? bytes : 0;
-            return fits;
-        }
-    }
 }

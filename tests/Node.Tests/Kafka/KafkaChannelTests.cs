@@ -176,6 +176,67 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
     }
 
     [Fact]
+    public async Task A_time_is_found_in_a_long_log_of_a_producer_whose_clock_is_ahead()
+    {
+        var ahead = DateTimeOffset.UtcNow.AddYears(1).ToUnixTimeMilliseconds();
+        for (var first = 0; first < 5_000; first += 500)
+        {
+            await AppendAsync(RecordBatch.Of([.. Enumerable.Range(0, 500).Select(i => Record(i, null, "", at: ahead + first + i))]));
+        }
+
+        Assert.Equal(701, (await OffsetAsync(ahead + 700)).Lsn);
+    }
+
+    [Fact]
+    public async Task The_highest_time_is_found_also_where_later_messages_have_lower_ones()
+    {
+        await AppendAsync(RecordBatch.Of([Record(0, null, "a", at: 1_000), Record(1, null, "b", at: 9_000), Record(2, null, "c")]));
+        await AppendAsync(RecordBatch.Of([Record(0, null, "d", at: 9_000)]));
+
+        Assert.Equal(new FoundOffset(_channel, null, 2, 9_000), await OffsetAsync(-3));
+    }
+
+    [Fact]
+    public async Task Channels_share_the_room_of_an_answer_in_their_order_and_the_first_gives_a_batch_however_large()
+    {
+        string[] channels = [NodeFixture.NewChannel(), NodeFixture.NewChannel(), NodeFixture.NewChannel()];
+        await LeadAsync(1, channels);
+        foreach (var channel in channels[1..])
+        {
+            await _node.AppendAsync(channel, new string('x', 1_000));
+        }
+
+        Assert.Equal([(false, false), (true, false), (false, true)], await FoundAsync(maxBytes: 10));
+        Assert.Equal([(false, false), (true, false), (false, true)], await FoundAsync(maxBytes: 1_500));
+        Assert.Equal([(false, false), (true, false), (true, false)], await FoundAsync(maxBytes: 3_000));
+
+        async Task<IEnumerable<(bool HasBatches, bool HasMore)>> FoundAsync(int maxBytes)
+        {
+            using var fetched = await _node.PostAsync(
+                "channels/fetch", new FetchRequest([.. channels.Select(c => new ChannelToFetch(c, 1))], MaxBytes: maxBytes));
+            return (await HeadAsync(fetched)).Head.Channels.Select(c => (c.Bytes > 0, c.HasMore));
+        }
+    }
+
+    [Fact]
+    public async Task A_read_that_waits_for_many_bytes_gets_each_message_once_and_does_not_wait_for_more_than_fit()
+    {
+        await _node.AppendAsync(_channel, "first");
+        var waiting = _node.PostAsync(
+            "channels/fetch", new FetchRequest([new ChannelToFetch(_channel, 1, MaxBytes: 1_000)], WaitMs: 60_000, MinBytes: 5_000));
+        var readers = _node.Services.GetRequiredService<WaitingReaders>();
+        await Eventually.HoldsAsync(() => readers.Count == 1, "it waits");
+
+        await _node.AppendAsync(_channel, "second");
+        await _node.AppendAsync(_channel, new string('x', 2_000));
+
+        using var fetched = await waiting;
+        var (head, batches) = await HeadAsync(fetched);
+        Assert.Equal([(0, "first"), (1, "second")], Texts(batches));
+        Assert.True(head.Channels[0].HasMore);
+    }
+
+    [Fact]
     public async Task A_channel_whose_log_is_damaged_hides_no_other_from_fetches_and_searches()
     {
         var (damaged, whole) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());

@@ -1,0 +1,152 @@
+using Baton.Core.Api;
+using Baton.Node.Channels;
+
+namespace Baton.Node.Kafka;
+
+/// <summary>
+/// One read of several channels. They have the answer's room in the order of the request, which clients rotate. They are read side by
+/// side, and none is read for which there is no room.
+/// </summary>
+/// <param name="request">What is wanted.</param>
+/// <param name="ledOf">The channel, where it is led here at that term or a later one.</param>
+internal sealed class Fetch(FetchRequest request, Func<string, long, LedChannel?> ledOf)
+{
+    /// <summary>Bytes of one answer, but for one batch that is larger.</summary>
+    private const int MaxBytes = 64 * 1024 * 1024;
+
+    /// <summary>Channels that are read side by side. Each takes a batch of memory, however little is wanted of it.</summary>
+    private const int AtOnce = 16;
+
+    private readonly Part[] _parts = [.. request.Channels!.Select(c => new Part(c))];
+    private readonly int _maxBytes = Math.Clamp(request.MaxBytes, 1, MaxBytes);
+
+    /// <summary>Reads until there is enough, more than fits, something is wrong, or the time is over.</summary>
+    public async Task<FetchAnswer> RunAsync(TimeProvider time, CancellationToken ct)
+    {
+        var started = time.GetTimestamp();
+        while (true)
+        {
+            // Before the look: a move in between is then not missed.
+            var led = Array.ConvertAll(_parts, p => ledOf(p.Wanted.Channel, p.Wanted.Term));
+            var moved = led.OfType<LedChannel>().Select(l => l.Moved).ToArray();
+            var bytes = await LookAsync(led, ct);
+            var left = TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(started);
+            var isEnough = bytes >= Math.Max(1, request.MinBytes) || _parts.Any(p => p.Found.HasMore || p.Found.Error is not null);
+            if (isEnough || left <= TimeSpan.Zero)
+            {
+                return new FetchAnswer([.. _parts.Select(p => p.Found)], [.. _parts.SelectMany(p => p.Batches)]);
+            }
+
+            using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            await Task.WhenAny([.. moved, Task.Delay(left, time, over.Token)]);
+            await over.CancelAsync();
+            ct.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Adds what has come since the last look; bytes of all that there is now.</summary>
+    private async Task<int> LookAsync(LedChannel?[] led, CancellationToken ct)
+    {
+        var underWay = new Queue<(Part Part, int Room, Task<KafkaRead> Read)>();
+        var (bytes, promised) = (_parts.Sum(p => p.Found.Bytes), 0);
+        foreach (var (part, channel) in _parts.Zip(led))
+        {
+            var wanted = (int)Math.Clamp((long)part.Wanted.MaxBytes - part.Found.Bytes, 1, _maxBytes);
+            while (underWay.Count == AtOnce || (underWay.Count > 0 && bytes + promised + wanted > _maxBytes))
+            {
+                await TakeOldestAsync();
+            }
+
+            // The rest of an answer that is nearly full would most likely not hold a batch.
+            var left = _maxBytes - bytes - promised;
+            var room = wanted <= left ? wanted : left > _maxBytes / 4 ? left : 0;
+            var read = ReadAsync(channel, part.NextLsn, room, ct);
+            if (read.IsCompleted && await read is { Batches.Count: 0 } nothing)
+            {
+                part.Add(nothing);
+                continue;
+            }
+
+            underWay.Enqueue((part, room, read));
+            promised += room;
+        }
+
+        while (underWay.Count > 0)
+        {
+            await TakeOldestAsync();
+        }
+
+        return bytes;
+
+        async Task TakeOldestAsync()
+        {
+            var (part, room, reading) = underWay.Dequeue();
+            var read = await reading;
+
+            // The first that has something gives a whole batch, however large: else a client could never go on behind it.
+            if (bytes > 0 && read.Found.Bytes > Math.Max(0, Math.Min(room, _maxBytes - bytes)))
+            {
+                read = new KafkaRead(read.Found with { Bytes = 0, HasMore = true }, part.NextLsn, []);
+            }
+
+            part.Add(read);
+            (bytes, promised) = (bytes + read.Found.Bytes, promised - room);
+        }
+    }
+
+    private async Task<KafkaRead> ReadAsync(LedChannel? led, long fromLsn, int maxBytes, CancellationToken ct)
+    {
+        var found = new FetchedChannel("", ApiErrorCode.NotLeader);
+        try
+        {
+            if (led is not null)
+            {
+                return await led.Kafka.FetchAsync(fromLsn, maxBytes, request.Isolation, ct);
+            }
+        }
+        catch (ApiException e) when (
+            e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable)
+        {
+            var ends = e.Error.Code == ApiErrorCode.RangeNotSatisfiable ? await EndsAsync(led!, ct) : null;
+            found = (ends ?? found) with { Error = e.Error.Code };
+        }
+
+        return new KafkaRead(found, fromLsn, []);
+    }
+
+    private static async Task<FetchedChannel?> EndsAsync(LedChannel led, CancellationToken ct)
+    {
+        try
+        {
+            return await led.Kafka.EndsAsync(ct);
+        }
+        catch (ApiException)
+        {
+            // It was trimmed or lost in this moment: the next request says so.
+            return null;
+        }
+    }
+
+    /// <summary>A channel, and what the answer has of it so far.</summary>
+    private sealed class Part(ChannelToFetch wanted)
+    {
+        public ChannelToFetch Wanted => wanted;
+
+        public FetchedChannel Found { get; private set; } = new(wanted.Channel, null);
+
+        public long NextLsn { get; private set; } = wanted.FromLsn;
+
+        public List<ReadOnlyMemory<byte>> Batches { get; } = [];
+
+        public void Add(KafkaRead read)
+        {
+            if (read.Found.Error is not null)
+            {
+                Batches.Clear();
+            }
+
+            Batches.AddRange(read.Batches);
+            (Found, NextLsn) = (read.Found with { Channel = wanted.Channel, Bytes = Batches.Sum(b => b.Length) }, read.NextLsn);
+        }
+    }
+}

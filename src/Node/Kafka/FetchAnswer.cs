@@ -1,0 +1,22 @@
+using System.Buffers.Binary;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Edge.Answers;
+
+namespace Baton.Node.Kafka;
+
+/// <summary>The answer to a <see cref="Fetch"/>: a length, as much JSON, and the batches of all channels behind it.</summary>
+internal sealed class FetchAnswer(IReadOnlyList<FetchedChannel> channels, IReadOnlyList<ReadOnlyMemory<byte>> pieces) : IResult
+{
+    public async Task ExecuteAsync(HttpContext httpContext)
+    {
+        var head = JsonSerializer.SerializeToUtf8Bytes(new FetchHead(channels), BatonJson.Options);
+        var length = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
+        httpContext.Response.ContentType = "application/octet-stream";
+        httpContext.Response.ContentLength = length.Length + head.Length + channels.Sum(c => c.Bytes);
+        var ct = httpContext.RequestAborted;
+        await httpContext.Response.StartAsync(ct);
+        await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], ct);
+    }
+}
