@@ -1584,6 +1584,23 @@ paths:
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /groups/forget:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: deleteOffsets
+      summary: Deletes offsets of a group.
+      tags: [catalogue]
+      security: [clientSecret: []]
+      requestBody:
+        description: Kafka's request in its highest version here.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's answer in its highest version here.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /outage:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:

@@ -126,6 +126,9 @@ public enum KafkaError : short
     /// <summary>Another process has the member's instance id.</summary>
     FencedInstanceId = 82,
 
+    /// <summary>The group reads the topic, and so needs its offsets.</summary>
+    GroupSubscribedToTopic = 86,
+
     /// <summary>A batch that is wrong in itself; clients do not send it again.</summary>
     InvalidRecord = 87,
 

@@ -222,6 +222,7 @@ internal static class NodeApplication
         services.AddHostedService<AntiEntropy>();
         services.AddSingleton<GroupCoordinator>();
         services.AddSingleton<GroupCalls>();
+        services.AddSingleton<GroupOffsets>();
         services.AddSingleton<GroupEndpoints.Calls>();
     }
 

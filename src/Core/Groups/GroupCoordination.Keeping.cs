@@ -52,6 +52,11 @@ public sealed partial class GroupCoordination
     public void Kept(long change)
     {
         _kept = Math.Max(_kept, change);
+        if (_kept == _changes)
+        {
+            AnswerReturned();
+        }
+
         if (State != GroupState.CompletingRebalance || !_isShared || _kept < _changes)
         {
             return;
@@ -74,6 +79,12 @@ public sealed partial class GroupCoordination
         {
             Prepare(now);
         }
+    }
+
+    private void AnswerReturned()
+    {
+        _joined.AddRange(_returned);
+        _returned.Clear();
     }
 
     private GroupMembership Membership() => new(

@@ -24,6 +24,9 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
     private readonly Dictionary<string, TimeSpan> _promised = new(StringComparer.Ordinal);
     private readonly List<GroupJoined> _joined = [];
     private readonly List<(string MemberId, GroupSynced Answer)> _synced = [];
+
+    /// <summary>Answers to static members that are back, until the catalogue has their ids: the next coordinator fences others.</summary>
+    private readonly List<GroupJoined> _returned = [];
     private TimeSpan _joinBy;
     private TimeSpan _joinFrom;
     private long _changes;
@@ -50,6 +53,9 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
 
     /// <summary>How many members there are.</summary>
     public int Count => _members.Count;
+
+    /// <summary>What the members have said of themselves, in each way to share.</summary>
+    public IEnumerable<GroupProtocol> Offers => _members.Values.SelectMany(m => m.Join.Protocols);
 
     private TimeSpan JoiningEnds => _joinFrom > TimeSpan.Zero ? _joinFrom : _joinBy;
 
@@ -278,7 +284,8 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
 
         // Under its former name, a leader that is back does not take itself for one that has to share.
         _changes++;
-        return Present(member) with { Leader = wasLeader ? formerId : Leader!, Members = null };
+        _returned.Add(Present(member) with { Leader = wasLeader ? formerId : Leader!, Members = null });
+        return null;
     }
 
     private GroupJoined? Enter(Member member, TimeSpan now)
@@ -389,6 +396,8 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
             _synced.Add((waiting.Id, new GroupSynced(GroupError.RebalanceInProgress)));
         }
 
+        // They join again, as all others do.
+        AnswerReturned();
         _isShared = false;
         _joinBy = now + (_members.Count == 0 ? TimeSpan.Zero : _members.Values.Max(m => m.Join.RebalanceTimeout));
         _joinFrom = State == GroupState.Empty && limits.FirstDelay > TimeSpan.Zero ? now + limits.FirstDelay : TimeSpan.Zero;

@@ -26,7 +26,7 @@ public sealed record MetadataResponse(
     [Since(2)] string? ClusterId,
     [Since(1)] int ControllerId,
     IReadOnlyList<TopicMetadata> Topics,
-    [Since(8)] int ClusterOperations = int.MinValue);
+    [Since(8)] int ClusterOperations = AllowedOperations.NotAsked);
 
 /// <summary>A server that clients may connect to.</summary>
 public sealed record Broker(int NodeId, string Host, int Port, [Since(1)] string? Rack = null);
@@ -37,7 +37,7 @@ public sealed record TopicMetadata(
     string Name,
     [Since(1)] bool IsInternal,
     IReadOnlyList<PartitionMetadata> Partitions,
-    [Since(8)] int Operations = int.MinValue);
+    [Since(8)] int Operations = AllowedOperations.NotAsked);
 
 /// <summary>A partition, with its leader and copies by their brokers.</summary>
 public sealed record PartitionMetadata(
@@ -61,7 +61,7 @@ public sealed record DescribeClusterResponse(
     string ClusterId,
     int ControllerId,
     IReadOnlyList<DescribedBroker> Brokers,
-    int ClusterOperations = int.MinValue);
+    int ClusterOperations = AllowedOperations.NotAsked);
 
 /// <summary>A broker, as <see cref="DescribeClusterResponse"/> has it.</summary>
 public sealed record DescribedBroker(int NodeId, string Host, int Port, string? Rack = null);

@@ -149,7 +149,7 @@ public sealed record DescribedGroup(
     string ProtocolType,
     string Protocol,
     IReadOnlyList<DescribedMember> Members,
-    [Since(3)] int Operations = int.MinValue);
+    [Since(3)] int Operations = AllowedOperations.NotAsked);
 
 /// <summary>A member of a group.</summary>
 public sealed record DescribedMember(
@@ -177,3 +177,12 @@ public sealed record DeleteGroupsResponse(int ThrottleMs, IReadOnlyList<DeletedG
 
 /// <summary>Whether a group has ended.</summary>
 public sealed record DeletedGroup(string GroupId, KafkaError Error);
+
+/// <summary>Has a group forget where it goes on in some partitions.</summary>
+public sealed record OffsetDeleteRequest(string GroupId, IReadOnlyList<TopicPartitions> Topics);
+
+/// <summary>Which it has forgotten.</summary>
+public sealed record OffsetDeleteResponse(KafkaError Error, int ThrottleMs, IReadOnlyList<PartitionErrors> Topics);
+
+/// <summary>How every version begins of what a consumer says of itself when it joins.</summary>
+public sealed record Subscription(short Version, IReadOnlyList<string> Topics);

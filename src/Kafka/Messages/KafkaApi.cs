@@ -45,6 +45,7 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(37, 0, 3, 2, typeof(CreatePartitionsRequest), typeof(CreatePartitionsResponse)),
         new(42, 0, 2, 2, typeof(DeleteGroupsRequest), typeof(DeleteGroupsResponse)),
         new(44, 0, 1, 1, typeof(IncrementalAlterConfigsRequest), typeof(AlterConfigsResponse)),
+        new(47, 0, 0, Never, typeof(OffsetDeleteRequest), typeof(OffsetDeleteResponse)),
         new(60, 0, 1, 0, typeof(DescribeClusterRequest), typeof(DescribeClusterResponse)),
     ];
 

@@ -70,6 +70,11 @@ public static class MessageCodec
         return MessageShape.Of(api.Response).Read(new MessageReader(body, api.Highest, api.IsFlexible(api.Highest)));
     }
 
+    /// <summary>Reads what a member of a group of consumers has said of itself.</summary>
+    /// <exception cref="KafkaFormatException">It is something else.</exception>
+    public static Subscription ReadSubscription(ReadOnlyMemory<byte> metadata) =>
+        (Subscription)MessageShape.Of(typeof(Subscription)).Read(new MessageReader(metadata, 0, isFlexible: false));
+
     /// <summary>The body of a request or an answer in the highest version.</summary>
     public static ReadOnlyMemory<byte> WriteBody(KafkaApi api, object message)
     {

@@ -15,7 +15,7 @@ namespace Baton.Node.Groups;
 /// <param name="ComesAgain">It bears to be given an id first, and to come again with it.</param>
 internal sealed record GroupClient(string Id, string Host, bool ComesAgain);
 
-/// <summary>Kafka's requests about groups, answered by the coordinator and the catalogue.</summary>
+/// <summary>Kafka's requests about groups and their members, answered by the coordinator and the catalogue.</summary>
 internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter writer, MetadataCopy copy)
 {
     private const int MaxIdLength = 100;
@@ -67,60 +67,6 @@ internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter wr
         return new LeaveGroupResponse(0, KafkaError.None, left);
     }
 
-    /// <summary>Writes the offsets of all partitions that there are, in one.</summary>
-    public async Task<OffsetCommitResponse> CommitAsync(LedChannel led, OffsetCommitRequest r, CancellationToken ct)
-    {
-        var refused = r.GroupId.Length == 0
-            ? GroupError.InvalidGroupId
-            : coordinator.Find(led, r.GroupId, create: false)?.Ask((g, now) => g.CheckCommit(r.MemberId, r.InstanceId, r.Generation, now))
-                ?? (r.Generation < 0 && r.MemberId.Length == 0 ? GroupError.None : GroupError.UnknownMember);
-        var groupId = KafkaNames.GroupOf(r.GroupId);
-        var state = copy.State;
-        var commands = new List<MetadataCommand>();
-        var errors = new List<PartitionErrors>();
-        foreach (var topic in r.Topics)
-        {
-            var known = state.Topics.GetValueOrDefault(KafkaNames.TopicOf(topic.Name));
-            var partitions = new List<PartitionError>();
-            foreach (var partition in topic.Partitions)
-            {
-                var error = refused != GroupError.None ? Of(refused)
-                    : known is null || partition.Index < 0 || partition.Index >= known.PartitionCount ? KafkaError.UnknownTopicOrPartition
-                    : partition.Metadata?.Length > MetadataLimits.MaxNoteLength ? KafkaError.OffsetMetadataTooLarge
-                    : KafkaError.None;
-                partitions.Add(new PartitionError(partition.Index, error));
-                if (error == KafkaError.None)
-                {
-                    // Below 0 there is none, as here at LSN 0.
-                    commands.Add(
-                        new CommitOffset(
-                            groupId,
-                            known!.Name,
-                            partition.Index,
-                            Math.Max(-1, partition.Offset) + 1,
-                            string.IsNullOrEmpty(partition.Metadata) ? null : partition.Metadata,
-                            known.TopicId));
-                }
-            }
-
-            errors.Add(new PartitionErrors(topic.Name, partitions));
-        }
-
-        if (commands.Count > 0)
-        {
-            if (!state.Groups.ContainsKey(groupId))
-            {
-                commands.Insert(0, new SetGroupMembership(groupId, r.GroupId, new GroupMembership(0, null, null, null, [])));
-            }
-
-            await WriteAsync(led, commands, ct);
-        }
-
-        return new OffsetCommitResponse(0, errors);
-    }
-
-    public OffsetFetchResponse Offsets(OffsetFetchRequest r) => new(0, [], KafkaError.None, [.. r.Groups.Select(Offsets)]);
-
     public async Task<DeleteGroupsResponse> DeleteAsync(LedChannel led, DeleteGroupsRequest r, CancellationToken ct)
     {
         var results = new List<DeletedGroup>();
@@ -132,7 +78,7 @@ internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter wr
                 : GroupError.None;
             if (error == GroupError.None)
             {
-                await WriteAsync(led, [new DeleteConsumerGroup(groupId)], ct);
+                await writer.WriteAsync(led, [new DeleteConsumerGroup(groupId)], producer: null, ct);
             }
 
             results.Add(new DeletedGroup(name, Of(error)));
@@ -149,10 +95,13 @@ internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter wr
                 .Where(g => r.States.Count == 0 || r.States.Contains(g.State, StringComparer.OrdinalIgnoreCase)),
         ]);
 
-    public DescribeGroupsResponse Describe(LedChannel led, DescribeGroupsRequest r) =>
-        new(0, [.. r.Groups.Select(name => Describe(led, name))]);
+    public DescribeGroupsResponse Describe(LedChannel led, DescribeGroupsRequest r)
+    {
+        var operations = r.IncludeOperations ? AllowedOperations.OfGroup : AllowedOperations.NotAsked;
+        return new DescribeGroupsResponse(0, [.. r.Groups.Select(name => Describe(led, name) with { Operations = operations })]);
+    }
 
-    private static KafkaError Of(GroupError error) => (KafkaError)(short)error;
+    public static KafkaError Of(GroupError error) => (KafkaError)(short)error;
 
     private static JoinGroupResponse Joined(GroupJoined joined) => new(
         0,
@@ -163,31 +112,6 @@ internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter wr
         joined.Leader,
         joined.MemberId,
         [.. (joined.Members ?? []).Select(m => new JoinedMember(m.MemberId, m.InstanceId, m.Metadata))]);
-
-    private Task<Core.Api.MetadataCommandsResponse> WriteAsync(
-        LedChannel led,
-        IReadOnlyList<MetadataCommand> commands,
-        CancellationToken ct) => writer.WriteAsync(led, commands, producer: null, ct);
-
-    private FetchedGroup Offsets(OffsetFetchGroup asked)
-    {
-        var state = copy.State;
-        var offsets = state.Groups.GetValueOrDefault(KafkaNames.GroupOf(asked.GroupId))?.Offsets;
-        var topics = asked.Topics ?? (
-            offsets is null
-                ? []
-                : [.. offsets.Select(t => new TopicPartitions(KafkaNames.Of(t.Key, state.Topics[t.Key].Config), [.. t.Value.Keys]))]);
-        return new FetchedGroup(
-            asked.GroupId,
-            [
-                .. topics.Select(t => new FetchedOffsets(t.Name, [.. t.Partitions.Select(p =>
-                {
-                    var found = offsets?.GetValueOrDefault(KafkaNames.TopicOf(t.Name))?.GetValueOrDefault(p);
-                    return new FetchedOffset(p, (found?.Offset ?? 0) - 1, found is null ? -1 : 0, found?.Note ?? "", KafkaError.None);
-                })])),
-            ],
-            KafkaError.None);
-    }
 
     private string StateOf(LedChannel led, ConsumerGroup group) =>
         (coordinator.Find(led, group.Name ?? group.GroupId, create: false)?.Ask((g, _) => g.State) ?? group.State).ToString();

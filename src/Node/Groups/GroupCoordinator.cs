@@ -18,7 +18,7 @@ internal sealed class GroupCoordinator(MetadataWriter writer, MetadataCopy copy,
     private Leadership? _present;
 
     /// <summary>The group; made where a member wants to join one that is not there. Null where there is none, and never was.</summary>
-    /// <exception cref="ApiException">NotLeader where the leadership has ended.</exception>
+    /// <exception cref="ApiException">NotLeader where the leadership has ended; Overloaded with too many groups in use.</exception>
     public GroupSession? Find(LedChannel led, string name, bool create)
     {
         var present = Of(led);
@@ -34,6 +34,7 @@ internal sealed class GroupCoordinator(MetadataWriter writer, MetadataCopy copy,
             return null;
         }
 
+        present.MakeRoom();
         var limits = new GroupLimits(TimeSpan.FromMilliseconds(settings.Value.GroupDelayMs));
         var session = present.Sessions.GetOrAdd(groupId, _ => new GroupSession(
             GroupCoordination.Restore(name, limits, kept, time.GetElapsedTime(0)),
@@ -74,6 +75,26 @@ internal sealed class GroupCoordinator(MetadataWriter writer, MetadataCopy copy,
     private sealed record Leadership(LedChannel Led)
     {
         public ConcurrentDictionary<string, GroupSession> Sessions { get; } = new(StringComparer.Ordinal);
+
+        /// <summary>Where there are as many sessions as may be, those go that the catalogue can bring back.</summary>
+        public void MakeRoom()
+        {
+            if (Sessions.Count < MetadataLimits.MaxGroups)
+            {
+                return;
+            }
+
+            var again = new ApiException(ApiErrorCode.Unavailable, "the group was put aside in this moment: ask again");
+            foreach (var idle in Sessions.Where(s => s.Value.EndIfIdle(again)))
+            {
+                Sessions.TryRemove(idle);
+            }
+
+            if (Sessions.Count >= MetadataLimits.MaxGroups)
+            {
+                throw new ApiException(ApiErrorCode.Overloaded, $"{MetadataLimits.MaxGroups} groups have members, as many as may be");
+            }
+        }
 
         public void End()
         {

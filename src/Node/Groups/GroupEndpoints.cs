@@ -25,21 +25,22 @@ internal static class GroupEndpoints
         routes.MapPost("/groups/join", (HttpContext context, Calls calls) => calls.AnswerAsync<JoinGroupRequest>(
             context, async (led, r, ct) => await calls.Groups.JoinAsync(led, r, ClientOf(context.Request.Query), ct)))
             .Takes(Caller.Client).TakesQuery("clientId", "clientHost", "version");
-        Map<SyncGroupRequest>(routes, "sync", async (g, led, r, ct) => await g.SyncAsync(led, r, ct));
-        Map<HeartbeatRequest>(routes, "heartbeat", (g, led, r, _) => Task.FromResult<object>(g.Heartbeat(led, r)));
-        Map<LeaveGroupRequest>(routes, "leave", (g, led, r, _) => Task.FromResult<object>(g.Leave(led, r)));
-        Map<OffsetCommitRequest>(routes, "commit", async (g, led, r, ct) => await g.CommitAsync(led, r, ct));
-        Map<OffsetFetchRequest>(routes, "offsets", (g, _, r, _) => Task.FromResult<object>(g.Offsets(r)));
-        Map<DescribeGroupsRequest>(routes, "describe", (g, led, r, _) => Task.FromResult<object>(g.Describe(led, r)));
-        Map<ListGroupsRequest>(routes, "list", (g, led, r, _) => Task.FromResult<object>(g.List(led, r)));
-        Map<DeleteGroupsRequest>(routes, "delete", async (g, led, r, ct) => await g.DeleteAsync(led, r, ct));
+        Map<SyncGroupRequest>(routes, "sync", async (c, led, r, ct) => await c.Groups.SyncAsync(led, r, ct));
+        Map<HeartbeatRequest>(routes, "heartbeat", (c, led, r, _) => Task.FromResult<object>(c.Groups.Heartbeat(led, r)));
+        Map<LeaveGroupRequest>(routes, "leave", (c, led, r, _) => Task.FromResult<object>(c.Groups.Leave(led, r)));
+        Map<OffsetCommitRequest>(routes, "commit", async (c, led, r, ct) => await c.Offsets.CommitAsync(led, r, ct));
+        Map<OffsetFetchRequest>(routes, "offsets", (c, _, r, _) => Task.FromResult<object>(c.Offsets.Fetch(r)));
+        Map<OffsetDeleteRequest>(routes, "forget", async (c, led, r, ct) => await c.Offsets.DeleteAsync(led, r, ct));
+        Map<DescribeGroupsRequest>(routes, "describe", (c, led, r, _) => Task.FromResult<object>(c.Groups.Describe(led, r)));
+        Map<ListGroupsRequest>(routes, "list", (c, led, r, _) => Task.FromResult<object>(c.Groups.List(led, r)));
+        Map<DeleteGroupsRequest>(routes, "delete", async (c, led, r, ct) => await c.Groups.DeleteAsync(led, r, ct));
     }
 
     private static void Map<TRequest>(
-        IEndpointRouteBuilder routes, string call, Func<GroupCalls, LedChannel, TRequest, CancellationToken, Task<object>> answer) =>
+        IEndpointRouteBuilder routes, string call, Func<Calls, LedChannel, TRequest, CancellationToken, Task<object>> answer) =>
         routes.MapPost(
             $"/groups/{call}",
-            (HttpContext context, Calls calls) => calls.AnswerAsync<TRequest>(context, (led, r, ct) => answer(calls.Groups, led, r, ct)))
+            (HttpContext context, Calls calls) => calls.AnswerAsync<TRequest>(context, (led, r, ct) => answer(calls, led, r, ct)))
             .Takes(Caller.Client);
 
     private static GroupClient ClientOf(IQueryCollection query) => new(
@@ -49,9 +50,11 @@ internal static class GroupEndpoints
             || version >= FirstVersionThatComesAgain);
 
     /// <summary>What all these paths share: Kafka's body in, at the leader, Kafka's body out.</summary>
-    internal sealed class Calls(GroupCalls groups, MetadataForwarder forwarder, Drain drain)
+    internal sealed class Calls(GroupCalls groups, GroupOffsets offsets, MetadataForwarder forwarder, Drain drain)
     {
         public GroupCalls Groups => groups;
+
+        public GroupOffsets Offsets => offsets;
 
         public async Task<IResult> AnswerAsync<TRequest>(
             HttpContext context, Func<LedChannel, TRequest, CancellationToken, Task<object>> answer)

@@ -12,6 +12,8 @@ namespace Baton.Node.Groups;
 /// <param name="keepAsync">Writes a sharing into the catalogue.</param>
 internal sealed class GroupSession(GroupCoordination group, TimeProvider time, Func<GroupMembership, Task> keepAsync) : IDisposable
 {
+    private static readonly TimeSpan PauseAfterRefusal = TimeSpan.FromMilliseconds(500);
+
     private readonly Lock _gate = new();
     private readonly Dictionary<string, List<TaskCompletionSource<GroupJoined>>> _joins = new(StringComparer.Ordinal);
     private readonly Dictionary<string, List<TaskCompletionSource<GroupSynced>>> _syncs = new(StringComparer.Ordinal);
@@ -38,6 +40,21 @@ internal sealed class GroupSession(GroupCoordination group, TimeProvider time, F
             var answer = ask(group, Now);
             Settle();
             return answer;
+        }
+    }
+
+    /// <summary>Ends it as <see cref="End"/> does, if it has no member, waits for none, and has nothing to keep.</summary>
+    public bool EndIfIdle(ApiException reason)
+    {
+        lock (_gate)
+        {
+            var isIdle = group is { Count: 0, NextTick: null, ToKeep: null };
+            if (isIdle)
+            {
+                End(reason);
+            }
+
+            return isIdle;
         }
     }
 
@@ -158,7 +175,8 @@ internal sealed class GroupSession(GroupCoordination group, TimeProvider time, F
         }
         catch (ApiException)
         {
-            // Whoever coordinates next says so to the members; here they are told below.
+            // Whoever coordinates next says so to the members; here they are told below. That may try again, and be refused as quickly.
+            await Task.Delay(PauseAfterRefusal, time).ConfigureAwait(false);
         }
 
         lock (_gate)

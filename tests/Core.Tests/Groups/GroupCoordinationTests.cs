@@ -109,14 +109,31 @@ public sealed class GroupCoordinationTests
         _all.Sync("m1", generation, "one", ("m1", "x"), ("m2", "y"));
         _all.Keep();
 
-        var back = _all.Join(Says(instance: "one"))!;
+        // It is told its new id only when the next coordinator would know it.
+        Assert.Null(_all.Join(Says(instance: "one")));
+        var kept = _all.Keep()!;
+        var back = _all.Joined("m4")!;
 
         Assert.Equal((GroupError.None, generation, "m1", null), (back.Error, back.Generation, back.Leader, back.Members));
         Assert.Equal("x", Text(_all.Sync(back.MemberId, generation, "one")!.Assignment));
         Assert.Equal(GroupError.None, _all.Beat("m2", "two"));
         Assert.Equal(GroupError.FencedInstanceId, _all.Beat("m1", "one"));
         Assert.Equal(GroupError.FencedInstanceId, _all.Join(Says("m1", "one"))!.Error);
-        Assert.Equal([back.MemberId, "m2"], _all.Keep()!.Members.Select(m => m.MemberId).OrderDescending());
+        Assert.Equal([back.MemberId, "m2"], kept.Members.Select(m => m.MemberId).OrderDescending());
+    }
+
+    [Fact]
+    public void A_static_member_that_is_back_while_another_joins_is_not_left_waiting()
+    {
+        _all.Join(Says(instance: "one"));
+        _all.Sync("m1", _all.Group.Generation, "one", ("m1", "x"));
+        _all.Keep();
+        Assert.Null(_all.Join(Says(instance: "one")));
+
+        _all.Join(Says());
+
+        Assert.Equal(GroupError.None, _all.Joined("m2")!.Error);
+        Assert.Equal(GroupError.RebalanceInProgress, _all.Beat("m2", "one"));
     }
 
     [Fact]

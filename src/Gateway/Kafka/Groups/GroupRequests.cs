@@ -28,6 +28,7 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
         [typeof(LeaveGroupRequest)] = "/groups/leave",
         [typeof(OffsetCommitRequest)] = "/groups/commit",
         [typeof(OffsetFetchRequest)] = "/groups/offsets",
+        [typeof(OffsetDeleteRequest)] = "/groups/forget",
         [typeof(DescribeGroupsRequest)] = "/groups/describe",
         [typeof(ListGroupsRequest)] = "/groups/list",
         [typeof(DeleteGroupsRequest)] = "/groups/delete",
@@ -95,6 +96,7 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
             0, [.. r.Topics.Select(t => new PartitionErrors(
                 t.Name, [.. t.Partitions.Select(p => new PartitionError(p.Index, KafkaError.CoordinatorLoadInProgress))]))]),
         OffsetFetchRequest r => new OffsetFetchResponse(0, [], KafkaError.None, [.. r.Groups.Select(NoOffsets)]),
+        OffsetDeleteRequest => new OffsetDeleteResponse(KafkaError.CoordinatorLoadInProgress, 0, []),
         DescribeGroupsRequest r => new DescribeGroupsResponse(
             0, [.. r.Groups.Select(g => new DescribedGroup(KafkaError.CoordinatorNotAvailable, g, "", "", "", []))]),
         ListGroupsRequest => new ListGroupsResponse(0, KafkaError.CoordinatorNotAvailable, []),

@@ -1,0 +1,146 @@
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Node.Channels;
+using Baton.Node.Metadata;
+
+namespace Baton.Node.Groups;
+
+/// <summary>Kafka's requests about where groups go on. The catalogue has that as LSNs.</summary>
+internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter writer, MetadataCopy copy)
+{
+    /// <summary>The LSN of a group that goes on nowhere: offset −1.</summary>
+    private const long NoOffset = 0;
+
+    private const string OfConsumers = "consumer";
+
+    /// <summary>Writes the offsets of all partitions that there are, in one.</summary>
+    public async Task<OffsetCommitResponse> CommitAsync(LedChannel led, OffsetCommitRequest r, CancellationToken ct)
+    {
+        var refused = r.GroupId.Length == 0
+            ? GroupError.InvalidGroupId
+            : coordinator.Find(led, r.GroupId, create: false)?.Ask((g, now) => g.CheckCommit(r.MemberId, r.InstanceId, r.Generation, now))
+                ?? (r.Generation < 0 && r.MemberId.Length == 0 ? GroupError.None : GroupError.UnknownMember);
+        var groupId = KafkaNames.GroupOf(r.GroupId);
+        var state = copy.State;
+        var commands = new List<MetadataCommand>();
+        var errors = new List<PartitionErrors>();
+        foreach (var topic in r.Topics)
+        {
+            var known = state.Topics.GetValueOrDefault(KafkaNames.TopicOf(topic.Name));
+            var partitions = new List<PartitionError>();
+            foreach (var partition in topic.Partitions)
+            {
+                var error = refused != GroupError.None ? GroupCalls.Of(refused)
+                    : !Has(known, partition.Index) ? KafkaError.UnknownTopicOrPartition
+                    : partition.Metadata?.Length > MetadataLimits.MaxNoteLength ? KafkaError.OffsetMetadataTooLarge
+                    : partition.Offset >= ExactNumbers.End - 1 ? KafkaError.OffsetOutOfRange
+                    : KafkaError.None;
+                partitions.Add(new PartitionError(partition.Index, error));
+                if (error == KafkaError.None)
+                {
+                    commands.Add(
+                        new CommitOffset(
+                            groupId,
+                            known!.Name,
+                            partition.Index,
+                            partition.Offset < 0 ? NoOffset : partition.Offset + 1,
+                            string.IsNullOrEmpty(partition.Metadata) ? null : partition.Metadata,
+                            known.TopicId));
+                }
+            }
+
+            errors.Add(new PartitionErrors(topic.Name, partitions));
+        }
+
+        if (commands.Count > 0)
+        {
+            if (!state.Groups.ContainsKey(groupId))
+            {
+                commands.Insert(0, new SetGroupMembership(groupId, r.GroupId, new GroupMembership(0, null, null, null, [])));
+            }
+
+            await writer.WriteAsync(led, commands, producer: null, ct);
+        }
+
+        return new OffsetCommitResponse(0, errors);
+    }
+
+    public OffsetFetchResponse Fetch(OffsetFetchRequest r) => new(0, [], KafkaError.None, [.. r.Groups.Select(Fetch)]);
+
+    /// <summary>Forgets offsets in topics that no member reads.</summary>
+    public async Task<OffsetDeleteResponse> DeleteAsync(LedChannel led, OffsetDeleteRequest r, CancellationToken ct)
+    {
+        var state = copy.State;
+        if (state.Groups.GetValueOrDefault(KafkaNames.GroupOf(r.GroupId)) is not { } group)
+        {
+            return new OffsetDeleteResponse(KafkaError.GroupIdNotFound, 0, []);
+        }
+
+        var read = coordinator.Find(led, r.GroupId, create: false) is { } session ? session.Ask((g, _) => TopicsOf(g)) : [];
+        if (read is null)
+        {
+            return new OffsetDeleteResponse(KafkaError.NonEmptyGroup, 0, []);
+        }
+
+        var commands = new List<MetadataCommand>();
+        var errors = new List<PartitionErrors>();
+        foreach (var topic in r.Topics)
+        {
+            var known = state.Topics.GetValueOrDefault(KafkaNames.TopicOf(topic.Name));
+            var error = read.Contains(topic.Name) ? KafkaError.GroupSubscribedToTopic : KafkaError.None;
+            PartitionError[] partitions =
+                [.. topic.Partitions.Select(p => new PartitionError(p, Has(known, p) ? error : KafkaError.UnknownTopicOrPartition))];
+            errors.Add(new PartitionErrors(topic.Name, partitions));
+            commands.AddRange(partitions
+                .Where(p => p.Error == KafkaError.None && group.OffsetOf(known!.Name, p.Index) is not null)
+                .Select(p => new CommitOffset(group.GroupId, known!.Name, p.Index, NoOffset, null, known.TopicId)));
+        }
+
+        if (commands.Count > 0)
+        {
+            await writer.WriteAsync(led, commands, producer: null, ct);
+        }
+
+        return new OffsetDeleteResponse(KafkaError.None, 0, errors);
+    }
+
+    private static bool Has(TopicState? topic, int partition) => partition >= 0 && partition < topic?.PartitionCount;
+
+    /// <summary>What the members read; null where they do not say it as consumers do.</summary>
+    private static HashSet<string>? TopicsOf(GroupCoordination group)
+    {
+        try
+        {
+            return group.Count == 0 || group.ProtocolType == OfConsumers
+                ? [.. group.Offers.SelectMany(o => MessageCodec.ReadSubscription(o.Metadata).Topics)]
+                : null;
+        }
+        catch (KafkaFormatException)
+        {
+            return null;
+        }
+    }
+
+    private FetchedGroup Fetch(OffsetFetchGroup asked)
+    {
+        var state = copy.State;
+        var offsets = state.Groups.GetValueOrDefault(KafkaNames.GroupOf(asked.GroupId))?.Offsets;
+        var all = offsets?.Select(t => new TopicPartitions(
+            KafkaNames.Of(t.Key, state.Topics[t.Key].Config), [.. t.Value.Where(p => p.Value.Offset != NoOffset).Select(p => p.Key)]));
+        var topics = asked.Topics ?? all?.Where(t => t.Partitions.Count > 0) ?? [];
+        return new FetchedGroup(
+            asked.GroupId,
+            [
+                .. topics.Select(t => new FetchedOffsets(t.Name, [.. t.Partitions.Select(p =>
+                {
+                    var found = offsets?.GetValueOrDefault(KafkaNames.TopicOf(t.Name))?.GetValueOrDefault(p);
+                    var lsn = found?.Offset ?? NoOffset;
+                    return new FetchedOffset(p, lsn - 1, lsn == NoOffset ? -1 : 0, found?.Note ?? "", KafkaError.None);
+                })])),
+            ],
+            KafkaError.None);
+    }
+}
