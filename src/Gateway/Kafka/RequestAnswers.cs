@@ -73,8 +73,14 @@ internal sealed class RequestAnswers(
         AlterConfigsRequest r => await configs.ReplaceAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),
         DescribeClusterRequest r => new DescribeClusterResponse(
-            0, KafkaError.None, null, r.EndpointType, broker.ClusterId, AdvertisedBroker.Id, [new(
-                AdvertisedBroker.Id, broker.Host, broker.Port)]),
+            0,
+            KafkaError.None,
+            null,
+            r.EndpointType,
+            broker.ClusterId,
+            AdvertisedBroker.Id,
+            [new(AdvertisedBroker.Id, broker.Host, broker.Port)],
+            r.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked),
         _ => await groups.AnswerAsync(request, call),
     };
 

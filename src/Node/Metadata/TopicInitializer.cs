@@ -47,12 +47,21 @@ internal sealed class TopicInitializer(
             var problem = left > TimeSpan.Zero ? await WithinAsync(led.Ended ? PlacedByNextAsync(topics, left, ct) : Round(led), left, ct) : "no answer in time";
             if (topics.Select(copy.State.Topics.GetValueOrDefault).OfType<TopicState>().FirstOrDefault(t => RefusalOf(t) is not null) is { } refused)
             {
-                throw new ApiException(ApiErrorCode.Conflict, $"topic {refused.Name} is created, but its partitions cannot have their channels: {RefusalOf(refused)} Delete the topic, or what is in its way");
+                throw new ApiException(
+                    ApiErrorCode.Conflict,
+                    refused.Partitions.IsEmpty
+                        ? $"topic {refused.Name} is created, but its partitions cannot have their channels: {RefusalOf(refused)} "
+                            + "Delete the topic, or what is in its way"
+                        : $"topic {refused.Name} has grown, but its new partitions cannot have their channels: {RefusalOf(refused)} "
+                            + "They get them when that is out of the way");
             }
 
             if (problem is not null && time.GetElapsedTime(began) + RetryPause >= wait)
             {
-                throw new ApiException(ApiErrorCode.Unavailable, $"topic {topics.First()} is created, but its partitions have no leaders yet ({problem}); they get them as soon as the control plane answers: ask for the topic again")
+                throw new ApiException(
+                    ApiErrorCode.Unavailable,
+                    $"topic {topics.First()} is there, but its new partitions have no leaders yet ({problem}); "
+                        + "they get them as soon as the control plane answers: ask for the topic again")
                 {
                     RetryAfterSeconds = 1,
                 };

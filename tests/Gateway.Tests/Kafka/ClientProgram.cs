@@ -22,7 +22,7 @@ internal static class ClientProgram
             await process.StandardInput.WriteAsync(input);
             process.StandardInput.Close();
             await process.WaitForExitAsync(limit.Token);
-            Assert.Equal((0, ""), (process.ExitCode, await errors));
+            Assert.True(process.ExitCode == 0 && await errors == "", $"{program} has ended with {process.ExitCode}: {await errors}");
             return await output;
         }
         finally

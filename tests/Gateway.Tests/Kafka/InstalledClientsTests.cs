@@ -1,15 +1,12 @@
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka.Records;
+using static Baton.Gateway.Tests.Kafka.Installed;
 
 namespace Baton.Gateway.Tests.Kafka;
 
 /// <summary>Clients that are programs of the machine: where one is not installed, its tests are skipped.</summary>
 public sealed class InstalledClientsTests : IAsyncLifetime
 {
-    private const string Kcat = "/usr/bin/kcat";
-    private const string Python = "/usr/bin/python3";
-    private const string PythonPackage = "/usr/lib/python3/dist-packages/kafka";
-
     private KafkaScene _scene = null!;
 
     public async Task InitializeAsync() => _scene = await KafkaScene.StartAsync();
@@ -90,12 +87,4 @@ public sealed class InstalledClientsTests : IAsyncLifetime
 
     private Task<string> KcatAsync(string input, params string[] arguments) =>
         ClientProgram.RunAsync(Kcat, input, ["-b", _scene.Servers, .. arguments]);
-}
-
-/// <summary>A fact for machines on which all of these files are.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class InstalledFactAttribute : FactAttribute
-{
-    public InstalledFactAttribute(params string[] files) =>
-        Skip = Array.Find(files, f => !Path.Exists(f)) is { } missing ? $"{missing} is not installed." : null;
 }

@@ -1,11 +1,14 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Tests.Kafka;
 
 /// <summary>A connection whose bytes the test writes.</summary>
 internal sealed class RawClient : IDisposable
 {
+    private const byte NoTags = 0;
+
     private readonly TcpClient _connection;
 
     private RawClient(TcpClient connection) => _connection = connection;
@@ -27,6 +30,23 @@ internal sealed class RawClient : IDisposable
         BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(8), correlationId);
         BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(12), -1);
         await _connection.GetStream().WriteAsync((byte[])[.. header, .. body]);
+    }
+
+    /// <summary>A request in its highest version.</summary>
+    public Task SendAsync<TRequest>(TRequest request)
+    {
+        var api = KafkaApi.Of<TRequest>();
+        return SendAsync(api.Key, api.Highest, 1, [NoTags, .. MessageCodec.WriteBody(api, request!).Span]);
+    }
+
+    /// <summary>The answer to such a request.</summary>
+    public async Task<TResponse> ReadAsync<TRequest, TResponse>() =>
+        MessageCodec.ReadBody<TResponse>(KafkaApi.Of<TRequest>(), (await ReadAsync()).AsMemory(sizeof(int) + sizeof(byte)));
+
+    public async Task<TResponse> AskAsync<TRequest, TResponse>(TRequest request)
+    {
+        await SendAsync(request);
+        return await ReadAsync<TRequest, TResponse>();
     }
 
     /// <summary>The next answer, without its length; null where the connection has ended.</summary>

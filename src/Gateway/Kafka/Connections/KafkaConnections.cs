@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Net;
 using System.Threading.Channels;
+using Baton.Core.Api;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Gateway.Kafka.Login;
@@ -30,18 +31,20 @@ internal sealed partial class KafkaConnections(
     /// <summary>
     /// Their bytes, above which the connection is not read on. More would only wait here instead of at the client, in the room of others.
     /// </summary>
-    internal const int MaxBytesUnderWay = 16 * 1024 * 1024;
+    private const int MaxBytesUnderWay = 16 * 1024 * 1024;
 
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
-        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed);
+        // What a client has sent before it went is still read: a producer that wants no answers does not wait for any.
+        using var broken = new CancellationTokenSource();
+        using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, broken.Token);
         var client = new KafkaClient((connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "", secrets.NewClient());
         var underWay = Channel.CreateBounded<Task<KafkaCall>>(MaxUnderWay);
         metrics.KafkaClients(1);
-        var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, gone);
+        var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, broken, gone.Token);
         try
         {
-            await ReceiveAsync(connection, underWay.Writer, client, gone.Token);
+            await ReceiveAsync(connection, underWay.Writer, client, broken.Token, gone.Token);
         }
         catch (KafkaFormatException e)
         {
@@ -58,12 +61,16 @@ internal sealed partial class KafkaConnections(
     }
 
     private async Task ReceiveAsync(
-        ConnectionContext connection, ChannelWriter<Task<KafkaCall>> underWay, KafkaClient client, CancellationToken gone)
+        ConnectionContext connection,
+        ChannelWriter<Task<KafkaCall>> underWay,
+        KafkaClient client,
+        CancellationToken broken,
+        CancellationToken gone)
     {
         // When the gateway stops it takes no more requests, and answers those that it has.
         var stopping =
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(gone, stopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(broken, stopping);
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
         while (await RequestBuffer.ReadAsync(connection.Transport.Input, client.Login.IsDone, budget, end.Token) is { } request)
         {
@@ -106,7 +113,11 @@ internal sealed partial class KafkaConnections(
     }
 
     private async Task SendAsync(
-        PipeWriter output, ChannelReader<Task<KafkaCall>> underWay, KafkaClient client, CancellationTokenSource gone)
+        PipeWriter output,
+        ChannelReader<Task<KafkaCall>> underWay,
+        KafkaClient client,
+        CancellationTokenSource broken,
+        CancellationToken gone)
     {
         // To the last, whatever happens: only who has ended gives back what it has.
         await foreach (var next in underWay.ReadAllAsync(CancellationToken.None))
@@ -116,23 +127,27 @@ internal sealed partial class KafkaConnections(
                 using var call = await next;
                 if (!gone.IsCancellationRequested && call.Answer.Count > 0)
                 {
-                    await WriteAsync(output, call.Answer, gone.Token);
+                    await WriteAsync(output, call.Answer, gone);
                 }
+            }
+            catch (Exception e) when (e is OperationCanceledException or IOException or ConnectionAbortedException
+                && gone.IsCancellationRequested)
+            {
+                // Nobody waits for this answer.
             }
             catch (Exception e)
             {
-                if (!gone.IsCancellationRequested && e is KafkaFormatException or TimeoutException)
+                if (e is KafkaFormatException or TimeoutException or ApiException && !broken.IsCancellationRequested)
                 {
                     LogRefused(log, client.Host, e.Message);
                 }
-                else if (!gone.IsCancellationRequested
-                    && e is not (IOException or ConnectionAbortedException or OperationCanceledException))
+                else if (!gone.IsCancellationRequested && e is not (IOException or ConnectionAbortedException))
                 {
                     LogFault(log, e, client.Host);
                 }
 
                 // Later answers would be taken for this one.
-                await gone.CancelAsync();
+                await broken.CancelAsync();
             }
         }
     }

@@ -73,7 +73,9 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
             }
 
             place = call.Client.Lines.Enter(topic, partition.Index, batch.Count);
-            var written = await AppendAsync(topic, partition.Index, batch, place, call.Aborted);
+
+            // Who wants no answer may go at once, and takes the batch for sent.
+            var written = await AppendAsync(topic, partition.Index, batch, place, request.Acks == 0 ? default : call.Aborted);
             return new ProducedPartition(partition.Index, KafkaError.None, written.FirstLsn - 1);
         }
         catch (KafkaFormatException e)
@@ -107,6 +109,12 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
             if (known is null || known.Channel == missing?.Channel)
             {
                 throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {partition} of topic {topic}");
+            }
+
+            if (place.IsBroken && stamp is null && !mayBeWritten)
+            {
+                // A leader that does not know the producer yet would take it, and never the one before it.
+                throw NotBehind();
             }
 
             if (place.IsBroken && !mayBeWritten && stamp == place.Stamp)
@@ -151,11 +159,13 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
                     throw;
                 }
 
-                // Its producer sends the one before it again, and then this one: it must not take it for lost.
-                throw new ApiException(ApiErrorCode.Unavailable, "the batch before it was not written");
+                throw NotBehind();
             }
         }
     }
+
+    // Its producer sends the one before it again, and then this one: it must not take it for lost.
+    private static ApiException NotBehind() => new(ApiErrorCode.Unavailable, "the batch before it was not written");
 
     private TimeSpan LeftSince(long began) =>
         TimeSpan.FromMilliseconds(settings.Value.HoldMs) - time.GetElapsedTime(began) is var left && left > LastTry ? left : LastTry;

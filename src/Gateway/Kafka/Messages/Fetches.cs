@@ -5,6 +5,7 @@ using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
 using FetchRequest = Baton.Kafka.Messages.FetchRequest;
 
 namespace Baton.Gateway.Kafka.Messages;
@@ -33,7 +34,9 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
         {
             foreach (var partition in topic.Partitions)
             {
-                wanted.Add(new Wanted(partition, await FindAsync(topic.Name, partition.Index, call.Aborted)));
+                // A catalogue without a leader is waited for once.
+                var isAway = wanted is [.., { Partition: null, Error: KafkaError.None }];
+                wanted.Add(isAway ? new Wanted(partition, null) : await FindAsync(topic.Name, partition, call.Aborted));
             }
         }
 
@@ -43,9 +46,12 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
             known,
             w => w.Partition!.Channel,
             (leader, left, ct) => AskAsync(leader, request, left, call, ct),
-            () => wanted.Any(w => w.Error != KafkaError.None) || wanted.Sum(w => w.Records.Length) >= Math.Max(1, request.MinBytes),
-            known.Length == wanted.Count ? wait : TimeSpan.Zero,
+            () => wanted.Any(w => w.Error != KafkaError.None || w.HasMore)
+                || wanted.Sum(w => w.Records.Length) >= Math.Max(1, request.MinBytes),
+            request.MinBytes > 0 && wanted.All(w => w.Error == KafkaError.None) ? wait : TimeSpan.Zero,
             call.Aborted);
+
+        Fit(wanted, request.MaxBytes);
 
         // In the request's order, and each of its partitions: clients drop an answer that lacks one.
         var answers = new Queue<FetchedPartition>(wanted.Select(w => w.Answer()));
@@ -53,15 +59,27 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
         return new FetchResponse(0, KafkaError.None, 0, [.. topicAnswers]);
     }
 
-    private async ValueTask<KnownPartition?> FindAsync(string topic, int partition, CancellationToken ct)
+    // Each leader has kept to the bound by itself, and has given its first batch whole.
+    private static void Fit(List<Wanted> wanted, int maxBytes)
+    {
+        var bytes = 0L;
+        foreach (var one in wanted)
+        {
+            bytes += bytes == 0 ? one.Records.Length : one.CutTo(Math.Min(one.Asked.MaxBytes, maxBytes - bytes));
+        }
+    }
+
+    private async ValueTask<Wanted> FindAsync(string topic, FetchPartition asked, CancellationToken ct)
     {
         try
         {
-            return await topics.FindAsync(topic, partition, ct);
+            var partition = await topics.FindAsync(topic, asked.Index, ct);
+            return new Wanted(asked, partition) { Error = partition is null ? KafkaError.UnknownTopicOrPartition : KafkaError.None };
         }
         catch (ApiException)
         {
-            return null;
+            // The catalogue has no leader, which says nothing of the partition.
+            return new Wanted(asked, null);
         }
     }
 
@@ -100,9 +118,12 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
 
         public KnownPartition? Partition => partition;
 
-        public KafkaError Error { get; private set; } = partition is null ? KafkaError.UnknownTopicOrPartition : KafkaError.None;
+        public KafkaError Error { get; set; }
 
         public ReadOnlyMemory<byte> Records { get; private set; }
+
+        /// <summary>More than fits: waiting would add nothing.</summary>
+        public bool HasMore { get; private set; }
 
         public void Take(FetchedChannel found, ReadOnlyMemory<byte> records)
         {
@@ -113,7 +134,20 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
 
             partition!.Ends = found;
             Error = found.Error is null ? KafkaError.None : KafkaError.OffsetOutOfRange;
-            Records = records;
+            (Records, HasMore) = (records, found.HasMore);
+        }
+
+        /// <summary>Keeps the batches that fit; their bytes.</summary>
+        public int CutTo(long maxBytes)
+        {
+            var kept = Records.Length <= maxBytes ? Records.Length : 0;
+            while (kept < Records.Length && kept + RecordBatch.First(Records[kept..]).Bytes.Length is var end && end <= maxBytes)
+            {
+                kept = end;
+            }
+
+            Records = Records[..kept];
+            return kept;
         }
 
         public FetchedPartition Answer()

@@ -9,6 +9,9 @@ namespace Baton.Gateway.Kafka.Topics;
 /// <summary>Says which topics there are, and creates those that a producer asks for before it writes.</summary>
 internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broker, IOptions<KafkaSettings> settings)
 {
+    /// <summary>Topics of one request that are looked up side by side: each takes a connection to a node.</summary>
+    private const int AtOnce = 64;
+
     private static readonly int[] OnlyBroker = [AdvertisedBroker.Id];
     private static readonly Dictionary<string, string> NoConfig = [];
 
@@ -16,11 +19,14 @@ internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broke
     {
         // The first version has no null: there no names stand for all.
         var asksForAll = request.Topics is null || (version == 0 && request.Topics.Count == 0);
-        var found = asksForAll
-            ? [.. (await topics.AllAsync(ct)).Select(Described)]
-            : await Task.WhenAll(request.Topics!.DistinctBy(t => t.Name, StringComparer.Ordinal).Select(
-                t => FindAsync(t.Name, request.AllowAutoTopicCreation, ct)));
-        return new MetadataResponse(0, [broker.Broker], broker.ClusterId, AdvertisedBroker.Id, found);
+        var found = asksForAll ? [.. (await topics.AllAsync(ct)).Select(Described)] : await FindAsync(request, ct);
+        return new MetadataResponse(
+            0,
+            [broker.Broker],
+            broker.ClusterId,
+            AdvertisedBroker.Id,
+            request.IncludeTopicOperations ? [.. found.Select(t => t with { Operations = AllowedOperations.OfTopic })] : found,
+            request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
     }
 
     private static TopicMetadata Described(KnownTopic topic) => new(
@@ -31,6 +37,18 @@ internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broke
             (_, i) => new PartitionMetadata(KafkaError.None, i, AdvertisedBroker.Id, 0, OnlyBroker, OnlyBroker, []))]);
 
     private static TopicMetadata Missing(string name, KafkaError error) => new(error, name, false, []);
+
+    private async Task<TopicMetadata[]> FindAsync(MetadataRequest request, CancellationToken ct)
+    {
+        string[] names = [.. request.Topics!.Select(t => t.Name).Distinct(StringComparer.Ordinal)];
+        var found = new TopicMetadata[names.Length];
+        await Parallel.ForAsync(
+            0,
+            names.Length,
+            new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ct },
+            async (i, end) => found[i] = await FindAsync(names[i], request.AllowAutoTopicCreation, end));
+        return found;
+    }
 
     private async Task<TopicMetadata> FindAsync(string name, bool mayCreate, CancellationToken ct)
     {

@@ -21,13 +21,11 @@ internal sealed class TopicChanges(TopicDirectory topics, Catalogue catalogue)
 
     public async Task<DeleteTopicsResponse> DeleteAsync(DeleteTopicsRequest request, CancellationToken ct)
     {
-        // No client has been told an id, so that it can only know names.
         var asked = request.Names.Select(n => ((string?)n, Guid.Empty)).Concat(request.Topics.Select(t => (t.Name, t.TopicId)));
         var deleted = new List<TopicDeletion>();
         foreach (var (name, id) in asked)
         {
-            var (error, message) = name is null ? (KafkaError.UnknownTopicId, null) : await DeleteAsync(name, ct);
-            deleted.Add(new TopicDeletion(name, id, error, message));
+            deleted.Add(await DeleteAsync(name, id, ct));
         }
 
         return new DeleteTopicsResponse(0, deleted);
@@ -112,31 +110,40 @@ internal sealed class TopicChanges(TopicDirectory topics, Catalogue catalogue)
             var config = topic.Configs.Where(c => c.Value is not null).DistinctBy(c => c.Name, StringComparer.Ordinal).ToDictionary(
                 c => c.Name, c => c.Value!, StringComparer.Ordinal);
             var created = await topics.CreateAsync(topic.Name, partitions, copies, config, ct);
-            return new CreatedTopic(
-                topic.Name, Guid.Empty, KafkaError.None, null, created.Partitions.Count, (short)created.View.ReplicationFactor, []);
+            var (count, factor) = (created.Partitions.Count, (short)created.View.ReplicationFactor);
+            return new CreatedTopic(topic.Name, topics.IdOf(created), KafkaError.None, null, count, factor, []);
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Conflict)
+        {
+            // Somebody was quicker, or the cluster has no place for it. Many clients take the first for a success.
+            var exists = await topics.LookUpAsync(topic.Name, ct) is not null;
+            return refused(exists ? KafkaError.TopicAlreadyExists : KafkaError.PolicyViolation, e.Message);
         }
         catch (ApiException e)
         {
-            return refused(e.Error.Code == ApiErrorCode.Conflict ? KafkaError.TopicAlreadyExists : e.ToKafka(), e.Message);
+            return refused(e.Error.Code == ApiErrorCode.InvalidArgument ? KafkaError.InvalidConfig : e.ToKafka(), e.Message);
         }
     }
 
-    private async Task<(KafkaError Error, string? Message)> DeleteAsync(string name, CancellationToken ct)
+    private async Task<TopicDeletion> DeleteAsync(string? name, Guid id, CancellationToken ct)
     {
-        if (!KafkaNames.IsValid(name))
-        {
-            return (KafkaError.UnknownTopicOrPartition, null);
-        }
-
         try
         {
-            await catalogue.WriteAsync(new DeleteTopic(KafkaNames.TopicOf(name)), ct);
-            topics.Forget(name);
-            return (KafkaError.None, null);
+            var topic = name is null
+                ? (await topics.AllAsync(ct)).FirstOrDefault(t => topics.IdOf(t) == id)
+                : await topics.LookUpAsync(name, ct);
+            if (topic is null)
+            {
+                return new TopicDeletion(name, id, name is null ? KafkaError.UnknownTopicId : KafkaError.UnknownTopicOrPartition, null);
+            }
+
+            await catalogue.WriteAsync(new DeleteTopic(topic.View.Name, name is null ? topic.View.TopicId : null), ct);
+            topics.Forget(topic.Name);
+            return new TopicDeletion(topic.Name, topics.IdOf(topic), KafkaError.None, null);
         }
         catch (ApiException e)
         {
-            return (e.ToKafka(), e.Message);
+            return new TopicDeletion(name, id, e.ToKafka(), e.Message);
         }
     }
 }

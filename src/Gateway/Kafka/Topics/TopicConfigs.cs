@@ -4,13 +4,14 @@ using Baton.Core.Channels;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>
 /// Settings of topics. Baton keeps them and does nothing by them; a few that tools look for are there in any case, and say what is so.
 /// </summary>
-internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue)
+internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue, IOptions<KafkaSettings> settings)
 {
     private const sbyte OfTopic = 2;
     private const sbyte OfBroker = 4;
@@ -18,6 +19,8 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue)
     private const sbyte ByDefault = 5;
     private const sbyte Sets = 0;
     private const sbyte Removes = 1;
+    private const sbyte AddsToList = 2;
+    private const sbyte TakesFromList = 3;
 
     private static readonly Dictionary<string, string> Defaults = new(StringComparer.Ordinal)
     {
@@ -36,8 +39,10 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue)
         foreach (var asked in request.Resources)
         {
             var found = await FindAsync(asked.Type, asked.Name, ct);
-            var all = Defaults.Where(d => !found.Config.ContainsKey(d.Key)).Select(d => Described(d.Key, d.Value, ByDefault))
-                .Concat(found.Config.Select(c => Described(c.Key, c.Value, SetAtTopic)))
+            var isBroker = asked.Type == OfBroker;
+            var all = (isBroker ? BrokerSettings() : Defaults).Where(d => !found.Config.ContainsKey(d.Key))
+                .Select(d => new DescribedConfig(d.Key, d.Value, isBroker, ByDefault, false, []))
+                .Concat(found.Config.Select(c => new DescribedConfig(c.Key, c.Value, false, SetAtTopic, false, [])))
                 .Where(c => found.Error == KafkaError.None && asked.Keys?.Contains(c.Name, StringComparer.Ordinal) != false);
             results.Add(new DescribedConfigs(found.Error, found.Message, asked.Type, asked.Name, [.. all]));
         }
@@ -66,29 +71,50 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue)
         return new AlterConfigsResponse(0, responses);
     }
 
-    /// <summary>Some settings are set or removed.</summary>
+    /// <summary>Some settings are set or removed, or changed as the lists that they are.</summary>
     public async Task<AlterConfigsResponse> ChangeAsync(IncrementalAlterConfigsRequest request, CancellationToken ct)
     {
         var responses = new List<AlteredConfigs>();
         foreach (var asked in request.Resources)
         {
-            responses.Add(asked.Configs.Any(c => c.Operation is not (Sets or Removes))
-                ? new AlteredConfigs(
-                    KafkaError.InvalidConfig, "settings of topics are no lists: set them, or remove them", asked.Type, asked.Name)
-                : await ChangeAsync(
-                    asked.Type,
-                    asked.Name,
-                    request.ValidateOnly,
-                    _ => asked.Configs.DistinctBy(c => c.Name, StringComparer.Ordinal).ToDictionary(
-                        c => c.Name, c => c.Operation == Sets ? c.Value : null, StringComparer.Ordinal),
-                    ct));
+            responses.Add(await ChangeAsync(
+                asked.Type,
+                asked.Name,
+                request.ValidateOnly,
+                before => asked.Configs.DistinctBy(c => c.Name, StringComparer.Ordinal)
+                    .ToDictionary(c => c.Name, c => After(c, before), StringComparer.Ordinal),
+                ct));
         }
 
         return new AlterConfigsResponse(0, responses);
     }
 
-    private static DescribedConfig Described(string name, string value, sbyte source) =>
-        new(name, value, source == ByDefault, source, false, []);
+    private static string? After(ConfigChange change, IReadOnlyDictionary<string, string> before)
+    {
+        static string[] items(string? list) =>
+            (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        var present = items(before.GetValueOrDefault(change.Name) ?? Defaults.GetValueOrDefault(change.Name));
+        return change.Operation switch
+        {
+            Sets => change.Value,
+            Removes => null,
+            AddsToList => string.Join(',', present.Union(items(change.Value), StringComparer.Ordinal)),
+            TakesFromList => string.Join(',', present.Except(items(change.Value), StringComparer.Ordinal)),
+            _ => throw new ApiException(ApiErrorCode.InvalidArgument, $"{change.Operation} is no way to change a setting"),
+        };
+    }
+
+    private static IReadOnlyDictionary<string, string?> Checked(IReadOnlyDictionary<string, string?> changes) =>
+        changes.ContainsKey(KafkaNames.Setting)
+            ? throw new ApiException(ApiErrorCode.InvalidArgument, $"{KafkaNames.Setting} is the topic's name, which does not change")
+            : changes;
+
+    private Dictionary<string, string> BrokerSettings() => new(StringComparer.Ordinal)
+    {
+        ["auto.create.topics.enable"] = settings.Value.CreatesTopics ? "true" : "false",
+        ["delete.topic.enable"] = "true",
+        ["message.max.bytes"] = Defaults["max.message.bytes"],
+    };
 
     private async Task<Found> FindAsync(sbyte type, string name, CancellationToken ct)
     {
@@ -121,7 +147,7 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue)
             : await FindAsync(type, name, ct);
         try
         {
-            if (found.Error == KafkaError.None && !validateOnly && change(found.Config) is { Count: > 0 } changes)
+            if (found.Error == KafkaError.None && Checked(change(found.Config)) is { Count: > 0 } changes && !validateOnly)
             {
                 await catalogue.WriteAsync(new UpdateTopicConfig(KafkaNames.TopicOf(name), changes), ct);
             }

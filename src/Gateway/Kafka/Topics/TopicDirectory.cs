@@ -1,4 +1,7 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Security.Cryptography;
+using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Gateway.Routing;
@@ -14,6 +17,7 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     private const string Path = "/metadata/topics";
 
     private readonly ConcurrentDictionary<string, KnownTopic> _known = new(StringComparer.Ordinal);
+    private volatile bool _hasListed;
 
     /// <summary>A partition; null where it is not there.</summary>
     /// <exception cref="ApiException">The catalogue gave no answer in time.</exception>
@@ -47,20 +51,42 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         }
     }
 
-    /// <summary>All topics.</summary>
-    /// <exception cref="ApiException">The catalogue gave no answer in time.</exception>
+    /// <summary>All topics. While the catalogue does not answer, as they were.</summary>
+    /// <exception cref="ApiException">The catalogue gave no answer in time, and never did.</exception>
     public async Task<IReadOnlyList<KnownTopic>> AllAsync(CancellationToken ct)
     {
         var all = new List<KnownTopic>();
         string? after = null;
-        do
+        try
         {
-            var page = await catalogue.ReadAsync(Path, after is null ? QueryString.Empty : QueryString.Create("after", after), ct);
-            all.AddRange((page?.Topics ?? []).Select(Remember));
-            after = page?.Next;
+            do
+            {
+                var page = await catalogue.ReadAsync(Path, after is null ? QueryString.Empty : QueryString.Create("after", after), ct);
+                all.AddRange((page?.Topics ?? []).Select(Remember));
+                after = page?.Next;
+            }
+            while (after is not null);
         }
-        while (after is not null);
+        catch (ApiException) when (_hasListed)
+        {
+            return [.. _known.Values];
+        }
+
+        foreach (var gone in _known.Keys.Except(all.Select(t => t.Name), StringComparer.Ordinal))
+        {
+            Forget(gone);
+        }
+
+        _hasListed = true;
         return all;
+    }
+
+    /// <summary>The id that Kafka's clients know a topic by: it is no other's, in any cluster.</summary>
+    public Guid IdOf(KnownTopic topic)
+    {
+        var id = SHA256.HashData(Encoding.UTF8.GetBytes(routes.ClusterId ?? "")).AsSpan(0, 2 * sizeof(long));
+        BinaryPrimitives.WriteInt64BigEndian(id[sizeof(long)..], topic.View.TopicId);
+        return new Guid(id, bigEndian: true);
     }
 
     /// <summary>Creates a topic, which then has its leaders.</summary>
