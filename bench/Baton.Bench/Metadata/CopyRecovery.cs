@@ -55,7 +55,7 @@ internal static class CopyRecovery
         await client.SendAsync(body.Next(), cancellationToken);
         var since = DateTimeOffset.UtcNow;
         var clock = Stopwatch.StartNew();
-        var dying = cluster.Cluster.KillNodeAsync(leader);
+        var dying = cluster.LoseAsync(leader);
         await client.SendAsync(body.Next(), cancellationToken);
         var total = clock.Elapsed;
         await dying;

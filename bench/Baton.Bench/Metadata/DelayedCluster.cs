@@ -85,6 +85,9 @@ internal sealed class DelayedCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>SIGKILL to a node that is not started again.</summary>
+    public Task LoseAsync(int node) => Task.WhenAll(Cluster.KillNodeAsync(node), _links[node].CloseAsync());
+
     public LeanClient Client(int node) => new(Cluster.NodeAddress(node), Cluster.Secrets.ClientSecret);
 
     public async ValueTask DisposeAsync()

@@ -46,10 +46,16 @@ internal sealed class LinkDelay : IAsyncDisposable
     /// <summary>Sets how much later each direction's bytes arrive, from now on.</summary>
     public void Delay(TimeSpan oneWay) => Volatile.Write(ref _delayTicks, (long)(oneWay.TotalSeconds * Stopwatch.Frequency));
 
-    public async ValueTask DisposeAsync()
+    /// <summary>Ends with its node: others report only an address that refuses them.</summary>
+    public async Task CloseAsync()
     {
         await _stop.CancelAsync();
         _listener.Stop();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await CloseAsync();
         await _accepting;
         await Task.WhenAll(_links.Values);
         _listener.Dispose();
