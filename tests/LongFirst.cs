@@ -8,6 +8,8 @@ public sealed class LongFirst : ITestCollectionOrderer
     private static readonly string[] Long =
     [
         "DevHostCommandTests",
+        "KafkaFailoverTests",
+        "KafkaClusterTests",
         "ReleasedClustersTests",
         "WalCommandTests",
         "ConfluentClientTests",

@@ -9,4 +9,4 @@ if [ ! -e /usr/bin/kcat ] || [ ! -d /usr/lib/python3/dist-packages/kafka ]; then
   $root apt-get install --yes --no-install-recommends kcat python3-kafka
 fi
 
-BATON_TESTS=all dotnet test --filter "FullyQualifiedName~Kafka|FullyQualifiedName~EndToEnd.FailoverTests.K"
+BATON_TESTS=all dotnet test --filter "FullyQualifiedName~Kafka"

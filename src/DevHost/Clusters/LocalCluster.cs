@@ -174,14 +174,11 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Starts the gateway, again after it was killed: at the port it had.</summary>
     public async Task StartGatewayAsync(CancellationToken cancellationToken)
     {
-        const string kafka = "Kafka's clients come in at ";
         var (port, kafkaPort) = (_gatewayAddress?.Port ?? _options.GatewayPort, _kafka?.Port ?? _options.KafkaPort);
         _gateway = ChildProcess.Start(GatewayStart($"{ClusterId}-gateway", port, kafkaPort));
         if (kafkaPort is not null)
         {
-            var line = await _gateway.WaitForLineAsync(
-                l => l.Contains(kafka, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);
-            _kafka = IPEndPoint.Parse(line[(line.IndexOf(kafka, StringComparison.Ordinal) + kafka.Length)..].Split(',')[0]);
+            _kafka = await KafkaOfAsync(_gateway, cancellationToken);
         }
 
         _gatewayAddress = await ListeningAsync(_gateway, "gateway", cancellationToken);
@@ -190,9 +187,18 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Starts one more gateway, at a free port. It is the caller's to end.</summary>
     /// <param name="number">Of all its gateways: from 2 on.</param>
     /// <returns>The process. It may not listen yet.</returns>
-    public ChildProcess StartFurtherGateway(int number) =>
-        ChildProcess.Start(
-            GatewayStart(string.Create(CultureInfo.InvariantCulture, $"{ClusterId}-gateway{number}"), port: 0, kafkaPort: null));
+    public ChildProcess StartFurtherGateway(int number) => ChildProcess.Start(GatewayStart(
+        string.Create(CultureInfo.InvariantCulture, $"{ClusterId}-gateway{number}"), port: 0, _options.KafkaPort is null ? null : 0));
+
+    /// <summary>Where Kafka's clients come in at one of its gateways, when they can.</summary>
+    public async Task<IPEndPoint> KafkaOfAsync(ChildProcess gateway, CancellationToken cancellationToken)
+    {
+        const string kafka = "Kafka's clients come in at ";
+        ArgumentNullException.ThrowIfNull(gateway);
+        var line = await gateway.WaitForLineAsync(
+            l => l.Contains(kafka, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);
+        return IPEndPoint.Parse(line[(line.IndexOf(kafka, StringComparison.Ordinal) + kafka.Length)..].Split(',')[0]);
+    }
 
     /// <summary>SIGKILL to the gateway.</summary>
     public Task KillGatewayAsync() => _gateway?.KillAsync() ?? Task.CompletedTask;

@@ -22,9 +22,6 @@ public sealed class FailoverCluster() : OneCluster("failover")
 
     public ClusterClient Client => Cluster.Client;
 
-    /// <summary>Where Kafka's clients come in.</summary>
-    public string KafkaServers => Cluster.Kafka.ToString();
-
     /// <summary>Gets the metrics and traces of all processes.</summary>
     internal OtlpReceiver Collector => _collector ?? throw new InvalidOperationException("The fixture has not started.");
 
@@ -116,11 +113,10 @@ public sealed class FailoverCluster() : OneCluster("failover")
             ReplicationFactor = 3,
             StorageConnectionString = _storage.ConnectionString,
             AppSettings = Settings(telemetry),
-            KafkaPort = 0,
-            GatewaySettings = Settings([("Gateway__HoldMs", "60000"), ("Kafka__HoldMs", "45000"), .. telemetry]),
+            GatewaySettings = Settings([("Gateway__HoldMs", "60000"), .. telemetry]),
 
             // Longer than a scenario waits: a node that ends has not run into it.
-            NodeSettings = Settings([("Node__DrainTimeoutMs", "600000"), ("Metadata__GroupDelayMs", "0"), .. telemetry]),
+            NodeSettings = Settings([("Node__DrainTimeoutMs", "600000"), .. telemetry]),
         };
     }
 }

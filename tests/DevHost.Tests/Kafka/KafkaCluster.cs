@@ -1,9 +1,10 @@
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.EndToEnd;
 
-namespace Baton.DevHost.Tests.EndToEnd;
+namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>The smallest cluster that Kafka's clients can use, and so one that the gate has time for.</summary>
-public sealed class KafkaCluster() : OneCluster("kafka")
+public class KafkaCluster() : OneCluster("kafka")
 {
     public override Task InitializeAsync() => StartAsync();
 
@@ -15,4 +16,10 @@ public sealed class KafkaCluster() : OneCluster("kafka")
         GatewaySettings = Settings(("Gateway__HoldMs", "60000"), ("Kafka__HoldMs", "45000")),
         NodeSettings = Settings(("Metadata__GroupDelayMs", "0"), ("Node__RehearseOpening", "false")),
     };
+}
+
+/// <summary>The same with nodes to spare.</summary>
+public sealed class KafkaFailoverCluster : KafkaCluster
+{
+    protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
 }

@@ -1,15 +1,18 @@
+using System.Buffers.Binary;
+using System.Net.Http.Headers;
 using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.EndToEnd;
 using Baton.Gateway.Tests.Kafka;
+using Baton.Kafka.Tests.Golden;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
-using Consumer = Confluent.Kafka.IConsumer<byte[]?, byte[]?>;
 
-namespace Baton.DevHost.Tests.EndToEnd;
+namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>What takes a real client, a real gateway and a real node together.</summary>
-public sealed class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<KafkaCluster>, IDisposable
+public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<KafkaCluster>, IDisposable
 {
     private static readonly TimeSpan Patience = OneCluster.Patience;
     private readonly string _topic = $"Topic_{Guid.NewGuid():N}";
@@ -17,6 +20,8 @@ public sealed class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<Kafk
     private readonly IAdminClient _admin = new Clients(fixture.Cluster.Kafka.ToString()).Admin();
 
     private LocalCluster Cluster => fixture.Cluster;
+
+    private string Servers => Cluster.Kafka.ToString();
 
     public void Dispose() => _admin.Dispose();
 
@@ -36,51 +41,61 @@ public sealed class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<Kafk
     }
 
     [Fact]
-    public async Task K12_kafkajs_is_refused_by_a_group_of_confluents_client_which_reads_on()
+    public async Task K3_what_any_client_has_packed_in_any_way_is_read_by_confluents_and_over_http()
     {
-        await WriteAsync(0, "before");
-        using var member = Member();
-        Assert.Equal("before", Text(member.Consume(Patience)));
+        const int CountAt = 57;
+        await _admin.CreateTopicsAsync([new TopicSpecification { Name = _topic }]);
 
-        var said = await Kafkajs.RunAsync("kafkajs-join.cjs", Cluster.Kafka.ToString(), _topic, _topic);
+        // Those of idempotent producers would be taken for each other's repeats.
+        var batches = GoldenBytes.Read(GoldenBytes.BatchFiles).Where(b => b.Comment.Contains("producer id -1", StringComparison.Ordinal));
+        foreach (var (_, _, batch) in batches)
+        {
+            var content = new ByteArrayContent(batch) { Headers = { ContentType = new MediaTypeHeaderValue(KafkaBatch.MediaType) } };
+            _ = (await AskAsync<AppendResponse>(HttpMethod.Post, "messages", content)).Value;
+        }
 
-        Assert.Equal("INCONSISTENT_GROUP_PROTOCOL", said);
-        await WriteAsync(0, "after");
-        Assert.Equal("after", Text(member.Consume(Patience)));
+        var read = _clients.ReadAll(_topic);
+
+        Assert.Contains(batches, b => b.Comment.Contains("snappy-java", StringComparison.Ordinal));
+        Assert.Equal(batches.Sum(b => BinaryPrimitives.ReadInt32BigEndian(b.Bytes.AsSpan(CountAt))), read.Count);
+        var overHttp = (await AskAsync<ReadResponse>(HttpMethod.Get, "messages?max=1000")).Value.Messages;
+        Assert.Equal(read.Select(r => r.Message.Value ?? []), overHttp.Select(m => m.Payload));
     }
 
     [Fact]
-    public async Task K13_a_static_member_that_restarts_has_its_partition_again_and_the_other_goes_on_undisturbed()
+    public async Task K9_null_and_empty_binary_keys_and_headers_pass_through_kafkajs_unchanged()
     {
-        await _admin.CreateTopicsAsync([new TopicSpecification { Name = _topic, NumPartitions = 2 }]);
-        using Consumer stays = Member("stays"), restarts = Member("restarts");
-        await OneEachAsync(stays, restarts);
-        var (own, others) = (restarts.Assignment.Single(), stays.Assignment.Single().Partition);
-        await WriteAsync(others, "before");
-        Assert.Equal("before", Text(stays.Consume(Patience)));
+        Message<byte[]?, byte[]?>[] odd =
+        [
+            new() { Key = null, Value = null, Headers = [] },
+            new() { Key = [], Value = [], Headers = [] },
+            new() { Key = [0, 0xFF], Value = [1], Headers = [new("a", [1]), new("a", [2]), new("b", [])] },
+        ];
+        using var producer = _clients.Producer();
+        await Task.WhenAll(odd.Select(m => producer.ProduceAsync(_topic, m)));
 
-        restarts.Close();
-        using var again = Member("restarts");
-        await OneEachAsync(stays, again);
+        await Scripts.RunKafkajsAsync("kafkajs-copy.cjs", Servers, _topic, $"{odd.Length}");
 
-        // It has committed nothing: after a new sharing it would read the first message again.
-        await WriteAsync(others, "after");
-        Assert.Equal((own, "after"), (again.Assignment.Single(), Text(stays.Consume(Patience))));
+        Assert.Equal([.. odd.Select(Shown), .. odd.Select(Shown)], _clients.ReadAll(_topic).Select(r => Shown(r.Message)));
+
+        static string Shown(Message<byte[]?, byte[]?> m) =>
+            $"{Hex(m.Key)} {Hex(m.Value)} {string.Join(',', m.Headers.Select(h => $"{h.Key}={Hex(h.GetValueBytes())}"))}";
+        static string Hex(byte[]? bytes) => bytes is null ? "null" : Convert.ToHexString(bytes);
     }
 
     [Fact]
-    public async Task K15_K21_an_offset_committed_without_joining_is_kept_and_reset_when_its_record_is_deleted()
+    public async Task K27_clients_of_both_kinds_read_each_others_messages_at_the_same_positions()
     {
-        await WriteAsync(0, "0", "1", "2", "3");
-        using var consumer = _clients.Consumer(c => c.GroupId = _topic);
-        consumer.Commit([new TopicPartitionOffset(_topic, 0, 1)]);
-        Assert.Equal(1, consumer.Committed([new TopicPartition(_topic, 0)], Patience).Single().Offset.Value);
-        Assert.Contains((await _admin.ListConsumerGroupsAsync()).Valid, g => g.GroupId == _topic);
+        await WriteAsync(0, "from Kafka");
+        await PostAsync<AppendResponse>("messages", new AppendRequest([new MessageBody("from HTTP"u8.ToArray(), Key: "h")]));
 
-        await DeleteBeforeAsync(3);
+        var read = _clients.ReadAll(_topic)
+            .Select(r => (r.Offset.Value + 1, r.Message.Key is { } key ? Encoding.UTF8.GetString(key) : null, Text(r)))
+            .ToArray();
+        var log = (await AskAsync<ReadResponse>(HttpMethod.Get, "messages")).Value.Messages;
 
-        using var member = Member();
-        Assert.Equal("3", Text(member.Consume(Patience)));
+        Assert.Equal([(1, null, "from Kafka"), (2, "h", "from HTTP")], read);
+        Assert.Equal(read, log.Select(m => (m.Lsn, m.Key, Encoding.UTF8.GetString(m.Payload))));
     }
 
     [Fact]
@@ -130,23 +145,6 @@ public sealed class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<Kafk
     }
 
     private static string Text(ConsumeResult<byte[]?, byte[]?> read) => Encoding.UTF8.GetString(read.Message.Value!);
-
-    private static Task OneEachAsync(params Consumer[] members) => ClusterClient.UntilAsync(
-        "each member has one partition",
-        () =>
-        {
-            Assert.All(members, m => Assert.Null(m.Consume(TimeSpan.Zero)));
-            return Task.FromResult(members.All(m => m.Assignment.Count == 1));
-        },
-        Patience,
-        CancellationToken.None);
-
-    private Consumer Member(string? instance = null)
-    {
-        var member = _clients.Consumer(c => (c.GroupId, c.GroupInstanceId, c.EnablePartitionEof) = (_topic, instance, false));
-        member.Subscribe(_topic);
-        return member;
-    }
 
     // In one batch.
     private async Task WriteAsync(int partition, params string[] texts)

@@ -1,0 +1,107 @@
+using System.Diagnostics;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.DevHost.Clusters;
+using Baton.DevHost.Tests.EndToEnd;
+using Baton.Gateway.Tests.Kafka;
+using Baton.Testing;
+using Confluent.Kafka.Admin;
+using Xunit.Abstractions;
+
+namespace Baton.DevHost.Tests.Kafka;
+
+/// <summary>All of Kafka's clients at once, half of them at a second gateway, while one leader after the other is killed.</summary>
+public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutputHelper output) : IClassFixture<KafkaFailoverCluster>
+{
+    private const string Topic = "Orders";
+    private const int Partitions = 3;
+
+    private LocalCluster Cluster => fixture.Cluster;
+
+    [Fact]
+    public async Task K16_K17_K18_no_client_sees_an_error_a_rebalance_or_a_message_lost_twice_or_out_of_order_while_leaders_are_killed()
+    {
+        await using var second = Cluster.StartFurtherGateway(2);
+        string[] gateways = [$"{Cluster.Kafka}", $"{await Cluster.KafkaOfAsync(second, CancellationToken.None)}"];
+        using var admin = new Clients(gateways[0]).Admin();
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = Partitions }]);
+        await using var load = new KafkaLoad(Topic);
+        var members = await AddConfluentAsync(load, gateways);
+        AddPrograms(load, gateways);
+        var counter = load.Add(await StreamCounter.StartAsync(gateways[1], Topic));
+        await load.UntilAsync("the processor counts", () => counter.CountOf("plain") > 0);
+        await load.MoreAsync();
+        var settled = Joins();
+
+        var (kills, killing) = (Sampled.Count(2, 20), Stopwatch.StartNew());
+        for (var kill = 0; kill < kills; kill++)
+        {
+            await KillLeaderAsync(kill % 2 == 0 ? null : kill / 2 % Partitions, load);
+        }
+
+        output.WriteLine($"{kills} kills in {killing.Elapsed.TotalSeconds:0} s, under {members.Length} members of Confluent's group");
+        var written = await load.FinishAsync();
+        await load.UntilAsync("the processor has counted all", () => written.All(w => counter.CountOf(w.Key) >= w.Value));
+        output.WriteLine($"Written: {string.Join(", ", written)}");
+        Assert.Empty(load.Readers.SelectMany(r => r.Disorder));
+        Assert.All(written, w => Assert.Equal(w.Value, counter.CountOf(w.Key)));
+        Assert.Equal(settled, Joins());
+
+        (string, int)[] Joins() => [.. load.Readers.Select(r => (r.Group, r.Joins)), ("Streamiz", counter.Changes)];
+    }
+
+    private static async Task<ConfluentMember[]> AddConfluentAsync(KafkaLoad load, string[] gateways)
+    {
+        var reader = load.NewReader("Confluent");
+        var members = Enumerable.Range(0, Sampled.Count(4, 50))
+            .Select(i => load.Add(new ConfluentMember(load, reader, gateways[i % 2], c => c.EnableAutoCommit = false)))
+            .ToArray();
+
+        // Before the first message: a rebalance has some read twice, with any broker.
+        await load.UntilAsync("all members have their shares", () => members.All(m => m.HasShare));
+        load.Add(new ConfluentWriter(load, gateways[0], isIdempotent: true));
+        load.Add(new ConfluentWriter(load, gateways[1], isIdempotent: false));
+        return members;
+    }
+
+    private static void AddPrograms(KafkaLoad load, string[] gateways)
+    {
+        Add("kafkajs", "node", Scripts.Kafkajs("kafkajs-load.cjs", gateways[0], Topic));
+        if (Path.Exists(Installed.PythonPackage))
+        {
+            Add("python", Installed.Python, [Scripts.PathOf("python-load.py"), gateways[1], Topic]);
+        }
+
+        if (Path.Exists(Installed.Kcat))
+        {
+            string[] both = ["-b", gateways[0], "-X", "socket.timeout.ms=300000"];
+            load.Add(new ProgramWriter(load, "kcat", Installed.Kcat, [.. both, "-P", "-t", Topic]));
+            var reader = load.NewReader("kcat");
+            load.Add(new RunningClient(
+                load, reader, Installed.Kcat, [.. both, "-G", reader.Group, "-o", "beginning", "-u", "-f", "read %p %s\n", Topic]));
+        }
+
+        // With a group a script is a consumer.
+        void Add(string name, string program, string[] arguments)
+        {
+            load.Add(new ProgramWriter(load, name, program, arguments));
+            var reader = load.NewReader(name);
+            load.Add(new RunningClient(load, reader, program, [.. arguments, reader.Group]));
+        }
+    }
+
+    /// <summary>Kills the leader of a partition, or that of the groups; starts it again when all have gone on without it.</summary>
+    private async Task KillLeaderAsync(int? partition, KafkaLoad load)
+    {
+        var topic = await Cluster.Client.NodeAsync<MetadataAnswer>(
+            Cluster.Gateway, HttpMethod.Get, $"metadata/topics/{Topic}", null, false, CancellationToken.None);
+        var channel = partition is { } index ? topic.Value.Topic!.Partitions[index].Channel : MetadataChannel.Name;
+        var topology = await Cluster.Client.TopologyAsync(CancellationToken.None);
+        var leader = Cluster.NodeIndex(topology.Channels.Single(c => c.Name == channel).Leader!);
+
+        await Cluster.KillNodeAsync(leader);
+        await load.MoreAsync();
+        await Cluster.StartNodeAsync(leader, CancellationToken.None);
+        await Cluster.Client.WaitForNodesAsync(Cluster.NodeCount, OneCluster.Patience, CancellationToken.None);
+    }
+}
