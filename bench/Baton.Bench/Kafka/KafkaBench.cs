@@ -18,39 +18,43 @@ internal static class KafkaBench
 {
     private const string Topic = "bench";
     private const int MessageBytes = 1_024;
+    private const double LeastRatio = 0.8;
+    private const int MostDelayMs = 15;
 
     /// <summary>Each row takes turns with its raw call: the machine's own pace changes.</summary>
-    private const int Turns = 3;
+    private const int Turns = 5;
 
     /// <summary>What has just started still compiles its code, and takes half of the machine for it.</summary>
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
 
     public static Command Command()
     {
-        var seconds = WholeNumber.Option("--seconds", "How long each row runs", 1, 600, () => 10);
+        var seconds = WholeNumber.Option("--seconds", "How long each row runs", 1, 600, () => 15);
+        var partitions = WholeNumber.Option("--partitions", "Partitions of the topic", 1, 256, () => 1);
         var command = new Command(
             "kafka", "Kafka's clients: one producer, a consumer at the end of the log, and reading back, beside raw calls.")
         {
             seconds,
+            partitions,
         };
-        command.SetAction((parsed, ct) => RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), ct));
+        command.SetAction((parsed, ct) => RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(partitions), ct));
         return command;
     }
 
-    private static async Task<int> RunAsync(TimeSpan duration, CancellationToken ct)
+    private static async Task<int> RunAsync(TimeSpan duration, int partitions, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         try
         {
             await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, ct);
             var cluster = await machine.StartClusterAsync("a", o => o with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
-            var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Topic, 1, 1)]));
+            var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Topic, partitions, 1)]));
             var created = (await cluster.Client.NodeAsync<MetadataCommandsResponse>(
                 cluster.Gateway, HttpMethod.Post, "metadata/commands", create, false, ct)).Value;
             var channel = created.Topics![0].Partitions[0].Channel;
             var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
             await storage.Blobs.GetBlobContainerClient("raw").CreateIfNotExistsAsync(cancellationToken: ct);
-            using var client = new KafkaClients(cluster.Kafka.ToString(), Topic, MessageBytes);
+            using var client = new KafkaClients(cluster.Kafka.ToString(), Topic, partitions, MessageBytes);
             (string, int)[] processes =
             [
                 ("client", Environment.ProcessId), ("gateway", cluster.GatewayProcessId), ("node", cluster.NodeProcessId(0)),
@@ -58,30 +62,38 @@ internal static class KafkaBench
             ];
             ProcessorTimes producing = new(processes), reading = new(processes);
 
-            await client.ProduceAsync(WarmUp, ct);
+            Console.WriteLine("Warming up …");
+            client.Produce(WarmUp, new ProcessorTimes(), ct);
+            client.ReadBack(WarmUp, ct);
+            await DownloadAsync(storage, channel, WarmUp, ct);
             var block = await Appends.BytesPerBlockAsync(storage, channel, ct);
             var turn = duration / Turns;
-            var (produced, raw) = await InTurnsAsync(
-                () => producing.OfAsync(() => client.ProduceAsync(turn, ct)), () => Appends.RawRateAsync(storage, block, turn, ct));
-            var http = await OverHttpAsync(cluster, duration, ct);
-            var delay = await client.DelaysAsync(duration, ct);
-            var (read, downloaded) = await InTurnsAsync(
-                () => reading.OfAsync(() => client.ReadBackAsync(turn, ct)), () => DownloadAsync(storage, channel, turn, ct));
+            var read = await InTurnsAsync(
+                "Read back", () => reading.Of(() => client.ReadBack(turn, ct)), () => DownloadAsync(storage, channel, turn, ct));
+            var written = await InTurnsAsync(
+                "Written",
+                () => client.Produce(turn, producing, ct),
+                () => Appends.RawRateAsync(storage, KafkaClients.BatchBytes, turn / 2, ct),
+                () => Appends.RawRateAsync(storage, block, turn / 2, ct));
+            var http = await OverHttpAsync(cluster, turn, ct);
+            var delay = await client.DelaysAsync(turn, ct);
 
             var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio", "must reach");
-            var appended = Text($"{MegaBytes(raw)} (AppendBlock of {block:N0} B)");
-            table.AddRow($"one producer, {MessageBytes} B", MegaBytes(produced), appended, Ratio(produced / raw), "≥ 0.8");
-            table.AddRow("the same over HTTP, 64 producers of 200 messages", MegaBytes(http), "", Ratio(http / raw), "");
-            table.AddRow("from the acknowledgement to the consumer, p50", Samples.Ms(delay.Median), "", "", "≤ 15 ms");
+            var batches = Text($"AppendBlock of {KafkaClients.BatchBytes:N0} B, as its batches");
+            AddRate($"one producer, {MessageBytes} B", written[0], written[1], batches, true);
+            AddRate("the same beside blocks as large as the log's", written[0], written[2], Text($"AppendBlock of {block:N0} B"), false);
+            AddRate("over HTTP, 64 producers of 200 messages", http, written[2], "the same", false);
+            AddRate("reading back", read[0], read[1], "ranged download", true);
+            table.AddRow("from the acknowledgement to the consumer, p50", Samples.Ms(delay.Median), "", "", $"≤ {MostDelayMs} ms");
             table.AddRow("the same, p99", Samples.Ms(delay.Percentile(0.99)), "", "", "");
-            var ranges = Text($"{MegaBytes(downloaded)} (ranged download)");
-            table.AddRow("reading back", MegaBytes(read), ranges, Ratio(read / downloaded), "≥ 0.8");
             AnsiConsole.Write(table);
             Console.WriteLine($"Milliseconds of processor time for a megabyte. Written: {producing}. Read back: {reading}.");
             Console.WriteLine(
-                $"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Confluent.Kafka with its defaults, "
-                    + $"Azurite in memory, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
-            return 0;
+                $"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Azurite in memory, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+            return written[0] / written[1] >= LeastRatio && read[0] / read[1] >= LeastRatio && delay.Median <= MostDelayMs ? 0 : 1;
+
+            void AddRate(string what, double baton, double raw, string call, bool isPromised) => table.AddRow(
+                what, MegaBytes(baton), $"{MegaBytes(raw)} ({call})", Ratio(baton / raw), isPromised ? Text($"≥ {LeastRatio}") : "");
         }
         finally
         {
@@ -89,16 +101,23 @@ internal static class KafkaBench
         }
     }
 
-    private static async Task<(double Baton, double Raw)> InTurnsAsync(Func<Task<double>> batonAsync, Func<Task<double>> rawAsync)
+    /// <summary>Bytes a second of the client, and then of each raw call.</summary>
+    private static async Task<double[]> InTurnsAsync(string what, Func<double> client, params Func<Task<double>>[] rawAsync)
     {
-        var (baton, raw) = (0d, 0d);
-        for (var turn = 0; turn < Turns; turn++)
+        var turns = new List<List<double>>();
+        while (turns.Count < Turns)
         {
-            baton += await batonAsync() / Turns;
-            raw += await rawAsync() / Turns;
+            List<double> rates = [client()];
+            foreach (var raw in rawAsync)
+            {
+                rates.Add(await raw());
+            }
+
+            turns.Add(rates);
+            Console.WriteLine($"{what}, turn {turns.Count} of {Turns}: {string.Join(" beside ", rates.Select(MegaBytes))}");
         }
 
-        return (baton, raw);
+        return [.. Enumerable.Range(0, 1 + rawAsync.Length).Select(i => turns.Average(rates => rates[i]))];
     }
 
     private static async Task<double> OverHttpAsync(LocalCluster cluster, TimeSpan duration, CancellationToken ct)

@@ -3,51 +3,47 @@ using Confluent.Kafka;
 
 namespace Baton.Bench.Kafka;
 
-/// <summary>What Confluent's client does with its defaults at one partition.</summary>
-internal sealed class KafkaClients(string address, string topic, int messageBytes) : IDisposable
+/// <summary>
+/// Confluent's client at one topic. It batches and fetches by its defaults. It shares the processor with what is measured, so the
+/// application makes as little of each message as the raw calls do: it asks for no report of each, and keeps no copy.
+/// </summary>
+internal sealed class KafkaClients(string address, string topic, int partitions, int messageBytes) : IDisposable
 {
-    private readonly TopicPartition _partition = new(topic, 0);
+    /// <summary>The default of <c>batch.size</c>, which a producer that is never idle fills.</summary>
+    public const int BatchBytes = 1_000_000;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Filling = TimeSpan.FromSeconds(0.7);
+
+    private readonly TopicPartition[] _partitions = [.. Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p))];
 
     // One for all turns, as the raw calls have one client: no turn waits for a connection.
     private readonly IProducer<Null, byte[]> _producer =
-        new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address }).Build();
+        new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address, EnableDeliveryReports = false }).Build();
 
     private long _written;
 
     public void Dispose() => _producer.Dispose();
 
-    /// <summary>Produces as fast as the client takes it; bytes a second of what was delivered.</summary>
-    public async Task<double> ProduceAsync(TimeSpan duration, CancellationToken ct)
+    /// <summary>
+    /// Produces as fast as the client takes it; bytes a second by which the topic grows. What is counted begins when the client's queue
+    /// has filled, and ends before it drains: filling takes the processor for later messages, and draining leaves it idle.
+    /// </summary>
+    public double Produce(TimeSpan duration, ProcessorTimes times, CancellationToken ct)
     {
-        var payload = new byte[messageBytes];
-        new Random(1).NextBytes(payload);
-        var (delivered, failed) = (0L, 0L);
-        var clock = Stopwatch.StartNew();
-        await Task.Run(
-            () =>
-            {
-                while (clock.Elapsed < duration && !ct.IsCancellationRequested)
-                {
-                    try
-                    {
-                        _producer.Produce(_partition, new Message<Null, byte[]> { Value = payload }, report =>
-                        {
-                            _ = report.Error.IsError ? Interlocked.Increment(ref failed) : Interlocked.Increment(ref delivered);
-                        });
-                    }
-                    catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
-                    {
-                        Thread.Sleep(1);
-                    }
-                }
-
-                _producer.Flush(TimeSpan.FromSeconds(60));
-            },
-            ct);
-        _written += delivered;
-        return failed == 0
-            ? delivered * (double)messageBytes / clock.Elapsed.TotalSeconds
-            : throw new InvalidOperationException($"{failed} messages were not delivered.");
+        using var consumer = Consumer();
+        Stored(consumer);
+        Produce(Filling, ct);
+        var rate = times.Of(() =>
+        {
+            var (before, clock) = (Stored(consumer), Stopwatch.StartNew());
+            Produce(duration, ct);
+            return (Stored(consumer) - before) * (double)messageBytes / clock.Elapsed.TotalSeconds;
+        });
+        _producer.Flush(Patience);
+        return Stored(consumer) is var stored && stored == _written
+            ? rate
+            : throw new InvalidOperationException($"{_written} messages were produced, and the topic has {stored}.");
     }
 
     /// <summary>
@@ -56,15 +52,15 @@ internal sealed class KafkaClients(string address, string topic, int messageByte
     public async Task<Samples> DelaysAsync(TimeSpan duration, CancellationToken ct)
     {
         using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address, LingerMs = 0 }).Build();
-        using var consumer = Consumer("delays");
-        consumer.Assign(new TopicPartitionOffset(_partition, Offset.End));
-        consumer.Consume(TimeSpan.FromSeconds(2));
+        using var consumer = Consumer();
+        var partition = _partitions[0];
+        consumer.Assign(_partitions.Select(p => new TopicPartitionOffset(p, consumer.QueryWatermarkOffsets(p, Patience).High)));
         var samples = new Samples();
         var clock = Stopwatch.StartNew();
         while (clock.Elapsed < duration)
         {
             var read = Task.Run(() => (consumer.Consume(ct), Stopwatch.GetTimestamp()), ct);
-            await producer.ProduceAsync(_partition, new Message<Null, byte[]> { Value = new byte[messageBytes] }, ct);
+            await producer.ProduceAsync(partition, new Message<Null, byte[]> { Value = new byte[messageBytes] }, ct);
             var acknowledged = Stopwatch.GetTimestamp();
             var (_, consumed) = await read;
             samples.Add(Math.Max(0, Stopwatch.GetElapsedTime(acknowledged, consumed).TotalMilliseconds));
@@ -75,31 +71,56 @@ internal sealed class KafkaClients(string address, string topic, int messageByte
     }
 
     /// <summary>Reads what was written from the first message on; bytes a second.</summary>
-    public async Task<double> ReadBackAsync(TimeSpan duration, CancellationToken ct)
+    public double ReadBack(TimeSpan duration, CancellationToken ct)
     {
-        using var consumer = Consumer("back");
+        using var consumer = Consumer();
 
         // The clock begins when it has a connection.
-        consumer.QueryWatermarkOffsets(_partition, TimeSpan.FromSeconds(60));
-        consumer.Assign(new TopicPartitionOffset(_partition, Offset.Beginning));
-        var clock = Stopwatch.StartNew();
-        var read = 0L;
-        await Task.Run(
-            () =>
+        var stored = Stored(consumer);
+        consumer.Assign(_partitions.Select(p => new TopicPartitionOffset(p, Offset.Beginning)));
+        var (read, next, clock) = (0L, new long[partitions], Stopwatch.StartNew());
+        for (; read < stored && clock.Elapsed < duration; read++)
+        {
+            var got = consumer.Consume(ct);
+            if (got.Offset != next[got.Partition]++ || got.Message.Value != messageBytes)
             {
-                for (; read < _written && clock.Elapsed < duration; read++)
-                {
-                    if (consumer.Consume(ct).Offset != read)
-                    {
-                        throw new InvalidOperationException($"Message {read} is missing.");
-                    }
-                }
-            },
-            ct);
+                throw new InvalidOperationException($"Message {got.Offset} of partition {got.Partition} is not the one that comes next.");
+            }
+        }
+
         return read * (double)messageBytes / clock.Elapsed.TotalSeconds;
     }
 
-    private IConsumer<Ignore, byte[]> Consumer(string group) =>
-        new ConsumerBuilder<Ignore, byte[]>(
-            new ConsumerConfig { BootstrapServers = address, GroupId = group, EnableAutoCommit = false }).Build();
+    private void Produce(TimeSpan duration, CancellationToken ct)
+    {
+        var message = new Message<Null, byte[]> { Value = new byte[messageBytes] };
+        new Random(1).NextBytes(message.Value);
+        for (var clock = Stopwatch.StartNew(); clock.Elapsed < duration;)
+        {
+            ct.ThrowIfCancellationRequested();
+            try
+            {
+                _producer.Produce(_partitions[_written % partitions], message);
+                _written++;
+            }
+            catch (ProduceException<Null, byte[]> e) when (e.Error.Code == ErrorCode.Local_QueueFull)
+            {
+                // Its queue holds 100,000 messages: that lasts for much longer.
+                Thread.Sleep(50);
+            }
+        }
+    }
+
+    private long Stored(IConsumer<Ignore, int> consumer) => _partitions.Sum(p => consumer.QueryWatermarkOffsets(p, Patience).High);
+
+    private IConsumer<Ignore, int> Consumer() =>
+        new ConsumerBuilder<Ignore, int>(
+                new ConsumerConfig { BootstrapServers = address, GroupId = topic, EnableAutoCommit = false, ConsumeResultFields = "none" })
+            .SetValueDeserializer(new Length())
+            .Build();
+
+    private sealed class Length : IDeserializer<int>
+    {
+        public int Deserialize(ReadOnlySpan<byte> data, bool isNull, SerializationContext context) => data.Length;
+    }
 }

@@ -9,11 +9,11 @@ internal sealed class ProcessorTimes(params (string Name, int Id)[] processes)
     private readonly double[] _ms = new double[processes.Length];
     private double _megabytes;
 
-    /// <summary>Counts what <paramref name="runAsync"/> takes, and passes on its bytes a second.</summary>
-    public async Task<double> OfAsync(Func<Task<double>> runAsync)
+    /// <summary>Counts what <paramref name="run"/> takes, and passes on its bytes a second.</summary>
+    public double Of(Func<double> run)
     {
         var (before, began) = (Used(), Stopwatch.GetTimestamp());
-        var rate = await runAsync();
+        var rate = run();
         _megabytes += rate * Stopwatch.GetElapsedTime(began).TotalSeconds / 1e6;
         foreach (var (i, used) in Used().Index())
         {
