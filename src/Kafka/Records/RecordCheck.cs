@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Records;
@@ -41,6 +42,7 @@ internal static class RecordCheck
         return headers == 0 && record.IsEmpty;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TrySkip(ref ReadOnlySpan<byte> bytes, int least)
     {
         if (!TryNumber(ref bytes, out var length) || length < least || length > bytes.Length)
@@ -52,6 +54,7 @@ internal static class RecordCheck
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static bool TryNumber(ref ReadOnlySpan<byte> bytes, out long number)
     {
         var taken = WireReader.ReadVarint(bytes, out var value);

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Baton.Kafka.Wire;
@@ -50,6 +51,7 @@ internal sealed class WireReader(ReadOnlyMemory<byte> bytes, KafkaError error)
     public long ZigZag() => Signed(Varint());
 
     /// <summary>How many bytes the number takes with which <paramref name="bytes"/> begin; 0 where it does not end.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static int ReadVarint(ReadOnlySpan<byte> bytes, out ulong value)
     {
         value = 0;

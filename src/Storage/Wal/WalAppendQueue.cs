@@ -173,6 +173,8 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
     {
         if (_filling is { Count: > 0 } filling && (filling.Count + (long)count > options.MaxBatchRecords || filling.LengthBytes + (long)sizeBytes > options.MaxBatchBytes))
         {
+            // Its checksum now, and not between two calls while the storage waits.
+            filling.Complete();
             _full.Enqueue(filling);
             _filling = null;
             _ripe?.TrySetResult();

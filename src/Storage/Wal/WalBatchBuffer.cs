@@ -10,6 +10,7 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
 {
     private const int FirstSizeBytes = 16 * 1024;
     private byte[] _bytes = ArrayPool<byte>.Shared.Rent(FirstSizeBytes);
+    private bool _isComplete;
 
     /// <summary>LSN of the first record.</summary>
     public long FirstLsn { get; } = firstLsn;
@@ -64,7 +65,12 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
     /// <summary>The whole batch, header written. Nothing may be added after this.</summary>
     public ReadOnlyMemory<byte> Complete()
     {
-        WalBatchCodec.WriteHeader(_bytes.AsSpan(0, LengthBytes), FirstLsn, Positions);
+        if (!_isComplete)
+        {
+            WalBatchCodec.WriteHeader(_bytes.AsSpan(0, LengthBytes), FirstLsn, Positions);
+            _isComplete = true;
+        }
+
         return _bytes.AsMemory(0, LengthBytes);
     }
 
