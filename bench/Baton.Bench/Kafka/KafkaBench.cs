@@ -64,12 +64,12 @@ internal static class KafkaBench
 
             Console.WriteLine("Warming up …");
             client.Produce(WarmUp, new ProcessorTimes(), ct);
-            client.ReadBack(WarmUp, ct);
+            client.ReadBack(WarmUp, new ProcessorTimes(), ct);
             await DownloadAsync(storage, channel, WarmUp, ct);
             var block = await Appends.BytesPerBlockAsync(storage, channel, ct);
             var turn = duration / Turns;
             var read = await InTurnsAsync(
-                "Read back", () => reading.Of(() => client.ReadBack(turn, ct)), () => DownloadAsync(storage, channel, turn, ct));
+                "Read back", () => client.ReadBack(turn, reading, ct), () => DownloadAsync(storage, channel, turn, ct));
             var written = await InTurnsAsync(
                 "Written",
                 () => client.Produce(turn, producing, ct),

@@ -70,25 +70,32 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
         return samples;
     }
 
-    /// <summary>Reads what was written from the first message on; bytes a second.</summary>
-    public double ReadBack(TimeSpan duration, CancellationToken ct)
+    /// <summary>
+    /// Reads what was written from the first message on; bytes a second. What is counted begins when as much has been fetched ahead as
+    /// will be left over at the end.
+    /// </summary>
+    public double ReadBack(TimeSpan duration, ProcessorTimes times, CancellationToken ct)
     {
         using var consumer = Consumer();
-
-        // The clock begins when it has a connection.
-        var stored = Stored(consumer);
+        var (left, next) = (Stored(consumer), new long[partitions]);
         consumer.Assign(_partitions.Select(p => new TopicPartitionOffset(p, Offset.Beginning)));
-        var (read, next, clock) = (0L, new long[partitions], Stopwatch.StartNew());
-        for (; read < stored && clock.Elapsed < duration; read++)
-        {
-            var got = consumer.Consume(ct);
-            if (got.Offset != next[got.Partition]++ || got.Message.Value != messageBytes)
-            {
-                throw new InvalidOperationException($"Message {got.Offset} of partition {got.Partition} is not the one that comes next.");
-            }
-        }
+        Read(Filling);
+        return times.Of(() => Read(duration));
 
-        return read * (double)messageBytes / clock.Elapsed.TotalSeconds;
+        double Read(TimeSpan time)
+        {
+            var (before, clock) = (left, Stopwatch.StartNew());
+            for (; left > 0 && clock.Elapsed < time; left--)
+            {
+                var got = consumer.Consume(ct);
+                if (got.Offset != next[got.Partition]++ || got.Message.Value != messageBytes)
+                {
+                    throw new InvalidOperationException($"Message {got.Offset} of partition {got.Partition} is not the next.");
+                }
+            }
+
+            return (before - left) * (double)messageBytes / clock.Elapsed.TotalSeconds;
+        }
     }
 
     private void Produce(TimeSpan duration, CancellationToken ct)
