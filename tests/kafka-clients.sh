@@ -1,5 +1,6 @@
 #!/bin/sh
-# Runs every test with a Kafka client, on Debian or Ubuntu. kcat and Python's client are installed first: without them their tests are skipped.
+# Runs every test with a Kafka client, on Debian or Ubuntu.
+# kcat and Python's client are installed first: without them their tests are skipped.
 set -eu
 cd "$(dirname "$0")/.."
 
