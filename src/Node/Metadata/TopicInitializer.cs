@@ -60,7 +60,7 @@ internal sealed class TopicInitializer(
             {
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
-                    $"topic {topics.First()} is there, but its new partitions have no leaders yet ({problem}); "
+                    $"topic {topics.First()} is created or has grown, but its new partitions have no leaders yet ({problem}); "
                         + "they get them as soon as the control plane answers: ask for the topic again")
                 {
                     RetryAfterSeconds = 1,

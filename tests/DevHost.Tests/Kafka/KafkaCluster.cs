@@ -1,5 +1,6 @@
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
+using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Kafka;
 
@@ -21,5 +22,7 @@ public class KafkaCluster() : OneCluster("kafka")
 /// <summary>The same with nodes to spare.</summary>
 public sealed class KafkaFailoverCluster : KafkaCluster
 {
+    public override Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
+
     protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
 }

@@ -11,14 +11,17 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>All of Kafka's clients at once, half of them at a second gateway, while one leader after the other is killed.</summary>
+[Collection(nameof(KafkaFailoverAlone))]
 public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutputHelper output) : IClassFixture<KafkaFailoverCluster>
 {
     private const string Topic = "Orders";
     private const int Partitions = 3;
+    private const int Members = 50;
+    private const int Kills = 20;
 
     private LocalCluster Cluster => fixture.Cluster;
 
-    [Fact]
+    [LongFact]
     public async Task K16_K17_K18_no_client_sees_an_error_a_rebalance_or_a_message_lost_twice_or_out_of_order_while_leaders_are_killed()
     {
         await using var second = Cluster.StartFurtherGateway(2);
@@ -26,20 +29,20 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
         using var admin = new Clients(gateways[0]).Admin();
         await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = Partitions }]);
         await using var load = new KafkaLoad(Topic);
-        var members = await AddConfluentAsync(load, gateways);
+        await AddConfluentAsync(load, gateways);
         AddPrograms(load, gateways);
         var counter = load.Add(await StreamCounter.StartAsync(gateways[1], Topic));
         await load.UntilAsync("the processor counts", () => counter.CountOf("plain") > 0);
         await load.MoreAsync();
         var settled = Joins();
 
-        var (kills, killing) = (Sampled.Count(2, 20), Stopwatch.StartNew());
-        for (var kill = 0; kill < kills; kill++)
+        var killing = Stopwatch.StartNew();
+        for (var kill = 0; kill < Kills; kill++)
         {
             await KillLeaderAsync(kill % 2 == 0 ? null : kill / 2 % Partitions, load);
         }
 
-        output.WriteLine($"{kills} kills in {killing.Elapsed.TotalSeconds:0} s, under {members.Length} members of Confluent's group");
+        output.WriteLine($"{Kills} kills in {killing.Elapsed.TotalSeconds:0} s");
         var written = await load.FinishAsync();
         await load.UntilAsync("the processor has counted all", () => written.All(w => counter.CountOf(w.Key) >= w.Value));
         output.WriteLine($"Written: {string.Join(", ", written)}");
@@ -50,10 +53,10 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
         (string, int)[] Joins() => [.. load.Readers.Select(r => (r.Group, r.Joins)), ("Streamiz", counter.Changes)];
     }
 
-    private static async Task<ConfluentMember[]> AddConfluentAsync(KafkaLoad load, string[] gateways)
+    private static async Task AddConfluentAsync(KafkaLoad load, string[] gateways)
     {
         var reader = load.NewReader("Confluent");
-        var members = Enumerable.Range(0, Sampled.Count(4, 50))
+        var members = Enumerable.Range(0, Members)
             .Select(i => load.Add(new ConfluentMember(load, reader, gateways[i % 2], c => c.EnableAutoCommit = false)))
             .ToArray();
 
@@ -61,7 +64,6 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
         await load.UntilAsync("all members have their shares", () => members.All(m => m.HasShare));
         load.Add(new ConfluentWriter(load, gateways[0], isIdempotent: true));
         load.Add(new ConfluentWriter(load, gateways[1], isIdempotent: false));
-        return members;
     }
 
     private static void AddPrograms(KafkaLoad load, string[] gateways)
@@ -105,3 +107,7 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
         await Cluster.Client.WaitForNodesAsync(Cluster.NodeCount, OneCluster.Patience, CancellationToken.None);
     }
 }
+
+/// <summary>Beside other clusters its storage would answer too late for any node to count as alive.</summary>
+[CollectionDefinition(nameof(KafkaFailoverAlone), DisableParallelization = true)]
+public sealed class KafkaFailoverAlone;
