@@ -16,7 +16,12 @@ internal sealed class Stopping
     public CancellationToken Token { get; }
 
     /// <summary>When it began, as a timestamp; null while it has not.</summary>
-    public long? Since => Token.IsCancellationRequested && Volatile.Read(ref _since) is not 0 and var since ? since : null;
+    public long? Since => Token.IsCancellationRequested ? Began() : null;
 
-    private void Began() => Volatile.Write(ref _since, _time.GetTimestamp());
+    // By whoever sees it first: those who wait are woken before this one's own callback runs.
+    private long Began()
+    {
+        var now = _time.GetTimestamp();
+        return Interlocked.CompareExchange(ref _since, now, 0) is not 0 and var since ? since : now;
+    }
 }
