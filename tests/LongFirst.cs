@@ -8,7 +8,6 @@ public sealed class LongFirst : ITestCollectionOrderer
     private static readonly string[] Long =
     [
         "DevHostCommandTests",
-        "KafkaClusterTests",
         "ReleasedClustersTests",
         "WalCommandTests",
         "ConfluentClientTests",

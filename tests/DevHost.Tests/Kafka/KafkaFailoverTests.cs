@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>All of Kafka's clients at once, half of them at a second gateway, while one leader after the other is killed.</summary>
-[Collection(nameof(KafkaFailoverAlone))]
+[Collection(nameof(KafkaAlone))]
 public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutputHelper output) : IClassFixture<KafkaFailoverCluster>
 {
     private const string Topic = "Orders";
@@ -107,7 +107,3 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
         await Cluster.Client.WaitForNodesAsync(Cluster.NodeCount, OneCluster.Patience, CancellationToken.None);
     }
 }
-
-/// <summary>Beside other clusters its storage would answer too late for any node to count as alive.</summary>
-[CollectionDefinition(nameof(KafkaFailoverAlone), DisableParallelization = true)]
-public sealed class KafkaFailoverAlone;
