@@ -53,7 +53,7 @@ public sealed class DeliveryStart
     /// one before it.
     /// </summary>
     /// <param name="lastLsn">The last LSN of this log.</param>
-    /// <param name="tick">Time tick of its record at <see cref="CompareLsn"/>; null where that has been deleted.</param>
+    /// <param name="tick">Its time tick at <see cref="CompareLsn"/>; null where that has been deleted.</param>
     public long? FromLsn(long lastLsn, long? tick)
     {
         _continues = Position is { HasAny: true } position
@@ -80,7 +80,7 @@ public sealed class DeliveryStart
     /// this cluster is gone; and the end of a transaction of which it has a part, and the rest will not come.
     /// </summary>
     /// <param name="deleted">As <see cref="Deleted"/> gave it.</param>
-    /// <param name="firstTick">Time tick of the first record of this log that is there.</param>
+    /// <param name="firstTick">Time tick of the first retained LSN. For a Kafka batch that is lower than the record's own.</param>
     public IReadOnlyList<ReadMessage> Preamble(LsnRange? deleted, long firstTick)
     {
         var messages = new List<ReadMessage>();

@@ -27,7 +27,7 @@ internal sealed partial class CdcRunner
     {
         var start = new DeliveryStart(hello, _task, _source.ClusterId, _source.Taken());
         var last = _source.LastDurableLsn();
-        if (start.FromLsn(last, start.CompareLsn(last) is { } lsn ? (await _source.FindAsync(lsn, ct))?.TimeTick : null) is not { } fromLsn)
+        if (start.FromLsn(last, start.CompareLsn(last) is { } lsn ? await _source.TimeTickAsync(lsn, ct) : null) is not { } fromLsn)
         {
             // Waiting for the log to get there would pass over everything until then, and look like a target that lacks nothing.
             var why = $"the target has this channel up to LSN {start.Position!.Lsn}, and the log here ends at LSN {last}: "
@@ -62,12 +62,12 @@ internal sealed partial class CdcRunner
     /// <summary>Says to the target what has to be said before the first record. Null when it has been, else why not.</summary>
     private async Task<TargetAnswer?> PrepareAsync(DeliveryStart start, LsnRange? deleted, long firstLsn, CancellationToken ct)
     {
-        if (await _source.FindAsync(firstLsn, ct) is not { } first)
+        if (await _source.TimeTickAsync(firstLsn, ct) is not { } firstTick)
         {
             return TargetAnswer.Retry("log", "more of the log has just been deleted");
         }
 
-        if (start.Preamble(deleted, first.TimeTick) is { Count: > 0 } preamble
+        if (start.Preamble(deleted, firstTick) is { Count: > 0 } preamble
             && await SendAsync(preamble, ct) is { Outcome: not TargetOutcome.Taken } failed)
         {
             return failed;

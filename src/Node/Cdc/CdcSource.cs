@@ -30,14 +30,24 @@ internal sealed record CdcSource(
     Func<ReplicateConfiguration?> Configuration,
     Func<IReadOnlyList<TakenHistory>> Taken)
 {
-    /// <summary>The record at <paramref name="lsn"/>; null where it has been deleted, or there is none yet.</summary>
-    public async Task<WalRecord?> FindAsync(long lsn, CancellationToken ct)
+    /// <summary>
+    /// The record that holds <paramref name="lsn"/>, which may be any LSN of a Kafka batch; null where it has been deleted, or there is
+    /// none yet.
+    /// </summary>
+    public async Task<WalRecord?> FindAsync(long lsn, CancellationToken ct) => (await EntryAsync(lsn, ct))?.Record;
+
+    /// <summary>The time tick of one LSN. A Kafka batch carries the tick of its last LSN; the others count down from there.</summary>
+    public async Task<long?> TimeTickAsync(long lsn, CancellationToken ct) =>
+        await EntryAsync(lsn, ct) is { } entry ? entry.Record.TimeTick - (entry.Lsn - lsn) : null;
+
+    private async Task<WalEntry?> EntryAsync(long lsn, CancellationToken ct)
     {
         try
         {
-            await foreach (var entry in Log(lsn, lsn, ct))
+            // A read leaves out a record that ends after its upper bound.
+            await foreach (var entry in Log(lsn, Math.Min(LastDurableLsn(), lsn + WalRecord.MaxPositions - 1), ct))
             {
-                return entry.Record;
+                return entry;
             }
         }
         catch (WalTrimmedException)
