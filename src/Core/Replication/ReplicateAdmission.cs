@@ -31,6 +31,17 @@ public static class ReplicateAdmission
             : null;
     }
 
+    /// <summary>
+    /// Null unless a superseded cluster is asked to go on replicating to the cluster that replaced it. Any new configuration ends the
+    /// supersession, so both clusters would accept writes.
+    /// </summary>
+    public static ApiError? CheckConfiguration(ReplicateConfiguration? incoming, string clusterId, Supersession? superseded) =>
+        superseded is { By: var by } && CdcTaskRules.HasEdge(incoming, clusterId, by)
+            ? ApiError.ReplicateViolation(
+                $"Cluster {by} was promoted in place of this one and accepts no records from it. Attach this cluster to {by}, "
+                + $"or send a configuration without {by} first.")
+            : null;
+
     /// <summary>What a client is told by a cluster that was superseded.</summary>
     public static ApiError Refusal(Supersession superseded)
     {

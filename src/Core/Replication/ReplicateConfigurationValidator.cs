@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 
 namespace Baton.Core.Replication;
 
@@ -37,6 +38,21 @@ public static class ReplicateConfigurationValidator
             ?? CheckEdges(incoming)
             ?? CheckStar(incoming)
             ?? CheckAgainst(current, incoming);
+    }
+
+    /// <summary>All checks of a normal update, including those that depend on the cluster's state.</summary>
+    /// <param name="incoming">The configuration wanted.</param>
+    /// <param name="meta">The stored one.</param>
+    /// <param name="superseded">Which cluster was promoted in this one's place.</param>
+    /// <param name="clusterId">The cluster that is asked.</param>
+    /// <param name="state">Its state.</param>
+    public static ApiError? ValidateUpdate(
+        ReplicateConfiguration? incoming, ReplicateConfigurationMeta meta, Supersession? superseded, string clusterId, ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(meta);
+        ArgumentNullException.ThrowIfNull(state);
+        return Validate(incoming, meta.Configuration, clusterId, [.. state.PChannels.Select(c => c.Key)])
+            ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded);
     }
 
     private static ApiError? CheckDrop(ReplicateConfiguration incoming, ReplicateConfiguration? current)

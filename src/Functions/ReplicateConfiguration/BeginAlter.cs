@@ -65,7 +65,8 @@ internal sealed class BeginAlter(
         }
 
         var wanted = await WantedConfiguration.ReadAsync(operations, input.OperationId, cancellationToken);
-        var meta = (await configurations.ReadAsync(cancellationToken)).Meta;
+        var stored = await configurations.ReadAsync(cancellationToken);
+        var meta = stored.Meta;
         if (ReplicateEquality.Same(wanted, meta.Configuration))
         {
             await operations.KeepResultAsync(input.OperationId, new UpdateResult(UpdateOutcome.Unchanged), cancellationToken);
@@ -79,8 +80,7 @@ internal sealed class BeginAlter(
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
-        string[] channels = [.. state.PChannels.Select(c => c.Key)];
-        if (ReplicateConfigurationValidator.Validate(wanted, meta.Configuration, cluster.Id, channels) is { } error)
+        if (ReplicateConfigurationValidator.ValidateUpdate(wanted, meta, stored.Superseded, cluster.Id, state) is { } error)
         {
             return new AlterBegun(Refused: error);
         }

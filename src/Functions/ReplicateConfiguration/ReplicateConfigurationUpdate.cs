@@ -59,7 +59,7 @@ internal sealed class ReplicateConfigurationUpdate(
         update = update with { Configuration = ReplicateTokens.Kept(update.Configuration, stored.Meta.Configuration) };
         var unchanged = update.ForceUpdate
             ? IsForceUnchanged(update.Configuration, stored.Meta)
-            : await IsUnchangedAsync(update.Configuration, stored.Meta, cancellationToken);
+            : await IsUnchangedAsync(update.Configuration, stored, cancellationToken);
         var allowed = unchanged || update.ForceUpdate ? null : await veto.AskAsync(update, stored.Meta, dryRun, cancellationToken);
         var operation = unchanged
             ? await AuthorAsync(stored, cancellationToken)
@@ -99,14 +99,15 @@ internal sealed class ReplicateConfigurationUpdate(
         return decision is ForceUpdateDecision.Unchanged;
     }
 
-    private async Task<bool> IsUnchangedAsync(Configuration? configuration, ReplicateConfigurationMeta meta, CancellationToken cancellationToken)
+    private async Task<bool> IsUnchangedAsync(Configuration? configuration, StoredConfiguration stored, CancellationToken cancellationToken)
     {
-        if (configuration is not null && ReplicateEquality.Same(configuration, meta.Configuration))
+        if (configuration is not null && ReplicateEquality.Same(configuration, stored.Meta.Configuration))
         {
             return true;
         }
 
-        return ReplicateConfigurationValidator.Validate(configuration, meta.Configuration, cluster.Id, await ChannelsAsync(cancellationToken)) is { } error
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        return ReplicateConfigurationValidator.ValidateUpdate(configuration, stored.Meta, stored.Superseded, cluster.Id, state) is { } error
             ? throw error.ToException()
             : false;
     }
@@ -161,7 +162,4 @@ internal sealed class ReplicateConfigurationUpdate(
                 throw (head.Error ?? new ApiError(ApiErrorCode.Conflict, $"Operation {head.Id} was ended by an operator.")).ToException();
         }
     }
-
-    private async Task<IReadOnlyCollection<string>> ChannelsAsync(CancellationToken cancellationToken) =>
-        [.. (await states.ReadAsync(cancellationToken)).State.PChannels.Select(c => c.Key)];
 }

@@ -1,8 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cdc;
 using Baton.Core.Replication;
-using Baton.Core.Wal;
-using Baton.Storage.Wal;
 
 namespace Baton.Node.Cdc;
 
@@ -13,7 +11,6 @@ namespace Baton.Node.Cdc;
 /// </content>
 internal sealed partial class CdcRunner
 {
-    private (long ThroughLsn, ReadMessage? Record) _end;
     private volatile IReadOnlyList<LsnRange> _missing = [];
 
     /// <summary>How far this cluster once followed the target's channel.</summary>
@@ -83,64 +80,23 @@ internal sealed partial class CdcRunner
     }
 
     /// <summary>
-    /// A target that refuses this cluster may take one record all the same. One that has the configuration which ended the direction says
-    /// so, as it does of every repeat: then its answer, or the report of it, was lost. And one whose cluster no configuration names takes
-    /// one from the cluster that this makes its source: before everything else, although it stands behind it in the log.
+    /// A target that refuses this cluster may take one record all the same. One whose cluster no configuration names takes one from the
+    /// cluster that this makes its source: before everything else, although it stands behind it in the log.
     /// </summary>
-    private async Task<(TargetAnswer Hello, bool Ended)> OfferAsync(TargetAnswer refused, CancellationToken ct)
+    private async Task<TargetAnswer> OfferAsync(TargetAnswer refused, CancellationToken ct)
     {
-        if (!ReplicateRoles.TargetsOf(_source.Configuration(), _source.ClusterId).Contains(_task.TargetCluster, StringComparer.Ordinal))
-        {
-            var end = await FindEndAsync(ct);
-            var answer = end is null ? refused : await SendAsync([end], ct);
-            return answer.Outcome is TargetOutcome.Taken or TargetOutcome.Departed
-                ? (answer, answer.Outcome == TargetOutcome.Taken)
-                : (refused, false);
-        }
-
         if (await _source.FindAsync(_task.ConfigLsn, ct) is not { } configuration)
         {
-            return (refused, false);
+            return refused;
         }
 
         var offered = await SendAsync([DeliveryOrder.Offer(configuration)], ct);
-        return (offered switch
+        return offered switch
         {
             { Outcome: TargetOutcome.Departed } => offered,
             { Outcome: TargetOutcome.Taken, Response.Appended: 1 } => await SendAsync([], ct),
             _ => refused,
-        }, false);
-    }
-
-    /// <summary>
-    /// The configuration that ended the direction, where it is in the log. What was looked through is not looked through again.
-    /// </summary>
-    private async Task<ReadMessage?> FindEndAsync(CancellationToken ct)
-    {
-        var last = _source.LastDurableLsn();
-        for (var fromLsn = Math.Max(_end.ThroughLsn, _task.ConfigLsn) + 1; _end.Record is null && fromLsn <= last;)
-        {
-            try
-            {
-                await foreach (var entry in _source.Log(fromLsn, last, ct))
-                {
-                    var ends = entry.Record.Type == WalRecordType.AlterReplicateConfig && DeliveryOrder.EndsDirection(entry.Record, _terms);
-                    _end = (entry.Lsn, ends ? DeliveryOrder.Show(entry.Lsn, entry.Record) : null);
-                    if (ends)
-                    {
-                        break;
-                    }
-                }
-
-                break;
-            }
-            catch (WalTrimmedException e) when (e.FirstLsn > fromLsn)
-            {
-                fromLsn = e.FirstLsn;
-            }
-        }
-
-        return _end.Record;
+        };
     }
 
     [LoggerMessage(Level = LogLevel.Warning,

@@ -57,15 +57,15 @@ internal sealed partial class CdcRunner
     /// <summary>Asks the target where it is and ships from there, until something is not taken.</summary>
     private async Task<Attempt> AttemptAsync(CancellationToken ct)
     {
-        var (hello, ended) = (await SendAsync([], ct), false);
-        if (hello is { Outcome: TargetOutcome.Refused, Kind: "refused" })
-        {
-            (hello, ended) = await OfferAsync(hello, ct);
-        }
-
-        if (ended)
+        var hello = await SendAsync([], ct);
+        if (await IsStaleAsync(hello, ct))
         {
             return new Attempt(CdcPhase.Shipping, null);
+        }
+
+        if (hello is { Outcome: TargetOutcome.Refused, Kind: "refused" })
+        {
+            hello = await OfferAsync(hello, ct);
         }
 
         if (hello.Outcome != TargetOutcome.Taken)

@@ -21,7 +21,7 @@ namespace Baton.Node.Cdc;
 /// <item>before a request has left, or after its answer: the target says how far it is, and the next leader goes on behind that;</item>
 /// <item>a request under way: it is taken before the next leader asks, or after it, or never. At worst the same records come twice, and the target knows them by their position;</item>
 /// <item>a transaction that goes in several requests, part of it taken: the target's checkpoint stands before it. It comes again from its begin, and the target takes what it lacks;</item>
-/// <item>the configuration that ends the direction taken and not reported: the target refuses this cluster now. It is offered that record again, alone, and says that it has it;</item>
+/// <item>the configuration that ends the direction taken and not reported: the target refuses this cluster now, which ends the task;</item>
 /// <item>a departure learnt and not reported: the target says it again.</item>
 /// </list>
 /// A leader that was replaced and does not know it yet sends what is durable, in the same order, behind what the target has told it: the same records as its successor.
@@ -199,7 +199,8 @@ internal sealed partial class CdcRunner : IAsyncDisposable
     [LoggerMessage(Level = LogLevel.Warning, Message = "CDC of channel {Channel} to cluster {Target}: the log could not be read")]
     private static partial void LogUnreadable(ILogger log, Exception exception, string channel, string target);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "CDC of channel {Channel} to cluster {Target} (term {Term}) has ended: the target has the configuration without it")]
+    [LoggerMessage(Level = LogLevel.Information,
+        Message = "CDC of channel {Channel} to cluster {Target} (term {Term}) has ended: the target no longer follows it")]
     private static partial void LogEnded(ILogger log, string channel, string target, long term);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "CDC of channel {Channel} to cluster {Target}: cluster {By} was promoted in this cluster's place by broadcast {BroadcastId}, and has this channel up to LSN {TakenLsn}")]

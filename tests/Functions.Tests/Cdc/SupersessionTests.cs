@@ -138,6 +138,19 @@ public sealed class SupersessionTests(AzuriteFixture azurite) : IClassFixture<Az
     }
 
     [Fact]
+    public async Task A_superseded_cluster_rejects_its_old_direction_with_longer_lists_and_stays_superseded()
+    {
+        await using var plane = await SourceAsync();
+        await plane.ReportAsync("ch1", "a", await DepartedAsync(plane, "ch1"));
+
+        var answer = await plane.UpdateAsync(await GrownAsync(plane, Clusters.BToA));
+
+        Assert.Equal(409, answer.Status);
+        Assert.Contains("Attach this cluster to a", answer.Body, StringComparison.Ordinal);
+        Assert.NotNull((await plane.Configurations.ReadAsync(default)).Superseded);
+    }
+
+    [Fact]
     public async Task A_departure_that_is_not_the_targets_own_is_not_believed()
     {
         await using var plane = await SourceAsync();
@@ -177,6 +190,16 @@ public sealed class SupersessionTests(AzuriteFixture azurite) : IClassFixture<Az
 
         Assert.Equal(status, (await RouteAsync(plane, bearer)).Status);
         Assert.Equal(401, (await RouteAsync(without, bearer)).Status);
+    }
+
+    /// <summary>Creates a channel, and returns the configuration with one more channel on every cluster.</summary>
+    private static async Task<Core.Replication.ReplicateConfiguration> GrownAsync(
+        ControlPlane plane, Core.Replication.ReplicateConfiguration configuration)
+    {
+        var created = await plane.CallAsync<Functions.Channels.ChannelCreate>(
+            (f, r) => f.RunAsync(r, default), new CreateChannelRequest(1), ("name", "ch3"));
+        Assert.Equal(201, created.Status);
+        return configuration with { Clusters = [.. configuration.Clusters!.Select(c => c! with { PChannels = [.. c.PChannels!, "ch3"] })] };
     }
 
     private static Task<Answer> RouteAsync(ControlPlane plane, string? bearer) =>

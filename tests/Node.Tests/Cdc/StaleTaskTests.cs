@@ -1,0 +1,86 @@
+using Baton.Core.Api;
+using Baton.Core.Replication;
+using Baton.Core.Wal;
+using Baton.Node.Tests.Harness;
+
+namespace Baton.Node.Tests.Cdc;
+
+/// <summary>
+/// A task that outlives its direction must end. If it waits until the target follows again, it replays old configurations there, and the
+/// last of them makes the target accept writes.
+/// </summary>
+public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_task_ends_when_its_direction_is_gone_and_the_target_does_not_follow(bool becomesSecondary)
+    {
+        await using var scene = await CdcScene.SetAsync(fixture);
+        await scene.ConfigureTargetAsync(scene.AloneB);
+        await scene.ConfigureAndRunAsync();
+        await scene.StandsAsync(CdcPhase.Refused);
+
+        await scene.ConfigureSourceAsync(becomesSecondary ? ToA(scene) : scene.AloneA);
+
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
+        Assert.True(Assert.Single(scene.SourcePlane.Reports).Report.Ended);
+    }
+
+    [Fact]
+    public async Task A_task_that_was_cut_off_during_a_failback_and_a_switchover_replays_no_configuration()
+    {
+        await using var scene = await CdcScene.SetAsync(fixture);
+        scene.Door.Decides = _ => Fate.Lost;
+        await scene.ConfigureTargetAsync(scene.AloneB);
+        await scene.ConfigureAndRunAsync();
+        await scene.ConfigureSourceAsync(ToA(scene));
+        await scene.ConfigureTargetAsync(ToA(scene));
+        var fromB = new ReadMessage(3, 50, WalRecordType.Message, null, null, [1]);
+        await TestNode.OkAsync<ReplicateResponse>(scene.Source.PostAsync(
+            $"channels/{scene.SourceChannel}/replicate", new ReplicateRequest("b", scene.TargetChannel, [fromB]), scene.Source.Control));
+        var handedOver = (await scene.ConfigureTargetAsync(scene.ToB)).Ack.Lsn;
+
+        scene.Door.Decides = _ => Fate.Through;
+
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
+        var target = await scene.Target.StatusAsync(scene.TargetChannel);
+        Assert.Equal((ClusterRole.Secondary, handedOver), (target.ReplicateRole, target.LastLsn));
+    }
+
+    [Fact]
+    public async Task A_task_whose_channel_became_secondary_still_delivers_the_switchover()
+    {
+        await using var scene = await CdcScene.SetAsync(fixture);
+        scene.Door.Decides = _ => Fate.Lost;
+        await scene.ReplicateAsync();
+        await scene.Source.AppendAsync(scene.SourceChannel, "before the switchover");
+        await scene.ConfigureSourceAsync(ToA(scene));
+        await scene.Source.StopAsync();
+        await scene.LeadSourceAsync(2);
+
+        scene.Door.Decides = _ => Fate.Through;
+
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
+        await scene.AreSameAsync();
+        Assert.Equal(ClusterRole.Primary, (await scene.Target.StatusAsync(scene.TargetChannel)).ReplicateRole);
+    }
+
+    [Fact]
+    public async Task A_task_learns_of_a_promotion_even_after_its_channel_became_secondary()
+    {
+        await using var scene = await CdcScene.SetAsync(fixture);
+        scene.Door.Decides = _ => Fate.Lost;
+        await scene.ReplicateAsync();
+        await scene.Source.AppendAsync(scene.SourceChannel, "only here");
+        await scene.ConfigureTargetAsync(scene.AloneB, forced: true);
+        await scene.ConfigureSourceAsync(ToA(scene));
+
+        scene.Door.Decides = _ => Fate.Through;
+
+        await Eventually.HoldsAsync(() => scene.SourcePlane.Reports.Any(r => r.Report.Salvage is { Count: 1 }), "the record is listed");
+    }
+
+    private static ReplicateConfiguration ToA(CdcScene scene) =>
+        new([scene.ClusterA, scene.ClusterB], new ReplicateTopology([new ReplicateEdge("b", "a")]));
+}
