@@ -16,11 +16,13 @@ public static class ReplicateConfigurationValidator
     /// <param name="current">The one in force, or null before the first.</param>
     /// <param name="currentClusterId">The cluster that is asked.</param>
     /// <param name="actualPChannels">The channels that this cluster has.</param>
+    /// <param name="supersededBy">The cluster that was promoted in this one's place, if any.</param>
     public static ApiError? Validate(
         ReplicateConfiguration? incoming,
         ReplicateConfiguration? current,
         string currentClusterId,
-        IReadOnlyCollection<string> actualPChannels)
+        IReadOnlyCollection<string> actualPChannels,
+        string? supersededBy = null)
     {
         if (incoming is null)
         {
@@ -37,7 +39,7 @@ public static class ReplicateConfigurationValidator
             ?? CheckSelf(incoming, currentClusterId, actualPChannels)
             ?? CheckEdges(incoming)
             ?? CheckStar(incoming)
-            ?? CheckAgainst(current, incoming);
+            ?? CheckAgainst(current, incoming, supersededBy);
     }
 
     /// <summary>All checks of a normal update, including those that depend on the cluster's state.</summary>
@@ -51,7 +53,7 @@ public static class ReplicateConfigurationValidator
     {
         ArgumentNullException.ThrowIfNull(meta);
         ArgumentNullException.ThrowIfNull(state);
-        return Validate(incoming, meta.Configuration, clusterId, [.. state.PChannels.Select(c => c.Key)])
+        return Validate(incoming, meta.Configuration, clusterId, [.. state.PChannels.Select(c => c.Key)], superseded?.By)
             ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded);
     }
 
@@ -213,7 +215,7 @@ public static class ReplicateConfigurationValidator
             : Invalid($"topology must be a star: one source with an edge to each of the other {others} clusters, and no other edge");
     }
 
-    private static ApiError? CheckAgainst(ReplicateConfiguration? current, ReplicateConfiguration incoming)
+    private static ApiError? CheckAgainst(ReplicateConfiguration? current, ReplicateConfiguration incoming, string? supersededBy)
     {
         var grows = false;
         foreach (var cluster in incoming.Clusters!)
@@ -231,7 +233,10 @@ public static class ReplicateConfigurationValidator
             grows |= cluster!.PChannels!.Count > before.PChannels!.Count;
         }
 
-        return grows ? CheckGrowth(current!, incoming) : null;
+        // A new channel gets its first configuration from its source, so growth needs the edges that carry it to stay. Where no edge
+        // carries anything (there is none, or its target was promoted), no other cluster waits for this configuration.
+        var ships = current?.Edges.Any(e => supersededBy is null || e?.Target != supersededBy) == true;
+        return grows && ships ? CheckGrowth(current!, incoming) : null;
     }
 
     private static ApiError? CheckChange(ReplicateCluster before, ReplicateCluster after)

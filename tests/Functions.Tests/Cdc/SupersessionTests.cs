@@ -151,6 +151,19 @@ public sealed class SupersessionTests(AzuriteFixture azurite) : IClassFixture<Az
     }
 
     [Fact]
+    public async Task A_superseded_cluster_is_attached_with_longer_lists()
+    {
+        await using var plane = await SourceAsync();
+        var failback = await GrownAsync(plane, Clusters.AToB);
+        Assert.Equal(400, (await plane.UpdateAsync(failback)).Status);
+        await plane.ReportAsync("ch1", "a", await DepartedAsync(plane, "ch1"));
+
+        Assert.Equal(200, (await plane.UpdateAsync(failback)).Status);
+
+        Assert.Null((await plane.Configurations.ReadAsync(default)).Superseded);
+    }
+
+    [Fact]
     public async Task A_departure_that_is_not_the_targets_own_is_not_believed()
     {
         await using var plane = await SourceAsync();
