@@ -54,11 +54,14 @@ internal static class AttachCommands
             throw new RefusedException(Printable.Plain($"{theirs.Entry.ClusterId} follows {followed}. `baton detach` it there first."));
         }
 
-        // Channels correspond by their place: where no configuration says how, by the order of their names.
-        var entry = theirs.View.Configuration?.Find(theirs.Entry.ClusterId) is not null ? theirs.Entry : theirs.Entry with
+        var paired = ChannelPairing.Pair(mine.Side, theirs.Side);
+        if (paired.Problem is { } problem)
         {
-            PChannels = InPlaceOf(mine.Entry.PChannels!, theirs.Entry.PChannels!),
-        };
+            throw new RefusedException(Printable.Plain(problem));
+        }
+
+        mine = mine with { Entry = mine.Entry with { PChannels = paired.Source } };
+        var entry = theirs.Entry with { PChannels = paired.Target };
         var known = (mine.View.Configuration?.Clusters ?? []).OfType<ReplicateCluster>().Where(
             c => c.ClusterId != mine.Entry.ClusterId && c.ClusterId != theirs.Entry.ClusterId);
         ReplicateCluster[] clusters = [mine.Entry, .. known, entry];
@@ -83,24 +86,6 @@ internal static class AttachCommands
         asked.Print(answer, () =>
             asked.Output.Line(Printable.Plain($"{theirs.Entry.ClusterId} follows {mine.Entry.ClusterId}. `baton status` shows the lag.")));
         return ExitCode.Clean;
-    }
-
-    private static string?[] InPlaceOf(IReadOnlyList<string?> mine, IReadOnlyList<string?> theirs)
-    {
-        if (mine.Count != theirs.Count)
-        {
-            throw new RefusedException(
-                $"one cluster has {Lines.Count(mine.Count, "channel")}, the other {theirs.Count}. `baton create` makes more.");
-        }
-
-        var placed = new string?[theirs.Count];
-        var places = mine.Index().OrderBy(m => m.Item, StringComparer.Ordinal).Select(m => m.Index);
-        foreach (var (place, name) in places.Zip(theirs.Order(StringComparer.Ordinal)))
-        {
-            placed[place] = name;
-        }
-
-        return placed;
     }
 
     private static async Task<int> DetachAsync(Asked asked, CancellationToken cancellationToken)
@@ -140,8 +125,10 @@ internal static class AttachCommands
     }
 
     /// <summary>A cluster with its entry for a configuration.</summary>
-    private sealed record Standing(ReplicateConfigurationView View, ReplicateCluster Entry)
+    private sealed record Standing(ReplicateConfigurationView View, ReplicateCluster Entry, IReadOnlySet<string> Partitions)
     {
+        public PairingSide Side => new(View.ClusterId, View.Configuration, [.. Entry.PChannels!.OfType<string>()], Partitions);
+
         public static async Task<Standing> OfAsync(ClusterApi cluster, CancellationToken cancellationToken)
         {
             var view = await cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
@@ -153,7 +140,8 @@ internal static class AttachCommands
             var entry = new ReplicateCluster(
                 view.ClusterId, known?.Uri
                     ?? $"{cluster.Cluster.Profile.ControlPlane}".TrimEnd('/'), [.. known?.PChannels ?? [], .. added], token);
-            return new Standing(view, entry);
+            var partitions = topology.PChannels.Where(c => c.TopicId is not null).Select(c => c.Name);
+            return new Standing(view, entry, partitions.ToHashSet(StringComparer.Ordinal));
         }
     }
 }

@@ -54,7 +54,8 @@ public static class ReplicateConfigurationValidator
         ArgumentNullException.ThrowIfNull(meta);
         ArgumentNullException.ThrowIfNull(state);
         return Validate(incoming, meta.Configuration, clusterId, [.. state.PChannels.Select(c => c.Key)], superseded?.By)
-            ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded);
+            ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded)
+            ?? ChannelPairing.Check(incoming!, meta, clusterId, channel => state.Channels[channel].TopicId is not null);
     }
 
     private static ApiError? CheckDrop(ReplicateConfiguration incoming, ReplicateConfiguration? current)
