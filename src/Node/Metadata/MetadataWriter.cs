@@ -42,7 +42,7 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
     private async Task RefuseImpossibleAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
     {
         var state = copy.State;
-        var wanted = commands.SelectMany(c => NewChannels(state, c)).Distinct().Take(PartitionInitializer.MaxChannels).ToList();
+        var wanted = NewChannels(state, commands).Take(PartitionInitializer.MaxChannels).ToList();
         if (wanted.Count == 0 || await hints.AllThereAsync(ct) is not { } there)
         {
             return;
@@ -52,10 +52,7 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
         var (topic, taken) = wanted.Find(w => there.Contains(w.Channel));
         if (taken is not null && copy.State.FindPartition(taken) is null)
         {
-            throw new ApiException(
-                ApiErrorCode.Conflict,
-                $"topic {topic} cannot {(state.Topics.ContainsKey(topic) ? "grow" : "be created")}: its partitions need channels of "
-                + $"their own, and there is a channel {taken} already, which is no topic's. Choose another name");
+            throw new ApiException(ApiErrorCode.Conflict, NameTaken(topic, taken, exists: state.Topics.ContainsKey(topic)));
         }
 
         if (PartitionInitializer.CheckRoom(there.Count, wanted.Count(w => !there.Contains(w.Channel))) is { } full)
@@ -64,18 +61,28 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
         }
     }
 
-    private static IEnumerable<(string Topic, string Channel)> NewChannels(MetadataState state, MetadataCommand command)
+    // A channel cannot be deleted. Each deletion of a topic raises its generation, which is part of its channels' names.
+    private static string NameTaken(string topic, string channel, bool exists) =>
+        $"topic {topic} cannot {(exists ? "grow" : "be created")}: channel {channel} exists and belongs to no topic. " + (exists
+            ? "Use another topic, or delete this one with its messages and create it again: its channels then get other names"
+            : "Choose another name, or send "
+                + $$"""{"commands":[{"type":"CreateTopic","name":"{{topic}}"},{"type":"DeleteTopic","name":"{{topic}}"}]}"""
+                + " to POST /metadata/commands and create the topic again: its channels then get other names");
+
+    // By the state after all commands: a topic that the same request deletes again needs no channels.
+    private static IEnumerable<(string Topic, string Channel)> NewChannels(MetadataState state, IReadOnlyList<MetadataCommand> commands)
     {
-        var (name, partitions) = command switch
+        if (MetadataRules.CheckAll(state, DateTimeOffset.UnixEpoch, commands, out var after) is not null)
         {
-            CreateTopic c when !state.Topics.ContainsKey(c.Name) => (c.Name, c.Partitions!.Value),
-            GrowTopic c => (c.Name, c.Partitions),
-            _ => ("", 0),
-        };
-        var topic = state.Topics.GetValueOrDefault(name);
-        return Enumerable.Range(0, Math.Clamp(partitions, 0, MetadataLimits.MaxPartitionsPerTopic))
-            .Skip(topic?.PartitionCount ?? 0)
-            .Select(p => (name, PartitionChannels.NameOf(name, p, topic?.Generation ?? state.NextGeneration(name))));
+            return [];
+        }
+
+        return after.UnassignedTopics.Select(name => after.Topics[name]).SelectMany(topic =>
+        {
+            var before = state.Topics.GetValueOrDefault(topic.Name);
+            var had = before?.TopicId == topic.TopicId ? before.PartitionCount : 0;
+            return Enumerable.Range(had, topic.PartitionCount - had).Select(p => (topic.Name, topic.ChannelOf(p)));
+        });
     }
 
     private async Task ConfirmAsync(LedChannel led, long lsn, CancellationToken ct)
