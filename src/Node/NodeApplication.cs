@@ -204,6 +204,7 @@ internal static class NodeApplication
         services.AddSingleton<ForwardStamps>();
         services.AddSingleton<TopicInitializer>();
         services.AddSingleton<MetadataWriter>();
+        services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
 
         services.AddKeyedSingleton(PeerHttp, (s, _) => Http(s, new ConnectFaults(new SocketsHttpHandler

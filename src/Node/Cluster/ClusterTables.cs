@@ -73,6 +73,10 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     public Task<TopologyView> TopologyAsync(CancellationToken ct) =>
         CountedAsync("topology", async limit => Topologies.Of(await LookAsync(limit), default, beats: null), ct);
 
+    /// <inheritdoc/>
+    public Task<ReplicateConfiguration?> ReplicateConfigurationAsync(CancellationToken ct) =>
+        CountedAsync("replicate-configuration", limit => StandingRow.ReadConfigurationAsync(_configurations, _clusterId, limit), ct);
+
     /// <summary>
     /// The state as it is stored now, for somebody beside the beats. What it brings that is new to this node, a beat follows soon. Not at
     /// once: a new leader is told by itself, and while it opens its channels the storage has better things to do.

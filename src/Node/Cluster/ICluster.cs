@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Replication;
 using Baton.Node.Leadership;
 
 namespace Baton.Node.Cluster;
@@ -21,4 +22,8 @@ internal interface ICluster
     /// <summary>Nodes and channels, as they are stored now.</summary>
     /// <exception cref="ControlPlaneException">They cannot be read.</exception>
     public Task<TopologyView> TopologyAsync(CancellationToken ct);
+
+    /// <summary>The replicate configuration as it is stored now; null before the first.</summary>
+    /// <exception cref="ControlPlaneException">It cannot be read.</exception>
+    public Task<ReplicateConfiguration?> ReplicateConfigurationAsync(CancellationToken ct);
 }

@@ -5,6 +5,7 @@ using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
+using Baton.Node.Replication;
 
 namespace Baton.Node.Kafka;
 
@@ -20,7 +21,7 @@ internal static class DeletionEndpoint
         routes.MapPost("/channels/{channel}/messages/delete", DeleteAsync).Takes(Caller.Client);
 
     private static async Task<IResult> DeleteAsync(
-        string channel, HttpRequest request, ChannelTable channels, MetadataCopy copy, Drain drain)
+        string channel, HttpRequest request, ChannelTable channels, MetadataCopy copy, SecondaryTopicGuard secondary, Drain drain)
     {
         ChannelNames.Check(channel);
         var before = (await JsonBody.ReadAsync<DeleteMessagesRequest>(request)).BeforeLsn;
@@ -32,9 +33,11 @@ internal static class DeletionEndpoint
         return await drain.AnswerAsync(request.HttpContext, async ct =>
         {
             var led = channels.Led(channel);
-            return await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct)
-                ? Results.Json(await led.Kafka.DeleteMessagesAsync(before, ct), BatonJson.Options)
-                : throw new ApiException(ApiErrorCode.NotFound, $"no topic has a partition on channel {channel}: its messages stay");
+            await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct);
+            var topic = copy.State.FindPartition(channel)?.Topic
+                ?? throw new ApiException(ApiErrorCode.NotFound, $"no topic has a partition on channel {channel}: its messages stay");
+            await secondary.CheckDeleteAsync([topic], ct);
+            return Results.Json(await led.Kafka.DeleteMessagesAsync(before, ct), BatonJson.Options);
         });
     }
 }

@@ -3,13 +3,21 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Node.Replication;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Metadata;
 
 /// <summary>Commands at the leader: checked, written, applied; with <c>Metadata:Commit = Quorum</c> confirmed by a majority; and new topics given their leaders, before they are answered.</summary>
-internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initializer, LeaderHints hints, MetadataMetrics metrics, IOptions<MetadataSettings> settings, IOptions<NodeSettings> node)
+internal sealed class MetadataWriter(
+    MetadataCopy copy,
+    TopicInitializer initializer,
+    LeaderHints hints,
+    SecondaryTopicGuard secondary,
+    MetadataMetrics metrics,
+    IOptions<MetadataSettings> settings,
+    IOptions<NodeSettings> node)
 {
     /// <summary>Writes commands, all or none.</summary>
     /// <exception cref="ApiException">The state refuses one; or the log, a majority or the control plane is not there.</exception>
@@ -22,6 +30,8 @@ internal sealed class MetadataWriter(MetadataCopy copy, TopicInitializer initial
             await RefuseImpossibleAsync(whole, ct);
         }
 
+        var deleted = whole.OfType<DeleteTopic>().Select(c => copy.State.Topics.GetValueOrDefault(c.Name ?? "")).OfType<TopicState>();
+        await secondary.CheckDeleteAsync([.. deleted], ct);
         var written = await led.CommandAsync(whole, producer);
         metrics.Written(whole.Count);
         if (settings.Value.Commit == MetadataCommit.Quorum)

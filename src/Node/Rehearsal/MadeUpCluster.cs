@@ -45,6 +45,9 @@ internal sealed class MadeUpCluster(string nodeId, Uri gone) : ICluster
     public Task<TopologyView> TopologyAsync(CancellationToken ct) =>
         Task.FromResult(Topologies.Of(Known, ClusterRole.Standalone, beats: null));
 
+    public Task<ReplicateConfiguration?> ReplicateConfigurationAsync(CancellationToken ct) =>
+        Task.FromResult<ReplicateConfiguration?>(null);
+
     public Task<HeartbeatResponse> BeatAsync(HeartbeatRequest beat, CancellationToken ct) =>
         throw new NotSupportedException("A rehearsal has no membership.");
 }

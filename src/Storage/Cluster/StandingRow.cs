@@ -2,11 +2,12 @@ using System.Text.Json;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Storage.Tables;
 
 namespace Baton.Storage.Cluster;
 
 /// <summary>
-/// What nodes read of table <c>ReplicateConfig</c>: a few columns of its one row, without the configuration and its tokens.
+/// What nodes read of table <c>ReplicateConfig</c>: a few columns of its one row with every heartbeat, the rest on demand.
 /// </summary>
 public static class StandingRow
 {
@@ -24,6 +25,15 @@ public static class StandingRow
             ? new ReplicateStanding(
                 row.Value!.GetInt64("Version")!.Value, row.Value!.GetBoolean("Replicates") ?? false, SupersededOf(row.Value!))
             : new ReplicateStanding(0, Replicates: false);
+    }
+
+    /// <summary>The configuration itself, with its tokens; null before the first. Too large to read with every heartbeat.</summary>
+    public static async Task<ReplicateConfiguration?> ReadConfigurationAsync(
+        TableClient table, string clusterId, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(table);
+        var row = await table.GetEntityIfExistsAsync<TableEntity>(Partition, clusterId, null, cancellationToken).ConfigureAwait(false);
+        return row.HasValue ? LargeValue.Read<ReplicateConfigurationMeta>(row.Value!)?.Configuration : null;
     }
 
     /// <summary>Which cluster was promoted in this one's place; null where none was.</summary>

@@ -202,5 +202,8 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
         public Task<Core.Api.RouteView> RouteAsync(CancellationToken ct) => throw new NotSupportedException();
 
         public Task<Core.Api.TopologyView> TopologyAsync(CancellationToken ct) => throw new NotSupportedException();
+
+        public Task<Core.Replication.ReplicateConfiguration?> ReplicateConfigurationAsync(CancellationToken ct) =>
+            throw new NotSupportedException();
     }
 }

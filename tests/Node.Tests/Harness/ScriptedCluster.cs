@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Replication;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 
@@ -39,6 +40,9 @@ internal sealed class ScriptedCluster : ICluster, IDisposable
     public Task<TopologyView> TopologyAsync(CancellationToken ct) =>
         AskAsync<TopologyView>(
             HttpMethod.Get, "api/topology?since=0&waitMs=0", null, t => t.Nodes is not null && t.Channels is not null, ct);
+
+    public async Task<ReplicateConfiguration?> ReplicateConfigurationAsync(CancellationToken ct) =>
+        (await AskAsync<ReplicateConfigurationView>(HttpMethod.Get, "api/replicate-configuration", null, _ => true, ct)).Configuration;
 
     public void Dispose() => _http.Dispose();
 

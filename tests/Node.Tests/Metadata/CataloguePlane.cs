@@ -30,6 +30,9 @@ internal sealed class CataloguePlane : IAsyncDisposable
     /// <summary>While true, clusters replicate.</summary>
     public volatile bool Replicates;
 
+    /// <summary>The replicate configuration in force.</summary>
+    public ReplicateConfiguration? Configuration { get; set; }
+
     /// <summary>Requests for channels of topics.</summary>
     public int TopicRequests;
 
@@ -138,6 +141,10 @@ internal sealed class CataloguePlane : IAsyncDisposable
                 ? Results.Json(Problem.From(error), BatonJson.Options, Problem.MediaType, error.Code.Status())
                 : Results.Json(new DeletedTopicChannels(result.State.Version, result.Changed), BatonJson.Options);
         });
+        app.MapGet("/api/replicate-configuration", () => Results.Json(
+            new ReplicateConfigurationView(
+                TestNode.ClusterId, ReplicateRoles.RoleOf(Configuration, TestNode.ClusterId), Configuration, 0, false, null),
+            BatonJson.Options));
         app.MapGet("/api/cdc-tasks", () => Results.Json(new CdcTasksView(1, []), BatonJson.Options));
     }
 
