@@ -2730,7 +2730,7 @@ components:
         lastReplicated: {type: array, items: {$ref: '#/components/schemas/LastReplicated'}, description: 'Per channel:
           the last record taken over from the old primary.'}
         estimatedLossWindowMs: {type: integer, format: int64, description: 'From the oldest of those to the promotion''s
-          start: what the old primary acknowledged since may be missing. Null when nothing was ever replicated.'}
+          start: what the old primary acknowledged since may be missing. Null where any channel has no such record.'}
         elapsedMs: {type: integer, format: int64, description: From the request to the end.}
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: The steps with their
           times.}

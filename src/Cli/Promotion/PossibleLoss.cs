@@ -1,5 +1,6 @@
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.ForcedPromotion;
 using Spectre.Console;
 
 namespace Baton.Cli.Promotion;
@@ -17,9 +18,9 @@ internal static class PossibleLoss
     public static void Print(Output output, PromotionReport expected, string source, DateTimeOffset now)
     {
         output.Console.MarkupLine("[bold]What may be lost[/]");
-        output.Line(expected.LastReplicated.Min(l => l.At) is { } since
+        output.Line(Unknown(expected, source) ?? (expected.LastReplicated.Min(l => l.At) is { } since
             ? Printable.Plain($"Writes that {source} acknowledged after {InWords.Time(since)}, {Ago(since, now)}. Less where it was idle:")
-            : Printable.Plain($"Not known: no record of {source} is known to have come."));
+            : Printable.Plain($"Not known: no record of {source} is known to have come.")));
         var table = Lines.Columns("CHANNEL", "LAST RECORD THAT CAME");
         var furthest = expected.LastReplicated.OrderBy(l => l.At ?? DateTimeOffset.MinValue).Take(MostRows);
         foreach (var channel in furthest.OrderBy(l => l.Channel, StringComparer.Ordinal))
@@ -50,6 +51,13 @@ internal static class PossibleLoss
             output.Line($"{Lines.Count(expected.BroadcastsSupplemented, "half-delivered broadcast")} will be completed.");
         }
     }
+
+    /// <summary>The warning for channels whose loss has no bound; null where there are none.</summary>
+    public static string? Unknown(PromotionReport report, string source) =>
+        TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } channels
+            ? Printable.Plain($"The loss is unknown: no record is known to have arrived on {InWords.Few(channels)}. "
+                + $"Everything that {source} wrote there may be missing.")
+            : null;
 
     private static string Ago(DateTimeOffset then, DateTimeOffset now) => $"{Lines.Span((now - then).TotalMilliseconds)} ago";
 }

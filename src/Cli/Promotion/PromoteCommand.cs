@@ -132,7 +132,11 @@ internal static class PromoteCommand
             output.Line($"{Lines.Count(report.Channels, "channel")} in {Lines.Span(report.ElapsedMs)}; "
                 + $"{Lines.Count(report.TransactionsRolledBack, "transaction")} rolled back; "
                 + $"{Lines.Count(report.BroadcastsSupplemented, "broadcast")} completed.");
-            if (report.EstimatedLossWindowMs is { } window)
+            if (PossibleLoss.Unknown(report, source) is { } unknown)
+            {
+                output.Line(unknown);
+            }
+            else if (report.EstimatedLossWindowMs is { } window)
             {
                 output.Line(
                     Printable.Plain($"Missing may be what {source} acknowledged in the last {Lines.Span(window)} before the order."));

@@ -67,7 +67,10 @@ public sealed record ReplicateConfigurationView(
 /// <param name="BroadcastsSupplemented">Half-delivered broadcasts completed.</param>
 /// <param name="BroadcastsIncomplete">Broadcast ids left incomplete: because supplementation is switched off, or because they name channels that this cluster does not have.</param>
 /// <param name="LastReplicated">Per channel: the last record taken over from the old primary.</param>
-/// <param name="EstimatedLossWindowMs">From the oldest of those to the promotion's start: what the old primary acknowledged since may be missing. Null when nothing was ever replicated.</param>
+/// <param name="EstimatedLossWindowMs">
+/// From the oldest of those to the promotion's start: what the old primary acknowledged since may be missing. Null where any channel has
+/// no such record.
+/// </param>
 /// <param name="ElapsedMs">From the request to the end.</param>
 /// <param name="Steps">The steps with their times.</param>
 public sealed record PromotionReport(
@@ -89,7 +92,7 @@ public sealed record PromotionReport(
 /// </param>
 public sealed record LastReplicated(string Channel, long TimeTick, DateTimeOffset? At, IReadOnlyList<LsnRange>? Missing = null)
 {
-    /// <summary>Of a dry run: why it is not known; absent where it is.</summary>
+    /// <summary>Why no last record is known; absent where one is.</summary>
     public string? Problem { get; init; }
 }
 

@@ -14,12 +14,18 @@ public static class TakenOver
     public static LastReplicated Of(string channel, ReplicateCheckpoint? checkpoint, IReadOnlyList<LsnRange>? missing = null) =>
         checkpoint is { HasAny: true }
             ? new LastReplicated(channel, checkpoint.TimeTick, TimeTicks.ToInstant(checkpoint.TimeTick), missing)
-            : new LastReplicated(channel, 0, null, missing);
+            : new LastReplicated(channel, 0, null, missing) { Problem = "nothing has arrived from the primary" };
 
     /// <summary>
     /// From the oldest of the last records to <paramref name="now"/> (milliseconds): what the source acknowledged since may be missing.
-    /// Null where no record is known.
+    /// Null where that is unknown: a channel without a last record may lack data of any age.
     /// </summary>
-    public static long? LossWindowMs(IEnumerable<LastReplicated> channels, DateTimeOffset now) =>
-        channels.Min(c => c.At) is { } oldest ? Math.Max(0, (long)(now - oldest).TotalMilliseconds) : null;
+    public static long? LossWindowMs(IReadOnlyCollection<LastReplicated> channels, DateTimeOffset now) =>
+        UnknownLoss(channels).Count == 0 && channels.Min(c => c.At) is { } oldest
+            ? Math.Max(0, (long)(now - oldest).TotalMilliseconds)
+            : null;
+
+    /// <summary>The channels whose loss has no bound: nothing has arrived on them, or their leaders did not respond.</summary>
+    public static IReadOnlyList<string> UnknownLoss(IEnumerable<LastReplicated> channels) =>
+        [.. channels.Where(c => c.At is null).Select(c => c.Channel)];
 }

@@ -88,6 +88,9 @@ internal sealed class ReportPromotion(
     private static string Summary(PromotionReport report) =>
         $"Forced promotion done in {report.ElapsedMs} ms: {report.Channels} channels, {report.TransactionsRolledBack} transactions rolled back, "
         + $"{report.BroadcastsSupplemented} broadcasts supplemented, {report.BroadcastsIncomplete.Count} left incomplete."
+        + (TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } unknown
+            ? $" The loss is unknown: nothing had arrived on {InWords.Few(unknown)}."
+            : "")
         + (report.LastReplicated.Count(l => l.Missing is not null) is > 0 and var lacking
             ? $" {lacking} channels lack records that the old primary had deleted before it could send them."
             : "");

@@ -113,7 +113,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
         Assert.Equal((2, 2, 1), (expected.Channels, expected.TransactionsRolledBack, expected.BroadcastsSupplemented));
         Assert.Equal(new LastReplicated("ch1", lastTick, TimeTicks.ToInstant(lastTick)), expected.LastReplicated[0]);
         Assert.Contains("node n2", expected.LastReplicated[1].Problem, StringComparison.Ordinal);
-        Assert.InRange(expected.EstimatedLossWindowMs!.Value, 19_900, 120_000);
+        Assert.Null(expected.EstimatedLossWindowMs);
     }
 
     [Theory]

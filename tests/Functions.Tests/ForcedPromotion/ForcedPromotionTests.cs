@@ -35,8 +35,9 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
         var report = body.Promotion!;
         Assert.Equal((2, 2, 0), (report.Channels, report.TransactionsRolledBack, report.BroadcastsSupplemented));
         Assert.Equal(new LastReplicated("ch1", lastTick, TimeTicks.ToInstant(lastTick)), report.LastReplicated.Single(l => l.Channel == "ch1"));
-        Assert.Equal(new LastReplicated("ch2", 0, null), report.LastReplicated.Single(l => l.Channel == "ch2"));
-        Assert.InRange(report.EstimatedLossWindowMs!.Value, 4_900, 60_000);
+        Assert.True(report.LastReplicated.Single(l => l.Channel == "ch2") is { TimeTick: 0, At: null, Problem: not null });
+        Assert.Null(report.EstimatedLossWindowMs);
+        Assert.Contains(await plane.TimelineAsync(), e => e.Summary.Contains("nothing had arrived on ch2", StringComparison.Ordinal));
         Assert.Equal(["FenceIn", "Append", "Persist", "Supplement", "Report"], report.Steps.Select(s => s.Name), StringComparer.Ordinal);
 
         Assert.Equal(["ch1_vcontrol", "ch2"], plane.Logs.Appended.Select(a => a.VChannel).Order(StringComparer.Ordinal), StringComparer.Ordinal);
