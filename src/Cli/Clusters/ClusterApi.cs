@@ -75,6 +75,10 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     public Task<string> MetricsAsync(Uri node, CancellationToken cancellationToken) =>
         ClientAsync(HttpMethod.Get, node, "metrics", null, (text, _) => text, cancellationToken);
 
+    /// <summary>A GET without a key, for a caller that tells failures apart itself.</summary>
+    public Task<HttpResponseMessage> GetAnonymousAsync(Uri address, CancellationToken cancellationToken) =>
+        _http.GetAsync(address, HttpCompletionOption.ResponseContentRead, cancellationToken);
+
     /// <summary>Asks anybody for what needs no key. Null where no answer comes in time.</summary>
     public async Task<HttpResponseMessage?> ProbeAsync(Uri address, TimeSpan patience, CancellationToken cancellationToken)
     {
@@ -82,7 +86,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         limit.CancelAfter(patience);
         try
         {
-            return await _http.GetAsync(address, HttpCompletionOption.ResponseContentRead, limit.Token);
+            return await GetAnonymousAsync(address, limit.Token);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

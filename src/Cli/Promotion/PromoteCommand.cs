@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Operations;
-using Baton.Cli.Status;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
@@ -16,9 +15,29 @@ internal sealed record PromotionPlan(
 /// <summary><c>promote</c>: the primary is gone, and this secondary takes over.</summary>
 internal static class PromoteCommand
 {
+    /// <summary>With <c>--force</c> the probe decides nothing, and must not delay the promotion.</summary>
+    private const int ForcedTimeoutSeconds = 3;
+    private const int MaxTimeoutSeconds = 600;
+
     private static readonly Option<bool> Force =
         new("--force") { Description = "Go on although the primary answers or a channel has no leader. Loses writes." };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show preconditions and what may be lost." };
+    private static readonly Option<int?> PrimaryTimeout = new("--primary-timeout")
+    {
+        Description = $"How long a silent primary is waited for before it counts as gone. Default {PrimaryProbe.DefaultTimeoutSeconds}, "
+            + $"with --force {ForcedTimeoutSeconds}.",
+        HelpName = "seconds",
+        Validators =
+        {
+            result =>
+            {
+                if (result.Tokens is [var given] && int.TryParse(given.Value, out var seconds) && seconds is < 1 or > MaxTimeoutSeconds)
+                {
+                    result.AddError($"--primary-timeout must be 1 to {MaxTimeoutSeconds} seconds.");
+                }
+            },
+        },
+    };
 
     public static Command Create() => ClusterCommand.Create(
         "promote",
@@ -27,6 +46,7 @@ internal static class PromoteCommand
         RunAsync,
         Force,
         DryRun,
+        PrimaryTimeout,
         ClusterCommand.Reason,
         Confirmation.Yes);
 
@@ -44,7 +64,7 @@ internal static class PromoteCommand
         var order = new UpdateReplicateConfigurationRequest(
             new ReplicateConfiguration(
                 [configuration.Configuration?.Find(id) ?? new ReplicateCluster(id, null, null)]), ForceUpdate: true);
-        var plan = await PlanAsync(asked.Cluster, configuration, order, cancellationToken);
+        var plan = await PlanAsync(asked, configuration, order, cancellationToken);
         var source = plan.Source ?? "its primary";
         var failed = plan.Preconditions.Where(p => !p.Passed && !(p.Forcible && asked.Parsed.GetValue(Force))).ToList();
         if (!asked.Json)
@@ -80,7 +100,7 @@ internal static class PromoteCommand
     }
 
     private static async Task<PromotionPlan> PlanAsync(
-        ClusterApi cluster,
+        Asked asked,
         ReplicateConfigurationView configuration,
         UpdateReplicateConfigurationRequest order,
         CancellationToken cancellationToken)
@@ -94,12 +114,14 @@ internal static class PromoteCommand
             return new PromotionPlan(configuration.ClusterId, null, [isSecondary], null);
         }
 
-        var (dryRun, seen) = (
-            Preconditions.OfDryRunAsync(cluster, order, cancellationToken),
-            OtherCluster.SourceAsync(cluster, configuration, cancellationToken));
-        var topology = await cluster.GetAsync<TopologyView>("api/topology", cancellationToken);
+        // The probe comes first: it may take long, and the rest must be current when the operator confirms.
+        var source = configuration.Configuration!.Find(ReplicateRoles.SourceOf(configuration.Configuration, configuration.ClusterId))!;
+        var seconds = asked.Parsed.GetValue(PrimaryTimeout)
+            ?? (asked.Parsed.GetValue(Force) ? ForcedTimeoutSeconds : PrimaryProbe.DefaultTimeoutSeconds);
+        var (isGone, finding) = await PrimaryProbe.RunAsync(asked, source, TimeSpan.FromSeconds(seconds), cancellationToken);
+        var dryRun = Preconditions.OfDryRunAsync(asked.Cluster, order, cancellationToken);
+        var topology = await asked.Cluster.GetAsync<TopologyView>("api/topology", cancellationToken);
         var (taken, expected) = await dryRun;
-        var source = (await seen)!;
         var offline = topology.Channels.Where(c => c.Status == ChannelAvailability.Offline).Select(c => c.Name).ToList();
         return new PromotionPlan(
             configuration.ClusterId,
@@ -107,12 +129,7 @@ internal static class PromoteCommand
             [
                 isSecondary,
                 taken,
-                new Precondition(
-                    "the primary is gone",
-                    source.Role is null,
-                    $"{source.ClusterId} at {source.Uri} "
-                        + (source.Role is null ? "does not answer" : "answers: `baton switchover` loses nothing"),
-                    Forcible: true),
+                new Precondition("the primary is gone", isGone, finding, Forcible: true),
                 new Precondition(
                     "every channel has a leader",
                     offline.Count == 0,

@@ -24,11 +24,20 @@ internal sealed record OtherCluster(string ClusterId, string Uri, ClusterRole? R
     /// <summary>Asks for its health, which takes no key and says its role.</summary>
     public static async Task<OtherCluster> LookAsync(ClusterApi cluster, ReplicateCluster entry, CancellationToken cancellationToken)
     {
-        using var answer = System.Uri.TryCreate($"{ClusterAddress.Normal(entry.Uri)}/api/health", UriKind.Absolute, out var health)
-            ? await cluster.ProbeAsync(health, Patience, cancellationToken)
-            : null;
-        var said = answer is { IsSuccessStatusCode: true } ? HealthIn(await answer.Content.ReadAsStringAsync(cancellationToken)) : null;
-        return new OtherCluster(entry.ClusterId!, entry.Uri!, said?.ClusterId == entry.ClusterId ? said?.Role : null);
+        using var answer = HealthAddress(entry) is { } health ? await cluster.ProbeAsync(health, Patience, cancellationToken) : null;
+        return new OtherCluster(entry.ClusterId!, entry.Uri!, await RoleInAsync(answer, entry, cancellationToken));
+    }
+
+    /// <summary>Where a cluster reports its health; null where its address is not a URI.</summary>
+    public static Uri? HealthAddress(ReplicateCluster entry) =>
+        System.Uri.TryCreate($"{ClusterAddress.Normal(entry.Uri)}/api/health", UriKind.Absolute, out var health) ? health : null;
+
+    /// <summary>The role in a health response; null where it is not a healthy response of that cluster.</summary>
+    public static async Task<ClusterRole?> RoleInAsync(
+        HttpResponseMessage? response, ReplicateCluster entry, CancellationToken cancellationToken)
+    {
+        var said = response is { IsSuccessStatusCode: true } ? HealthIn(await response.Content.ReadAsStringAsync(cancellationToken)) : null;
+        return said?.ClusterId == entry.ClusterId ? said?.Role : null;
     }
 
     private static Health? HealthIn(string text)
