@@ -69,26 +69,28 @@ internal static class SalvageCommand
 
     private static async Task PrintRecordsAsync(Asked asked, SalvageView view, CancellationToken cancellationToken)
     {
-        var route = await asked.Cluster.GetAsync<RouteView>("api/route", cancellationToken);
+        // Nodes may be reachable only inside the cluster's network. They are called only where the profile has no gateway.
+        var gateway = asked.Cluster.Cluster.Profile.Gateway;
+        var route = gateway is null ? await asked.Cluster.GetAsync<RouteView>("api/route", cancellationToken) : null;
         foreach (var channel in view.Channels.Where(c => c.Salvage is { Count: > 0 }))
         {
-            var leader = route.Channels.GetValueOrDefault(channel.Channel)?.Endpoint
+            var server = gateway ?? route!.Channels.GetValueOrDefault(channel.Channel)?.Endpoint
                 ?? throw new CannotLookException($"Channel {Printable.Plain(channel.Channel)} has no leader.", "Start a node.");
             foreach (var range in channel.Salvage!.Ranges)
             {
-                await PrintAsync(asked, leader, channel.Channel, range, cancellationToken);
+                await PrintAsync(asked, server, channel.Channel, range, cancellationToken);
             }
         }
     }
 
     // A transaction's messages come where it was committed, which may be far behind the range that they stand in.
-    private static async Task PrintAsync(Asked asked, Uri leader, string channel, SalvageRange range, CancellationToken cancellationToken)
+    private static async Task PrintAsync(Asked asked, Uri server, string channel, SalvageRange range, CancellationToken cancellationToken)
     {
         var (from, left) = (range.FirstLsn, range.Count);
         while (left > 0)
         {
             var path = string.Create(CultureInfo.InvariantCulture, $"channels/{channel}/messages?from={from}&max={Page}");
-            var read = await asked.Cluster.NodeAsync<ReadResponse>(leader, path, cancellationToken);
+            var read = await asked.Cluster.NodeAsync<ReadResponse>(server, path, cancellationToken);
             foreach (var message in read.Messages.Where(m => m.Lsn >= range.FirstLsn && m.Lsn <= range.LastLsn))
             {
                 asked.Output.Line(JsonSerializer.Serialize(new { channel, message }, BatonJson.Options));
