@@ -9,6 +9,7 @@ public sealed class LongFirst : ITestCollectionOrderer
     [
         "DevHostCommandTests",
         "ReleasedClustersTests",
+        "ReleasedKafkaPairTests",
         "WalCommandTests",
         "ConfluentClientTests",
         "ConfluentFaultTests",

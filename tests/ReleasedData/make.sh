@@ -9,8 +9,14 @@ trap 'rm -rf "$work"' EXIT
 
 mkdir "$work/checkout"
 git -C "$(git -C "$here" rev-parse --show-toplevel)" archive "$commit" | tar -x -C "$work/checkout"
-cp -r "$here/Writer" "$work/checkout/tests/Writer"
-dotnet run --project "$work/checkout/tests/Writer" -- "$commit" "$work/data"
+if [ "$commit" = b6cc148 ]; then
+  writer=$work/checkout/tests/Writer
+  cp -r "$here/Writer" "$writer"
+else
+  writer=$work/checkout/tests/ReleasedData/KafkaWriter
+  cp -r "$here/Writer" "$here/KafkaWriter" "$work/checkout/tests/ReleasedData"
+fi
+dotnet run --project "$writer" -- "$commit" "$work/data"
 
 # Logs are for people, and the lock is of the process that had the folder.
 mkdir -p "$here/$commit"

@@ -1,0 +1,17 @@
+using Baton.DevHost.Clusters;
+using Baton.ReleasedData;
+
+if (args is not [var commit, var folder])
+{
+    Console.Error.WriteLine("usage: KafkaWriter COMMIT FOLDER; ../make.sh calls it");
+    return 2;
+}
+
+Directory.CreateDirectory(folder);
+var data = Path.Combine(folder, "clusters");
+await using var machine = await LocalMachine.StartAsync(data, ["a", "b"], keepData: true, CancellationToken.None);
+var clusters = await KafkaPair.StartAsync(machine);
+var scribe = new Scribe();
+await new KafkaScenario(scribe, clusters[0], clusters[1]).RunAsync();
+await scribe.WriteAsync(data + ".json", commit);
+return 0;
