@@ -109,6 +109,16 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     /// <summary>Sets what a node should own, from its next heartbeat on.</summary>
     public void Assign(string nodeId, params Assignment[] assignments) => _assignments[nodeId] = assignments;
 
+    /// <summary>
+    /// Waits for the second join of a node, and then assigns. A term assigned earlier may reach the node in a heartbeat response, and be
+    /// opened and closed before the rejoin. The real control plane raises the term at every join; this one would repeat the spent term.
+    /// </summary>
+    public async Task AssignAfterRejoinAsync(string nodeId, params Assignment[] assignments)
+    {
+        await Eventually.HoldsAsync(() => Joins.Count(j => j.NodeId == nodeId) >= 2, $"{nodeId} joins again");
+        Assign(nodeId, assignments);
+    }
+
     /// <summary>Makes the next heartbeat of a node hear that it must join again.</summary>
     public void Forget(string nodeId) => _incarnations[nodeId] = -1;
 

@@ -134,10 +134,28 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await node.AppendAsync(channel, "a");
-        plane.Assign(node.Id, new Assignment(channel, "leader", 2, null));
         plane.Forget(node.Id);
-        await Eventually.HoldsAsync(() => plane.Joins.Count == 2, "it joins again");
+        await plane.AssignAfterRejoinAsync(node.Id, new Assignment(channel, "leader", 2, null));
         await node.LeadsAsync(channel, 2);
+        Assert.Equal(["a"], await node.TextsAsync(channel));
+    }
+
+    [Fact]
+    public async Task A_term_opened_just_before_a_rejoin_is_not_opened_again_and_the_next_one_is()
+    {
+        var channel = NodeFixture.NewChannel();
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
+        plane.Assign(node.Id, new Assignment(channel, "leader", 2, null));
+        await node.LeadsAsync(channel, 2);
+        await node.AppendAsync(channel, "a");
+
+        plane.Forget(node.Id);
+        await Eventually.HoldsAsync(() => plane.Beats.Count(b => b.Beat.Incarnation == 2) >= 3, "it is offered term 2 again and again");
+
+        Assert.Equal("none", (await node.StatusAsync(channel)).Role);
+        plane.Assign(node.Id, new Assignment(channel, "leader", 3, null));
+        await node.LeadsAsync(channel, 3);
         Assert.Equal(["a"], await node.TextsAsync(channel));
     }
 

@@ -22,8 +22,7 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
         fault.Broken = true;
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", Write), ApiErrorCode.Unavailable);
         fault.Broken = false;
-        plane.Assign("node-1", new Assignment(channel, "leader", 2, null));
-        await Eventually.HoldsAsync(() => plane.Joins.Count >= 2, "it joins again");
+        await plane.AssignAfterRejoinAsync("node-1", new Assignment(channel, "leader", 2, null));
         await node.LeadsAsync(channel, 2);
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync($"channels/{channel}/messages", Write));
         Assert.Equal(["kept", "a"], await node.TextsAsync(channel));
@@ -92,7 +91,7 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
         fault.Broken = true;
         await TestNode.ProblemAsync(pair.ChangeAsync(node, 1, pair.Replicating), ApiErrorCode.Unavailable);
         fault.Broken = false;
-        plane.Assign("node-1", new Assignment(channel, "leader", 2, null));
+        await plane.AssignAfterRejoinAsync("node-1", new Assignment(channel, "leader", 2, null));
         await node.LeadsAsync(channel, 2);
         await node.AppendAsync(channel, "still writable");
     }
