@@ -67,6 +67,9 @@ internal sealed partial class Membership(
     private readonly CancellationTokenSource _leave = new();
     private readonly TaskCompletionSource _stayed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    // When the last heartbeat began. A join counts as one: the control plane writes the node's row for it.
+    private long _heartbeatBeganAt;
+
     /// <summary>
     /// Drawn once: the control plane tells by it this process from another with the same node id, before it or beside it.
     /// </summary>
@@ -161,6 +164,7 @@ internal sealed partial class Membership(
                 await PrepareStorageAsync(ct);
                 var endpoint = settings.Value.Endpoint ?? BoundAddress();
                 var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance);
+                _heartbeatBeganAt = time.GetTimestamp();
                 var joined = await controlPlane.JoinAsync(join, ct);
                 Incarnation = joined.Incarnation;
                 Watch = joined.Watch ?? WatchRules.Default;
@@ -219,6 +223,7 @@ internal sealed partial class Membership(
                 return;
             }
 
+            _heartbeatBeganAt = time.GetTimestamp();
             early.Begins();
             _standing.Note(HasOwned);
             var held = channels.Held();
@@ -262,11 +267,21 @@ internal sealed partial class Membership(
     private async Task PauseAsync(bool mayBeEarly, Task rejoin, CancellationToken ct)
     {
         using var pause = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var due = Task.Delay(TimeSpan.FromMilliseconds(settings.Value.HeartbeatIntervalMs), time, pause.Token);
+        var due = Task.Delay(UntilNextHeartbeat(), time, pause.Token);
         var asked = mayBeEarly ? Task.WhenAll(early.Asked.WaitAsync(pause.Token), Task.Delay(EarlyBeat.LeastPause, time, pause.Token)) : due;
         await Task.WhenAny(due, rejoin, asked);
         await pause.CancelAsync();
         ct.ThrowIfCancellationRequested();
+    }
+
+    // The interval runs from start to start. Counted from the response, a slow join or heartbeat would add a whole interval to a silence
+    // that is already long, and the first heartbeat of a process is its slowest.
+    private TimeSpan UntilNextHeartbeat()
+    {
+        var interval = TimeSpan.FromMilliseconds(settings.Value.HeartbeatIntervalMs);
+        var left = interval - time.GetElapsedTime(_heartbeatBeganAt);
+        var least = interval < EarlyBeat.LeastPause ? interval : EarlyBeat.LeastPause;
+        return left > least ? left : least;
     }
 
     private bool HasOwned => channels.HasLed || OwnsNow;

@@ -91,6 +91,9 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     /// <summary>Joins and heartbeats that were answered with nonsense.</summary>
     public int Misled;
 
+    /// <summary>Runs when a join or a heartbeat arrives, before its response.</summary>
+    public Action? BeforeResponse { get; set; }
+
     /// <summary>While false, joins and heartbeats are answered 503.</summary>
     public bool TakesHeartbeats { get; set; } = true;
 
@@ -170,6 +173,7 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             }
 
             var join = (await context.Request.ReadFromJsonAsync<JoinNodeRequest>(BatonJson.Options))!;
+            BeforeResponse?.Invoke();
             Joins.Enqueue((id, join));
             var incarnation = Joins.Count(j => j.NodeId == id);
             _incarnations[id] = incarnation;
@@ -192,6 +196,7 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             }
 
             var mustRejoin = _incarnations.GetValueOrDefault(id) != beat.Incarnation;
+            BeforeResponse?.Invoke();
             Heartbeats[id] = beat;
             Beats.Enqueue((id, beat));
             return Results.Json(new HeartbeatResponse(_assignments.GetValueOrDefault(id, []), mustRejoin) { Replication = mustRejoin ? null : Replication, Removed = Removed }, BatonJson.Options);
