@@ -11,8 +11,10 @@ internal sealed class SwitchoverTarget(HeartbeatStore heartbeats, FailoverOption
     /// <summary>Why <paramref name="nodeId"/> cannot be given a channel; null where it can.</summary>
     public async Task<ApiError?> CheckAsync(string nodeId, CancellationToken cancellationToken)
     {
+        // Before the read: the time that a slow read takes is not the node's silence.
+        var now = time.GetUtcNow();
         var lastHeard = await heartbeats.ReadAllAsync(cancellationToken);
-        var silence = time.GetUtcNow() - lastHeard.GetValueOrDefault(nodeId);
+        var silence = now - lastHeard.GetValueOrDefault(nodeId);
         return silence < options.HeartbeatTimeout
             ? null
             : ApiError.Conflict(lastHeard.ContainsKey(nodeId)

@@ -202,6 +202,21 @@ public sealed class ChannelMoveTests(AzuriteFixture azurite) : IClassFixture<Azu
         Assert.Equal((409, "Conflict"), (answer.Status, answer.Problem.Code));
     }
 
+    [Fact]
+    public async Task A_slow_read_of_the_heartbeats_does_not_count_as_silence_of_the_target()
+    {
+        await using var plane = await StartAsync();
+        plane.Time.Stop();
+        await plane.BeatAllAsync();
+        plane.Storage.Before = _ =>
+        {
+            plane.Time.Advance(TimeSpan.FromSeconds(10));
+            return Task.CompletedTask;
+        };
+
+        Assert.Null(await plane.RunAsync<SwitchoverTarget, ApiError?>(target => target.CheckAsync("n2", default)));
+    }
+
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(azurite.NewAccount());
