@@ -89,7 +89,8 @@ public sealed class AzuriteServer : IAsyncDisposable
     /// <inheritdoc/>
     public ValueTask DisposeAsync() => _process.DisposeAsync();
 
-    private static List<string> Arguments(string folder, AzuriteOptions options)
+    /// <summary>The arguments of <c>node</c>.</summary>
+    internal static List<string> Arguments(string folder, AzuriteOptions options)
     {
         List<string> arguments =
         [

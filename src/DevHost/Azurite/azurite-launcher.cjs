@@ -2,13 +2,17 @@
 // the pipe on standard input ends with its writer, however that writer died.
 'use strict';
 
-const graceMs = 8000;
+const saveAndExit = require('./save-and-exit.cjs');
 
 process.stdin.resume();
-process.stdin.once('end', () => {
-  process.kill(process.pid, 'SIGINT'); // Azurite closes its servers and saves what it holds in memory
-  setTimeout(() => process.exit(1), graceMs).unref();
-});
+process.stdin.once('end', saveAndExit);
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+  process.on(signal, saveAndExit);
+}
+
+// Output that cannot be written means the same, and would otherwise end this process before it has saved.
+process.stdout.on('error', saveAndExit);
+process.stderr.on('error', saveAndExit);
 
 // Every ten minutes Azurite looks through all it holds for what was deleted, and answers nobody meanwhile: for a minute where it holds gigabytes. A long measurement puts that off.
 const collectionMinutes = Number(process.env.AZURITE_COLLECTION_MINUTES);

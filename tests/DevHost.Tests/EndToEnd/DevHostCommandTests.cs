@@ -58,6 +58,24 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(second, AllChildren(second));
     }
 
+    [LongFact]
+    public async Task A_write_acknowledged_just_before_it_is_killed_is_there_at_the_next_start()
+    {
+        var arguments = SmallCluster();
+        await using (var first = DevHostProcess.Start(arguments))
+        {
+            using var client = await UpAsync(first);
+            var children = AllChildren(first);
+            Assert.Equal(200, (await client.AppendAsync("a-ch0", new([new MessageBody([7])]), CancellationToken.None)).Status);
+            await KilledAsync(first, children);
+        }
+
+        await using var second = DevHostProcess.Start(arguments);
+        using var again = await UpAsync(second);
+        Assert.Single(await again.ReadAllAsync("a-ch0", Isolation.Committed, CancellationToken.None), m => m.Payload is [7]);
+        await KilledAsync(second, AllChildren(second));
+    }
+
     [Fact]
     public async Task A_port_in_use_is_said_with_the_port_its_purpose_and_the_option_and_nothing_is_started()
     {

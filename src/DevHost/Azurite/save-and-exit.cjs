@@ -1,0 +1,37 @@
+// Azurite writes blob bytes to disk before it responds, but keeps the metadata that points to them, and all tables, in LokiJS databases
+// that it saves every five seconds. Its own shutdown does not close that gap: it prints first, which crashes it when the reader of its
+// output is dead, and it acknowledges requests in flight after the last save.
+'use strict';
+
+const fs = require('fs');
+const Loki = require('lokijs');
+
+const databases = new Set();
+const autosaveEnable = Loki.prototype.autosaveEnable;
+if (typeof autosaveEnable !== 'function') {
+  throw new Error('LokiJS has no autosaveEnable any more: update save-and-exit.cjs');
+}
+
+// Only databases on disk enable it.
+Loki.prototype.autosaveEnable = function (...args) {
+  databases.add(this);
+  return autosaveEnable.apply(this, args);
+};
+
+// Saves and exits in one turn of the event loop, so that no request is acknowledged after the save.
+module.exports = function saveAndExit() {
+  databases.forEach(database => database.autosaveDisable());
+  if ([...databases].some(database => database.throttledSavePending)) {
+    setTimeout(saveAndExit, 1); // a timed save is in flight, and would replace the newer file
+    return;
+  }
+
+  for (const database of databases) {
+    if (database.autosaveDirty()) {
+      fs.writeFileSync(`${database.filename}~`, database.serialize());
+      fs.renameSync(`${database.filename}~`, database.filename);
+    }
+  }
+
+  process.exit(0);
+};
