@@ -9,6 +9,7 @@ let [produced, consumed, longestWaitMs, enough] = [0, 0, 0, false];
 
 const kafka = new Kafka({
   brokers: [address],
+  connectionTimeout: 30000, // the default, one second, passes on a busy machine before this process runs again
   logLevel: logLevel.ERROR,
   logCreator: () => ({ log }) => findings.push(`${log.message} ${log.error ?? ''}`),
 });

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Operations;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
@@ -77,9 +76,7 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
         await a.StartNodeAsync(a.NodeIndex(before.Leader!), cancellationToken);
         await a.Client.WaitForNodesAsync(nodes, TwoClusters.Patience, cancellationToken);
         var asked = DateTimeOffset.UtcNow;
-        var accepted = (await a.Client.MoveAsync(Channel, before.Leader!, cancellationToken)).Value;
-        var operation = await a.Client.OperationEndedAsync(accepted.OperationId, TwoClusters.Patience, cancellationToken);
-        narrator.Observe($"POST /api/channels/{Channel}/move to {before.Leader}", OperationStatus.Succeeded, operation.Status);
+        await new PlannedMove(narrator, a.Client, TwoClusters.Patience).RunAsync(Channel, before.Leader!, cancellationToken);
         await load.MoreAsync(5, TwoClusters.Patience, cancellationToken);
         narrator.Observe($"{Channel} is led by", before.Leader, (await ChannelAsync()).Leader);
         narrator.Say(string.Create(CultureInfo.InvariantCulture, $"the longest that any client waited for an answer: {load.Acknowledgements.LongestGap(asked).Gap.TotalMilliseconds:0} ms"));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Baton.Core.Operations;
 using Spectre.Console;
 
 namespace Baton.DevHost.Demo;
@@ -45,6 +46,14 @@ internal sealed class Narrator(IAnsiConsole console)
     {
         _ = seen ? _seen++ : _missed++;
         Line(seen ? "[green]✓[/]" : "[red]✗[/]", detail.Length > 0 ? $"{what}: {detail}" : what);
+    }
+
+    /// <summary>An operation that must have succeeded. If it has not, the line gives its reason.</summary>
+    public void ObserveSucceeded(string what, Operation operation)
+    {
+        var succeeded = operation.Status == OperationStatus.Succeeded;
+        var reason = operation.Error is { } error ? $"{error.Code}: {error.Detail}" : "no reason recorded";
+        Observe(what, succeeded, succeeded ? "Succeeded" : $"expected Succeeded, saw {operation.Status} ({reason})");
     }
 
     /// <summary>The last line.</summary>

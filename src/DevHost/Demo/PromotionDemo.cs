@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
-using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
@@ -20,7 +19,7 @@ internal sealed class PromotionDemo
 {
     private const string Half = "half-delivered";
     private const int Nodes = 2;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = TwoClusters.Patience;
     private static readonly string[] ClusterIds = ["a", "b"];
     private static readonly Dictionary<string, string> StepMeanings = new(StringComparer.Ordinal)
     {
@@ -33,6 +32,16 @@ internal sealed class PromotionDemo
 
     /// <summary>Longer than by default: a machine may be so busy with eleven processes that a leader's start takes its time, and that is no failure.</summary>
     private static readonly Dictionary<string, string> PatientGateway = new(StringComparer.Ordinal) { ["Gateway__HoldMs"] = "60000" };
+
+    /// <summary>
+    /// Leaders change only where the demo changes them. A starved process must not count as a dead one (a killed node is still found at
+    /// once, by its refused connections), and on a slow machine the rebalance that follows a join would begin in the middle of a chapter.
+    /// </summary>
+    private static readonly Dictionary<string, string> StableLeaders = new(StringComparer.Ordinal)
+    {
+        ["Failover__HeartbeatTimeoutMs"] = "15000",
+        ["Placement__AutoRebalance"] = "false",
+    };
 
     private readonly Narrator _narrator;
     private readonly LocalCluster _a;
@@ -77,6 +86,8 @@ internal sealed class PromotionDemo
                     KafkaPort = id == "a" ? 0 : null,
                     ReplicationFactor = Nodes,
                     GatewaySettings = PatientGateway,
+                    AppSettings = StableLeaders,
+                    StartTimeout = Patience,
                 },
                 cancellationToken)));
             foreach (var cluster in clusters)
@@ -278,8 +289,8 @@ internal sealed class PromotionDemo
         _narrator.Say($"   what a acknowledged in its last {promotion.EstimatedLossWindowMs} ms may be missing; elapsed {promotion.ElapsedMs} ms");
         var again = await _b.Client.UpdateReplicateConfigurationAsync(new(new([_entryB with { Token = null }]), ForceUpdate: true), _cancellation);
         _narrator.Observe("The same request once more", UpdateOutcome.Unchanged, again.Body?.Outcome);
-        var operation = answer.Value.OperationId is { } id ? (await _b.Client.OperationAsync(id, _cancellation)).Body : null;
-        _narrator.Observe($"Operation {operation?.Id}", OperationStatus.Succeeded, operation?.Status);
+        var operation = await _b.Client.OperationEndedAsync(answer.Value.OperationId!, Patience, _cancellation);
+        _narrator.ObserveSucceeded($"Operation {operation.Id}", operation);
     }
 
     private async Task ReadBackAsync(BroadcastView broadcast, long transaction)

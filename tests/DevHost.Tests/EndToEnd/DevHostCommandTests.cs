@@ -21,7 +21,7 @@ public sealed class DevHostCommandTests : IDisposable
     {
         await using var demo = DevHostProcess.Start("demo", "--data", _folder, "--messages", "20");
 
-        await demo.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(5));
+        await demo.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(10));
 
         Assert.True(demo.ExitCode == 0, demo.LastLines());
         Assert.Contains("observations were as expected", demo.LastLines(), StringComparison.Ordinal);
