@@ -8,6 +8,7 @@ using Baton.Functions.Failover;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hooks;
 using Baton.Functions.Looks;
+using Baton.Functions.Mirror;
 using Baton.Functions.Nodes;
 using Baton.Functions.Operations;
 using Baton.Functions.Pause;
@@ -73,6 +74,8 @@ internal static class Composition
         services.AddSingleton<UpdateAnswers>();
         services.AddSingleton<CdcTaskStore>();
         services.AddSingleton<TargetStandings>();
+        services.AddSingleton<MirrorNodes>();
+        services.AddSingleton<TopicHandover>();
         services.AddSingleton<ClusterStateStore>();
         services.AddSingleton<ClusterStateWatcher>();
         services.AddSingleton<HeartbeatStore>();

@@ -20,6 +20,7 @@ using Baton.Node.Kafka;
 using Baton.Node.Leadership;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 using Baton.Node.Rehearsal;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
@@ -95,6 +96,7 @@ internal static class NodeApplication
         app.MapRecovery();
         app.MapMetadata();
         app.MapGroups();
+        app.MapMirror();
         return app;
     }
 
@@ -113,12 +115,14 @@ internal static class NodeApplication
         services.AddSettings<FollowSettings>(FollowSettings.Section);
         services.AddSettings<CdcSettings>(CdcSettings.Section);
         services.AddSettings<MetadataSettings>(MetadataSettings.Section);
+        services.AddSettings<MirrorSettings>(MirrorSettings.Section);
         services.AddSingleton<IValidateOptions<StorageOptions>>(new SettingsOfOthers<StorageOptions>(o => BatonStorage.Open(o)));
         services.AddSingleton<IValidateOptions<WalOptions>>(new SettingsOfOthers<WalOptions>(o => o.Validate()));
         services.AddSingleton<IValidateOptions<ReplicaLogOptions>>(new SettingsOfOthers<ReplicaLogOptions>(o => o.Validate()));
         services.AddSingleton<IValidateOptions<FollowSettings>>(new SettingsOfOthers<FollowSettings>(o => o.Validate()));
         services.AddSingleton<IValidateOptions<CdcSettings>>(new SettingsOfOthers<CdcSettings>(o => o.Validate()));
         services.AddSingleton<IValidateOptions<MetadataSettings>>(new SettingsOfOthers<MetadataSettings>(o => o.Validate()));
+        services.AddSingleton<IValidateOptions<MirrorSettings>>(new SettingsOfOthers<MirrorSettings>(o => o.Validate()));
 
         // Leaving is a part of stopping, and what the host gives requests and logs to end stays as it is.
         services.Configure<HostOptions>(host =>
@@ -192,6 +196,21 @@ internal static class NodeApplication
         services.AddSingleton<TargetHttp>();
         services.AddSingleton<CdcSurroundings>();
         services.AddHostedService<CdcTasks>();
+        AddMirror(services);
+    }
+
+    private static void AddMirror(IServiceCollection services)
+    {
+        services.AddSingleton<MirrorRole>();
+        services.AddSingleton<PeerClusters>();
+        services.AddSingleton<FetchHandler>();
+        services.AddSingleton<MetadataHandler>();
+        services.AddSingleton<DivergedTopics>();
+        services.AddSingleton<MirrorSurveyor>();
+        services.AddSingleton<SalvageFinder>();
+        services.AddHostedService<MetadataMirror>();
+        services.AddHostedService<PartitionMirrors>();
+        services.AddHostedService<PromotionWatch>();
     }
 
     private static void AddMetadata(IServiceCollection services)

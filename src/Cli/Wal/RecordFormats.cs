@@ -83,7 +83,7 @@ internal sealed class JsonRecordFormat : IRecordFormat
             new
             {
                 entry.Lsn,
-                Positions = record.Positions == 1 ? (int?)null : record.Positions,
+                Positions = record.Positions == 1 ? (long?)null : record.Positions,
                 entry.Term,
                 record.Type,
                 record.TimeTick,

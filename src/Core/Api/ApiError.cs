@@ -101,6 +101,9 @@ public sealed record ApiError(ApiErrorCode Code, string Detail)
     /// <summary>With <see cref="ApiErrorCode.Conflict"/> to a join: the address of the other process that has the node's id.</summary>
     public Uri? HeldBy { get; init; }
 
+    /// <summary>With <see cref="ApiErrorCode.ReplicateViolation"/> for a mirrored topic or a group: the cluster that takes the write.</summary>
+    public string? Primary { get; init; }
+
     /// <summary>A 400 with <paramref name="detail"/>.</summary>
     public static ApiError InvalidArgument(string detail) => new(ApiErrorCode.InvalidArgument, detail);
 
@@ -168,6 +171,9 @@ public sealed record Problem(
     /// <summary>With <c>Conflict</c> to a join: the address of the other process that has the node's id.</summary>
     public Uri? HeldBy { get; init; }
 
+    /// <summary>With <c>ReplicateViolation</c> for a mirrored topic or a group: the cluster that takes the write.</summary>
+    public string? Primary { get; init; }
+
     /// <summary>The body that says <paramref name="error"/>.</summary>
     public static Problem From(ApiError error, LeaderHint? leader = null)
     {
@@ -176,6 +182,7 @@ public sealed record Problem(
         return new Problem($"urn:baton:error:{error.Code}", title, error.Code.Status(), error.Detail, error.Code.ToString(), leader)
         {
             HeldBy = error.HeldBy,
+            Primary = error.Primary,
         };
     }
 

@@ -145,7 +145,14 @@ public sealed record SalvageView(Supersession? Superseded, IReadOnlyList<Channel
 /// <param name="TargetCluster">The cluster that lacks it.</param>
 /// <param name="TakenLsn">LSN of the last record that the target had taken; null while its answer is outstanding.</param>
 /// <param name="Salvage">The records; null while nobody has looked.</param>
-public sealed record ChannelSalvage(string Channel, string TargetCluster, long? TakenLsn, SalvageList? Salvage);
+public sealed record ChannelSalvage(string Channel, string TargetCluster, long? TakenLsn, SalvageList? Salvage)
+{
+    /// <summary>
+    /// The topic, where the channel is a mirrored partition. Read its records with <c>salvage=true</c>; a transaction's messages belong to
+    /// a range by their commit.
+    /// </summary>
+    public string? Topic { get; init; }
+}
 
 /// <summary>200 of <c>DELETE /api/cdc-tasks/{targetCluster}</c>.</summary>
 /// <param name="Ended">How many tasks this has ended.</param>

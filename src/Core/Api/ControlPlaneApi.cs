@@ -81,7 +81,11 @@ public sealed record PromotionReport(
     IReadOnlyList<LastReplicated> LastReplicated,
     long? EstimatedLossWindowMs,
     long ElapsedMs,
-    IReadOnlyList<OperationStep> Steps);
+    IReadOnlyList<OperationStep> Steps)
+{
+    /// <summary>What the mirrored topics may have lost; absent where none were mirrored.</summary>
+    public Mirror.TopicLoss? Topics { get; init; }
+}
 
 /// <summary>The last record a channel took over from its source.</summary>
 /// <param name="Channel">The channel.</param>

@@ -101,7 +101,7 @@ public sealed class DeliveryOrder(DeliveryTerms terms, TargetHistory target, int
             record.Type == WalRecordType.TxnBegin ? record.KeepaliveMs : null,
             record.BroadcastId == 0 ? null : record.BroadcastId)
         {
-            Positions = record.Positions == 1 ? null : record.Positions,
+            Positions = record.Positions == 1 ? null : (int)record.Positions,
         };
     }
 

@@ -284,7 +284,7 @@ public sealed partial class ChannelMachine
         public void Add(WalRecord record)
         {
             Records.Add(record);
-            _positions += record.Positions;
+            _positions += (int)record.Positions;
             Gate = Gate.After(lastLsn + _positions, record);
         }
 

@@ -16,6 +16,9 @@ public sealed partial class ChannelMachine
 {
     private const long SnapshotVersion = 3;
 
+    /// <summary>Version 3, or 2 without a configuration, and then epochs and void tails. Written only for a log that has either.</summary>
+    private const long VersionWithEpochs = 4;
+
     /// <summary>
     /// Without what is remembered of former sources. Written for a channel that no configuration ever named, which has none: so nodes of
     /// the version before can open it. Read for every channel, since the log before such a snapshot may have been deleted.
@@ -26,7 +29,10 @@ public sealed partial class ChannelMachine
     private const long VersionBeforeDepartures = 1;
 
     /// <summary>The state behind <see cref="LastLsn"/>. Machines that stand at the same place give the same bytes, however they got there.</summary>
-    public byte[] EncodeSnapshot() => Encode(_gate.Configuration is null ? VersionBeforeHistories : SnapshotVersion);
+    public byte[] EncodeSnapshot() => Encode(_epochs.Count + Voids.Count > 0 ? VersionWithEpochs : GateVersion(_gate.Configuration));
+
+    private static long GateVersion(ReplicateConfiguration? configuration) =>
+        configuration is null ? VersionBeforeHistories : SnapshotVersion;
 
     private byte[] Encode(long version)
     {
@@ -36,10 +42,15 @@ public sealed partial class ChannelMachine
         writer.Text(Channel);
         writer.Number(LastLsn);
         writer.Number(LastTimeTick);
-        WriteGate(writer, version);
+        WriteGate(writer, version == VersionWithEpochs ? GateVersion(_gate.Configuration) : version);
         WriteTransactions(writer);
         _producers.WriteTo(writer);
         _broadcasts.WriteTo(writer);
+        if (version == VersionWithEpochs)
+        {
+            WriteEpochs(writer);
+        }
+
         return writer.ToArray();
     }
 
@@ -71,7 +82,7 @@ public sealed partial class ChannelMachine
     {
         var reader = new SnapshotReader(content);
         version = reader.Number("version");
-        if (version is not (SnapshotVersion or VersionBeforeHistories or VersionBeforeDepartures))
+        if (version is not (VersionWithEpochs or SnapshotVersion or VersionBeforeHistories or VersionBeforeDepartures))
         {
             throw reader.Wrong($"version {version} is unknown");
         }
@@ -87,9 +98,17 @@ public sealed partial class ChannelMachine
         var transactions = ReadTransactions(limits.Transactions, ref reader);
         var producers = ProducerTable.ReadFrom(ref reader, limits.Producers, limits.SequencesPerProducer);
         var broadcasts = BroadcastLog.ReadFrom(ref reader, limits.Broadcasts);
-        return reader.Left == 0
-            ? new ChannelMachine(limits, gate, transactions, producers, broadcasts) { LastLsn = lastLsn, LastTimeTick = lastTimeTick }
-            : throw reader.Wrong($"{reader.Left} bytes are left over");
+        var machine = new ChannelMachine(limits, gate, transactions, producers, broadcasts)
+        {
+            LastLsn = lastLsn,
+            LastTimeTick = lastTimeTick,
+        };
+        if (version == VersionWithEpochs)
+        {
+            machine.ReadEpochs(ref reader);
+        }
+
+        return reader.Left == 0 ? machine : throw reader.Wrong($"{reader.Left} bytes are left over");
     }
 
     private void WriteGate(SnapshotWriter writer, long version)
@@ -142,6 +161,7 @@ public sealed partial class ChannelMachine
     {
         var json = reader.Bytes("configuration");
         var configuration = json.IsEmpty ? null : JsonSerializer.Deserialize<ReplicateConfiguration>(json, BatonJson.Options) ?? throw reader.Wrong("configuration is null");
+        version = version == VersionWithEpochs ? GateVersion(configuration) : version;
         var forced = reader.Number("forced broadcast id");
         var checkpoint = reader.Checkpoint("checkpoint");
         var transaction = reader.Flag("replicated transaction")

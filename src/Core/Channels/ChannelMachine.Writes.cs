@@ -82,7 +82,9 @@ public sealed partial class ChannelMachine
 
         var wrong = CheckKafka(batch)
             ?? _gate.CheckLocal()
-            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch.Count) : stamp is null ? null : _producers.CheckNext(stamp));
+            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch.Count, EpochStartLsn)
+                : stamp is null ? null
+                : _producers.CheckNext(stamp));
         if (wrong is not null)
         {
             return Refuse<WriteAnswer>(wrong);

@@ -120,19 +120,26 @@ public sealed partial class ChannelMachine
     public Applied Apply(long lsn, WalRecord record)
     {
         ArgumentNullException.ThrowIfNull(record);
-        if (lsn != LastLsn + record.Positions || record.TimeTick < LastTimeTick + record.Positions)
+        CheckFollows(lsn, record, LastLsn, LastTimeTick);
+        if (record.Type == WalRecordType.Gap)
         {
-            throw new InvalidDataException($"channel {Channel}: record {lsn} with time tick {record.TimeTick} cannot follow record {LastLsn} with time tick {LastTimeTick}");
+            return ApplyGap(lsn, record);
         }
 
         var content = Content(lsn, record);
         (LastLsn, LastTimeTick) = (lsn, record.TimeTick);
         _transactions.Advance(lsn, record.TimeTick);
         ApplyTransaction(lsn, record);
+        _producers.Apply(lsn, record);
+        if (record.IsInert)
+        {
+            RollBack(content?.RolledBackTxnIds ?? [], lsn, record);
+            return new Applied(null, []);
+        }
+
         _gate = content is { Message.AlterReplicateConfig: { } change }
             ? SwitchUnlessIgnored(change, lsn, record, content.RolledBackTxnIds)
             : _gate.After(lsn, record);
-        _producers.Apply(lsn, record);
         return content is null ? new Applied(null, []) : ApplyBroadcast(lsn, record, content);
     }
 
@@ -144,6 +151,8 @@ public sealed partial class ChannelMachine
         $"taken since {_gate.SinceLsn}, all known {_gate.RemembersAll}, missing [{string.Join(", ", _gate.Missing)}]",
         .. _gate.FormerSources.Select(f => $"{f with { Missing = null }} but for [{string.Join(", ", f.Missing ?? [])}]"),
         ReplicateEquality.Canonical(_gate.Configuration),
+        .. _epochs.Select(e => e.ToString()),
+        .. Voids.Select(v => $"void {v}"),
         .. _transactions.Open.Select(s => s.ToString()),
         .. _transactions.Ended.Select(s => s.ToString()),
         .. _producers.Describe(),
@@ -185,11 +194,7 @@ public sealed partial class ChannelMachine
 
     private ReplicateGate SwitchUnlessIgnored(AlterReplicateConfig change, long lsn, WalRecord record, IReadOnlyList<long> rolledBack)
     {
-        foreach (var txnId in rolledBack)
-        {
-            _transactions.End(new EndedTransaction(txnId, TransactionState.RolledBack, lsn, record.TimeTick, ByConfiguration: true));
-        }
-
+        RollBack(rolledBack, lsn, record);
         return change.Ignored ? _gate.After(lsn, record) : _gate.Switch(change, record.BroadcastId, record.Source, lsn);
     }
 

@@ -39,8 +39,10 @@ internal sealed class ProducerTable(int producers, int sequences)
     /// <summary>
     /// Null where the batch may be the producer's next. Its sequences have no gaps: were a later batch taken first, the one before it
     /// would be refused for ever. Of a producer that is not known any sequence is taken, since it may have been forgotten.
+    /// A producer whose last batch is at or before <paramref name="promotedAtLsn"/> may skip ahead: the batches between were lost with the
+    /// old primary, and clients treat a sequence error as fatal.
     /// </summary>
-    public ApiError? CheckNext(KafkaStamp stamp, int count)
+    public ApiError? CheckNext(KafkaStamp stamp, int count, long promotedAtLsn = 0)
     {
         if (!_byId.TryGetValue(IdOf(stamp), out var node))
         {
@@ -57,7 +59,8 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
 
         var next = stamp.Epoch > epoch ? 0 : (first + last.Answer.LastLsn - last.Answer.FirstLsn + 1) & int.MaxValue;
-        if (stamp.FirstSequence == next)
+        var mayHaveLost = last.Answer.LastLsn <= promotedAtLsn && (stamp.Epoch > epoch || !IsBefore(stamp.FirstSequence, next));
+        if (stamp.FirstSequence == next || mayHaveLost)
         {
             return null;
         }
@@ -116,6 +119,19 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
     }
 
+    /// <summary>Forgets the writes behind <paramref name="lsn"/>, which are void: sent again, they are new.</summary>
+    public void ForgetAfter(long lsn)
+    {
+        foreach (var producer in _oldestFirst.ToArray())
+        {
+            if (producer.Writes.RemoveAll(w => w.Answer.LastLsn > lsn) > 0 && producer.Writes.Count == 0)
+            {
+                _byId.Remove(producer.Id, out var node);
+                _oldestFirst.Remove(node!);
+            }
+        }
+    }
+
     /// <summary>All that is remembered, in order of the last write.</summary>
     public IEnumerable<string> Describe() => _oldestFirst.Select(p => $"{p.Id}: {string.Join(", ", p.Writes)}");
 
@@ -164,6 +180,12 @@ internal sealed class ProducerTable(int producers, int sequences)
     // Which side of another it is on, in numbers that begin again: the nearer one.
     private static bool IsBefore(long sequence, long other) => ((sequence - other) & int.MaxValue) > int.MaxValue / 2;
 
+    private static bool Skips(Write last, long sequence)
+    {
+        var next = last.Sequence + last.Answer.LastLsn - last.Answer.FirstLsn + 1;
+        return (sequence & int.MaxValue) != (last.Sequence >> SequenceBits == sequence >> SequenceBits ? next & int.MaxValue : 0);
+    }
+
     private sealed record Write(long Sequence, WriteAnswer Answer);
 
     private sealed class Producer(string id)
@@ -182,6 +204,12 @@ internal sealed class ProducerTable(int producers, int sequences)
             {
                 Writes[^1] = new Write(sequence, Writes[^1].Answer with { LastLsn = lsn, TimeTick = record.TimeTick });
                 return;
+            }
+
+            // Behind a skip, a batch that was overtaken must not pass for one that was written long ago.
+            if (record.Type == WalRecordType.KafkaBatch && Id[0] == 'K' && Writes.Count > 0 && Skips(Writes[^1], sequence))
+            {
+                Writes.Clear();
             }
 
             Writes.Add(new Write(sequence, new WriteAnswer(lsn - record.Positions + 1, lsn, record.TimeTick)));

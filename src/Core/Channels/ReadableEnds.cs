@@ -5,7 +5,8 @@ namespace Baton.Core.Channels;
 /// <summary>
 /// Where Kafka's clients find the end of a channel: behind its last message, whatever else the log has there. A reader that has got there
 /// has read all. There is one end for those who read everything, and one for those who read what is committed: it lies below the earliest
-/// open transaction, and behind a message that they will be shown. Neither ever goes back.
+/// open transaction, and behind a message that they will be shown. Neither goes back, unless a
+/// gap voids a tail.
 /// <para>
 /// It is told of every record, and of the transactions that are open behind it, since some end without a record of their own. What was
 /// before the first that it is told of it does not know: then the end is 0.
@@ -73,6 +74,10 @@ public sealed class ReadableEnds
                 break;
             case WalRecordType.TxnCommit when _open.Remove(record.TxnId, out var committed):
                 committed.Bodies.ForEach(b => _waiting.Add(b));
+                break;
+            case WalRecordType.Gap when Mirror.LogGap.Of(record).KeptLsn < lsn - record.Positions:
+                (All, Committed) = (0, 0);
+                _waiting.Clear();
                 break;
             default:
                 break;

@@ -29,7 +29,7 @@ public static class CatalogueDifference
         }
 
         // A topic that is younger than this state is not known to be gone.
-        var topics = state.Topics.Values.Select(t => t.TopicId).ToHashSet();
+        var topics = state.Topics.Values.Select(t => t.TopicId).Concat(state.Retired.Keys).ToHashSet();
         return (commands, [.. channels.Values.Where(c => c.TopicId <= state.LastLsn && !topics.Contains(c.TopicId.Value)).Select(c => new ChannelOfTopic(c.Name, c.TopicId!.Value))]);
     }
 

@@ -21,13 +21,17 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(DeleteConsumerGroup), nameof(DeleteConsumerGroup))]
 [JsonDerivedType(typeof(SetGroupMembership), nameof(SetGroupMembership))]
 [JsonDerivedType(typeof(GrowTopic), nameof(GrowTopic))]
+[JsonDerivedType(typeof(SetMirrorState), nameof(SetMirrorState))]
+[JsonDerivedType(typeof(MirrorTopic), nameof(MirrorTopic))]
+[JsonDerivedType(typeof(RetireTopic), nameof(RetireTopic))]
+[JsonDerivedType(typeof(DropRetiredTopic), nameof(DropRetiredTopic))]
 public abstract record MetadataCommand
 {
     /// <summary>Only the cluster itself may send it: what it says follows from the cluster's state.</summary>
     [JsonIgnore]
     public bool IsInternal =>
         this is RegisterNode or UpdateNodeStatus or RemoveNode or AssignPartition or SetPartitionLeader or UpdateIsr
-            or SetHighWatermark or SetGroupMembership;
+            or SetHighWatermark or SetGroupMembership or SetMirrorState or MirrorTopic or RetireTopic or DropRetiredTopic;
 }
 
 /// <summary>A new topic. Its id is the LSN of this command.</summary>

@@ -16,6 +16,9 @@ internal static class MetadataFit
         GrowTopic c => Topic(state, c.Name, null, out var topic) ?? (c.Partitions > topic!.PartitionCount ? null
             : ApiError.Conflict($"Topic '{c.Name}' has {topic.PartitionCount} partitions: it can only get more.")),
         DeleteTopic c => Topic(state, c.Name, c.TopicId, out _),
+        RetireTopic c => Topic(state, c.Name, c.TopicId, out _)
+            ?? (c.MirrorVersion is null || (state.Mirror is { IsCopy: true } mirror && mirror.Version == c.MirrorVersion) ? null
+                : ApiError.Conflict($"The role of this cluster has changed since topic '{c.Name}' was compared with the primary's.")),
         UpdateTopicConfig c => Topic(state, c.Name, null, out _),
         RegisterNode c => state.Nodes.TryGetValue(c.NodeId, out var node) && c.Incarnation < node.Incarnation
             ? ApiError.Conflict($"Node '{c.NodeId}' is at incarnation {node.Incarnation}: {c.Incarnation} is over.")

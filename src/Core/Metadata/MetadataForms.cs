@@ -37,6 +37,12 @@ internal static class MetadataForms
                     c.Membership.Members.Count > MetadataLimits.MaxGroupMembers
                         ? $"A group has at most {MetadataLimits.MaxGroupMembers} members."
                         : null),
+            SetMirrorState c => c.State.Slots.Count > Mirror.MirrorState.MaxClusters ? "slots names too many clusters."
+                : Position(c.State.HighestEpoch, c.State.Epoch, "highestEpoch") ?? c.State.Topics.Check()?.Detail,
+            MirrorTopic { Topic: var t } => Problem(new CreateTopic(t.Name, t.Partitions, t.ReplicationFactor, t.Config))?.Detail
+                ?? (t.Generation is < 1 or > MetadataLimits.MaxGeneration ? "generation is out of range." : null),
+            RetireTopic c => TopicName(c.Name) ?? Id(c.TopicId),
+            DropRetiredTopic c => Id(c.TopicId),
             _ => $"Command '{command.GetType().Name}' is unknown.",
         };
         return problem is null ? null : ApiError.InvalidArgument(problem);

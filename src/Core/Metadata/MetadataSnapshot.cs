@@ -13,7 +13,7 @@ namespace Baton.Core.Metadata;
 public static class MetadataSnapshot
 {
     /// <summary>
-    /// The newest version that is read, and written where Kafka's clients have a group. Another one is another hash for the same state.
+    /// Written where Kafka's clients have a group. Another one is another hash for the same state.
     /// </summary>
     public const int Version = 2;
 
@@ -22,6 +22,9 @@ public static class MetadataSnapshot
     /// </summary>
     public const int VersionBeforeKafka = 1;
 
+    /// <summary>Version 2, followed by what mirroring adds as JSON. Written only once topics are mirrored.</summary>
+    public const int VersionWithMirror = 3;
+
     private const int ChecksumBytes = sizeof(uint);
 
     /// <summary>The bytes of <paramref name="state"/>.</summary>
@@ -29,7 +32,10 @@ public static class MetadataSnapshot
     {
         ArgumentNullException.ThrowIfNull(state);
         var writer = new SnapshotWriter();
-        var version = state.Groups.Values.Any(g => g.Name is not null) ? Version : VersionBeforeKafka;
+        var mirror = MirrorSection.Of(state);
+        var version = mirror is not null ? VersionWithMirror
+            : state.Groups.Values.Any(g => g.Name is not null) ? Version
+            : VersionBeforeKafka;
         writer.Number(version);
         writer.Number(state.LastLsn);
         writer.Number(state.GenerationFloor);
@@ -70,6 +76,11 @@ public static class MetadataSnapshot
             writer.Number(state.Deleted[name].Generation);
         }
 
+        if (mirror is not null)
+        {
+            writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(mirror, BatonJson.Options));
+        }
+
         var encoded = new byte[writer.Written.Length + ChecksumBytes];
         writer.Written.CopyTo(encoded);
         BinaryPrimitives.WriteUInt32LittleEndian(encoded.AsSpan(encoded.Length - ChecksumBytes), Crc32C.Compute(writer.Written));
@@ -83,7 +94,7 @@ public static class MetadataSnapshot
         try
         {
             var version = new SnapshotReader(content).Number("version");
-            if (version is not (Version or VersionBeforeKafka))
+            if (version is not (VersionWithMirror or Version or VersionBeforeKafka))
             {
                 problem = $"version {version} is unknown";
                 return null;

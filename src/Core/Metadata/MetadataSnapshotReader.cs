@@ -30,7 +30,8 @@ internal ref struct MetadataSnapshotReader
 
     private MetadataState State()
     {
-        _hasKafka = _reader.Number("version") > MetadataSnapshot.VersionBeforeKafka;
+        var version = _reader.Number("version");
+        _hasKafka = version > MetadataSnapshot.VersionBeforeKafka;
         var lsn = Number("last LSN", 0);
         var floor = Number("generation floor", 0);
         var topics = Topics();
@@ -51,7 +52,10 @@ internal ref struct MetadataSnapshotReader
             order.Add(previous, name);
         }
 
-        return _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
+        var mirror = version < MetadataSnapshot.VersionWithMirror
+            ? null
+            : JsonSerializer.Deserialize<MirrorSection>(_reader.Bytes("mirroring"), BatonJson.RequestOptions);
+        var state = _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
         {
             LastLsn = lsn,
             GenerationFloor = floor,
@@ -65,6 +69,7 @@ internal ref struct MetadataSnapshotReader
             OffsetCount = _offsets,
             GroupsOfTopic = _groupsOfTopic.ToImmutableSortedDictionary(g => g.Key, g => ImmutableSortedSet.CreateRange(StringComparer.Ordinal, g.Value), StringComparer.Ordinal),
         };
+        return mirror?.AddTo(state) ?? state;
     }
 
     private ImmutableSortedDictionary<string, TopicState> Topics()

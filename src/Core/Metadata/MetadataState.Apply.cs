@@ -23,6 +23,10 @@ public sealed partial record MetadataState
         CommitOffset c => Committed(at, c),
         DeleteConsumerGroup c => WithoutGroup(Groups[c.GroupId]),
         SetGroupMembership c => this with { Groups = Groups.SetItem(c.GroupId, Shared(Groups.GetValueOrDefault(c.GroupId), c)) },
+        SetMirrorState c => this with { Mirror = c.State },
+        MirrorTopic c => Mirrored(lsn, at, c.Topic),
+        RetireTopic c => WithRetired(lsn, at, Topics[c.Name]),
+        DropRetiredTopic c => this with { Retired = Retired.Remove(c.TopicId) },
         _ => throw new UnknownMetadataCommandException(command.GetType().Name, MetadataCodec.Version),
     };
 
@@ -36,7 +40,10 @@ public sealed partial record MetadataState
             c.Partitions ?? MetadataLimits.DefaultPartitions,
             c.ReplicationFactor ?? MetadataLimits.DefaultReplicationFactor,
             c.Config is null ? NoConfig : NoConfig.AddRange(c.Config),
-            ImmutableSortedDictionary<int, PartitionState>.Empty);
+            ImmutableSortedDictionary<int, PartitionState>.Empty)
+        {
+            BaseEpoch = Mirror?.BaseEpoch ?? 0,
+        };
         var known = Deleted.TryGetValue(c.Name, out var deleted);
         return this with
         {

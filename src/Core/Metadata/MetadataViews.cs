@@ -64,7 +64,10 @@ public static class MetadataViews
     public static TopicView Of(TopicState topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
-        return new TopicView(topic.Name, topic.TopicId, topic.CreatedAt, topic.ReplicationFactor, topic.Config, [.. Enumerable.Range(0, topic.PartitionCount).Select(p => Of(topic, p))]);
+        return new TopicView(topic.Name, topic.TopicId, topic.CreatedAt, topic.ReplicationFactor, topic.Config, [.. Enumerable.Range(0, topic.PartitionCount).Select(p => Of(topic, p))])
+        {
+            Origin = topic.Origin,
+        };
     }
 
     private static PartitionView Of(TopicState topic, int number) => topic.Partitions.TryGetValue(number, out var p)

@@ -71,6 +71,19 @@ public static class PartitionChannels
             : null;
     }
 
+    /// <summary>The retired topic whose partition <paramref name="channel"/> carries; null where it carries none.</summary>
+    public static (RetiredTopic Topic, int Partition)? FindRetired(this MetadataState state, string channel)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return !state.Retired.IsEmpty && OwnerOf(channel) is var (name, partition, generation)
+            && state.Retired.Values.FirstOrDefault(t => t.Name == name && t.Generation == generation && partition < t.Partitions) is { } topic
+            ? (topic, partition)
+            : null;
+    }
+
+    /// <summary>Whether a partition could have a channel of this name.</summary>
+    public static bool MayBePartition(string channel) => OwnerOf(channel) is not null;
+
     /// <summary>
     /// The topic's name as its channels have it: the same object without "_v", else a text that no other such topic has.
     /// </summary>

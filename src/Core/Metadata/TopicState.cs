@@ -21,12 +21,39 @@ public sealed record TopicState(
     ImmutableSortedDictionary<string, string> Config,
     ImmutableSortedDictionary<int, PartitionState> Partitions)
 {
+    /// <summary>Where it was created, if it is a mirrored copy.</summary>
+    public TopicOrigin? Origin { get; init; }
+
+    /// <summary>The cluster's epoch that its partitions count as their epoch 0: see <see cref="Mirror.MirrorState.BaseEpoch"/>.</summary>
+    public long BaseEpoch { get; init; }
+
+    /// <summary>What it is known by on every cluster.</summary>
+    /// <param name="clusterId">The cluster whose metadata this is.</param>
+    public TopicOrigin OriginIn(string clusterId) => Origin ?? new TopicOrigin(clusterId, TopicId, CreatedAt);
+
     /// <summary>The partitions that have no place yet.</summary>
     public IEnumerable<int> Unassigned => Partitions.Count == PartitionCount ? [] : Enumerable.Range(0, PartitionCount).Where(p => !Partitions.ContainsKey(p));
 
     /// <summary>The channel of <paramref name="partition"/>, whether it is there yet or not.</summary>
     public string ChannelOf(int partition) => Partitions.TryGetValue(partition, out var state) ? state.Channel : PartitionChannels.NameOf(Name, partition, Generation);
 }
+
+/// <summary>The identity of a topic across clusters. A topic that is deleted and created again has another.</summary>
+/// <param name="ClusterId">The cluster on which it was created.</param>
+/// <param name="TopicId">Its id there.</param>
+/// <param name="CreatedAt">When; a cluster that is deployed anew under its old id gives out the same topic ids again.</param>
+public sealed record TopicOrigin(string ClusterId, long TopicId, DateTimeOffset CreatedAt);
+
+/// <summary>A topic that a secondary has set aside because the primary does not have it so. Its channels stay, to be salvaged.</summary>
+/// <param name="Name">The name that it had.</param>
+/// <param name="TopicId">Its id.</param>
+/// <param name="Origin">Its identity, if it was a mirrored copy.</param>
+/// <param name="CreatedAt">When it was created.</param>
+/// <param name="Generation">Its generation, which names its channels.</param>
+/// <param name="Partitions">How many partitions it had.</param>
+/// <param name="RetiredAt">When it was set aside.</param>
+public sealed record RetiredTopic(
+    string Name, long TopicId, TopicOrigin? Origin, DateTimeOffset CreatedAt, long Generation, int Partitions, DateTimeOffset RetiredAt);
 
 /// <summary>A partition that has a place.</summary>
 /// <param name="Channel">Its channel.</param>

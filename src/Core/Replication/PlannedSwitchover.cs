@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 
 namespace Baton.Core.Replication;
 
@@ -44,6 +45,20 @@ public static class PlannedSwitchover
         return [isPrimary, follows];
     }
 
+    /// <summary>Whether <paramref name="to"/> mirrors every topic closely enough for writes to pause until it has the rest.</summary>
+    public static Precondition CheckTopics(MirrorStatus status, string to)
+    {
+        ArgumentNullException.ThrowIfNull(status);
+        var link = status.Links.FirstOrDefault(l => l.ClusterId == to);
+        var isClose = link is { IsConnected: true, LagMs: < MostLagMs };
+        return new Precondition(
+            $"{to} mirrors every topic, and is less than {MostLagMs / 1_000} s behind",
+            isClose,
+            isClose
+                ? string.Create(CultureInfo.InvariantCulture, $"{status.PartitionCount} partitions, {link!.LagMs} ms behind")
+                : status.Problems.ElementAtOrDefault(0) ?? "it has not said yet how far it is");
+    }
+
     /// <summary>Everything that must hold; where the clusters are not primary and secondary, only that.</summary>
     /// <param name="state">This cluster.</param>
     /// <param name="configuration">How it replicates.</param>
@@ -61,7 +76,7 @@ public static class PlannedSwitchover
             return roles;
         }
 
-        string[] channels = [.. state.PChannels.Select(c => c.Key)];
+        var channels = MirrorConfiguration.ChannelsToList(state, configuration);
         var refusal = ReplicateConfigurationValidator.Validate(Turned(configuration!, to), configuration, id, channels);
         List<string> offline = [.. state.Channels.Where(c => c.Value.Offline).Select(c => c.Key).Order(StringComparer.Ordinal)];
         return

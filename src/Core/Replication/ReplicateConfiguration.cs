@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Baton.Core.Mirror;
 
 namespace Baton.Core.Replication;
 
@@ -8,6 +9,15 @@ namespace Baton.Core.Replication;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ReplicateConfiguration(IReadOnlyList<ReplicateCluster?>? Clusters, ReplicateTopology? Topology = null)
 {
+    /// <summary>The topics that are mirrored; null where none are. With it, <c>pchannels</c> list only channels without a topic.</summary>
+    public TopicFilter? Topics { get; init; }
+
+    /// <summary>
+    /// How far a secondary may fall behind before writes wait for it, in milliseconds. With 0 a write is acknowledged only when every
+    /// secondary has it. Null for no bound.
+    /// </summary>
+    public long? MaxLagMs { get; init; }
+
     /// <summary>The edges, never null.</summary>
     [JsonIgnore]
     public IReadOnlyList<ReplicateEdge?> Edges => Topology?.Edges ?? [];
@@ -26,7 +36,11 @@ public sealed record ReplicateCluster(
     string? ClusterId,
     string? Uri,
     [property: JsonPropertyName("pchannels")] IReadOnlyList<string?>? PChannels,
-    string? Token = null);
+    string? Token = null)
+{
+    /// <summary>The <c>host:port</c> of its Kafka listener, to which the other clusters send Kafka clients. It may change at any time.</summary>
+    public string? Kafka { get; init; }
+}
 
 /// <summary>The edges of a configuration.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 
 namespace Baton.Core.Replication;
 
@@ -39,6 +40,7 @@ public static class ReplicateConfigurationValidator
             ?? CheckSelf(incoming, currentClusterId, actualPChannels)
             ?? CheckEdges(incoming)
             ?? CheckStar(incoming)
+            ?? MirrorConfiguration.Check(incoming, current)
             ?? CheckAgainst(current, incoming, supersededBy);
     }
 
@@ -53,7 +55,7 @@ public static class ReplicateConfigurationValidator
     {
         ArgumentNullException.ThrowIfNull(meta);
         ArgumentNullException.ThrowIfNull(state);
-        return Validate(incoming, meta.Configuration, clusterId, [.. state.PChannels.Select(c => c.Key)], superseded?.By)
+        return Validate(incoming, meta.Configuration, clusterId, MirrorConfiguration.ChannelsToList(state, incoming), superseded?.By)
             ?? ReplicateAdmission.CheckConfiguration(incoming, clusterId, superseded)
             ?? ChannelPairing.Check(incoming!, meta, clusterId, channel => state.Channels[channel].TopicId is not null);
     }
@@ -226,7 +228,9 @@ public static class ReplicateConfigurationValidator
                 continue;
             }
 
-            if (CheckChange(before, cluster!) is { } error)
+            // Partitions leave the lists when their topics begin to be mirrored.
+            var converts = current.Topics is null && incoming.Topics is not null && current.Edges.Count == 0;
+            if (CheckChange(converts ? before with { PChannels = [] } : before, cluster!) is { } error)
             {
                 return error;
             }

@@ -20,4 +20,8 @@ public sealed record Supersession(string By, long BroadcastId, DateTimeOffset At
 /// <param name="Version">Version of the configuration: when it rises, there may be other CDC tasks.</param>
 /// <param name="Replicates">Several clusters are configured: a channel that no configuration has named yet takes no writes.</param>
 /// <param name="Superseded">Another cluster was promoted in this one's place.</param>
-public sealed record ReplicateStanding(long Version, bool Replicates, Supersession? Superseded = null);
+public sealed record ReplicateStanding(long Version, bool Replicates, Supersession? Superseded = null)
+{
+    /// <summary>The role of its topics; null where no configuration has ever mirrored them.</summary>
+    public Mirror.MirrorStanding? Mirror { get; init; }
+}

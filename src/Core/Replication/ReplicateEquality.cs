@@ -25,6 +25,7 @@ public static class ReplicateEquality
             json.WriteStartArray();
             WriteClusters(json, configuration?.Clusters ?? []);
             WriteEdges(json, configuration?.Edges ?? []);
+            WriteMirror(json, configuration);
             json.WriteEndArray();
         }
 
@@ -53,6 +54,25 @@ public static class ReplicateEquality
         }
 
         json.WriteEndArray();
+    }
+
+    // Nothing for a configuration of an earlier version, whose fingerprint names its running operations.
+    private static void WriteMirror(Utf8JsonWriter json, ReplicateConfiguration? configuration)
+    {
+        if (configuration?.Topics is { } topics)
+        {
+            JsonSerializer.Serialize(json, topics);
+        }
+
+        if (configuration?.MaxLagMs is { } maxLagMs)
+        {
+            json.WriteNumberValue(maxLagMs);
+        }
+
+        foreach (var cluster in (configuration?.Clusters ?? []).Where(c => c?.Kafka is not null).OrderBy(c => c!.ClusterId, StringComparer.Ordinal))
+        {
+            json.WriteStringValue($"{cluster!.ClusterId} {cluster.Kafka}");
+        }
     }
 
     private static void WriteEdges(Utf8JsonWriter json, IReadOnlyList<ReplicateEdge?> edges)

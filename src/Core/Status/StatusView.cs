@@ -38,6 +38,9 @@ public sealed record StatusView(
     /// <summary>Which cluster was promoted in this one's place; absent where none was.</summary>
     public Supersession? Superseded { get; init; }
 
+    /// <summary>How far its topics are mirrored; absent where none are.</summary>
+    public Mirror.MirrorStatus? Mirror { get; init; }
+
     /// <summary>Holds failovers back; absent where none does.</summary>
     public PauseView? Pause { get; init; }
 }

@@ -173,5 +173,22 @@ public sealed class TransactionTable(TransactionLimits limits)
         }
     }
 
+    /// <summary>Forgets how transactions ended behind <paramref name="lsn"/>: those records are void.</summary>
+    public void ForgetEndedAfter(long lsn)
+    {
+        for (var left = _endedInOrder.Count; left > 0; left--)
+        {
+            var txnId = _endedInOrder.Dequeue();
+            if (_ended[txnId].Lsn > lsn)
+            {
+                _ended.Remove(txnId);
+            }
+            else
+            {
+                _endedInOrder.Enqueue(txnId);
+            }
+        }
+    }
+
     private static ApiError Expired(long txnId) => ApiError.Conflict($"transaction {txnId} is expired: no message came within its keepalive");
 }

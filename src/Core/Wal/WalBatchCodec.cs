@@ -9,7 +9,7 @@ namespace Baton.Core.Wal;
 public sealed record WalBatch(long FirstLsn, IReadOnlyList<WalRecord> Records)
 {
     /// <summary>LSN of the last record.</summary>
-    public long LastLsn { get; } = FirstLsn + Records.Sum(r => (long)r.Positions) - 1;
+    public long LastLsn { get; } = FirstLsn + Records.Sum(r => r.Positions) - 1;
 
     /// <summary>The records with their LSNs.</summary>
     public IEnumerable<(long Lsn, WalRecord Record)> Entries
@@ -41,6 +41,9 @@ public static class WalBatchCodec
     /// <summary>The shortest record: its length, type, flags, time tick and an empty payload's length.</summary>
     public const int MinRecordSizeBytes = 13;
 
+    /// <summary>The count of a batch with a gap that does not fit the field: the records' positions must be added up.</summary>
+    private const uint CountTooLarge = 0;
+
     /// <summary>Bytes that <see cref="AppendRecord"/> adds to a batch.</summary>
     /// <exception cref="ArgumentException">A text in it is no valid Unicode.</exception>
     public static int RecordSize(WalRecord record)
@@ -67,14 +70,14 @@ public static class WalBatchCodec
     /// <param name="batch">The whole batch.</param>
     /// <param name="firstLsn">LSN of its first record.</param>
     /// <param name="count">How many LSNs its records take.</param>
-    public static void WriteHeader(Span<byte> batch, long firstLsn, int count)
+    public static void WriteHeader(Span<byte> batch, long firstLsn, long count)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(firstLsn, 1);
         ArgumentOutOfRangeException.ThrowIfLessThan(count, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(batch.Length, MaxSizeBytes, nameof(batch));
         BinaryPrimitives.WriteUInt32LittleEndian(batch, (uint)(batch.Length - PrefixSizeBytes));
         BinaryPrimitives.WriteInt64LittleEndian(batch[8..], firstLsn);
-        BinaryPrimitives.WriteUInt32LittleEndian(batch[16..], (uint)count);
+        BinaryPrimitives.WriteUInt32LittleEndian(batch[16..], count > uint.MaxValue ? CountTooLarge : (uint)count);
         BinaryPrimitives.WriteUInt32LittleEndian(batch[4..], Checksum(batch));
     }
 
@@ -110,8 +113,8 @@ public static class WalBatchCodec
     public static WalBatch Decode(ReadOnlyMemory<byte> batch)
     {
         var reader = Open(batch.Span, out var firstLsn, out var count);
-        var records = new List<WalRecord>((int)Math.Min(count, (uint)(reader.Left / MinRecordSizeBytes)));
-        for (var left = (long)count; left > 0; left -= records[^1].Positions)
+        var records = new List<WalRecord>((int)Math.Min(count, reader.Left / MinRecordSizeBytes));
+        for (var left = count; left > 0; left -= records[^1].Positions)
         {
             var length = reader.Bytes("record").Length;
             var record = WalRecordCodec.Read(batch.Slice(reader.Position - length, length), reader.Position - length);
@@ -121,8 +124,27 @@ public static class WalBatchCodec
         return reader.Left == 0 ? new WalBatch(firstLsn, records) : throw reader.Wrong($"{reader.Left} bytes follow the last record");
     }
 
+    /// <summary>How many LSNs a whole batch takes; 0 where it cannot be a batch. The checksum is not verified.</summary>
+    /// <exception cref="WalFormatException">The records had to be added up, and cannot be read.</exception>
+    public static long PositionsOf(ReadOnlySpan<byte> batch)
+    {
+        long count = BinaryPrimitives.ReadUInt32LittleEndian(batch[16..]);
+        if (count != CountTooLarge)
+        {
+            return count;
+        }
+
+        var reader = new WireReader(batch[HeaderSizeBytes..], HeaderSizeBytes);
+        while (reader.Left > 0)
+        {
+            count += Pass(ref reader, long.MaxValue - count, out _);
+        }
+
+        return count > uint.MaxValue ? count : 0;
+    }
+
     /// <summary>A reader at the first record of a batch whose length, CRC and count are right.</summary>
-    internal static WireReader Open(ReadOnlySpan<byte> batch, out long firstLsn, out uint count)
+    internal static WireReader Open(ReadOnlySpan<byte> batch, out long firstLsn, out long count)
     {
         var reader = new WireReader(batch, 0);
         var size = SizeOf(batch);
@@ -140,7 +162,8 @@ public static class WalBatchCodec
         }
 
         firstLsn = reader.Int64("first LSN");
-        count = reader.UInt32("record count");
+        reader.Take(sizeof(uint), "record count");
+        count = PositionsOf(batch);
         return firstLsn < 1 || count < 1 || firstLsn > long.MaxValue - count
             ? throw new WalFormatException(8, $"first LSN {firstLsn} with {count} positions cannot be a batch's")
             : reader;
@@ -150,7 +173,7 @@ public static class WalBatchCodec
     /// <param name="reader">A reader at a record.</param>
     /// <param name="left">LSNs of the batch that are left.</param>
     /// <param name="record">The record's bytes, without their length.</param>
-    internal static int Pass(scoped ref WireReader reader, long left, out ReadOnlySpan<byte> record)
+    internal static long Pass(scoped ref WireReader reader, long left, out ReadOnlySpan<byte> record)
     {
         record = reader.Bytes("record");
         return WalRecordCodec.TryReadPositions(record, out var positions) && positions <= left
@@ -158,7 +181,7 @@ public static class WalBatchCodec
             : throw TooMany(reader, positions, left);
     }
 
-    private static WalFormatException TooMany(WireReader reader, int positions, long left) =>
+    private static WalFormatException TooMany(WireReader reader, long positions, long left) =>
         reader.Wrong($"a record takes {positions} positions where the batch has {left} left");
 
     /// <summary>The checksum of <paramref name="batch"/> with <paramref name="length"/> for its length field: over everything but the checksum's own four bytes.</summary>

@@ -15,7 +15,7 @@ public readonly record struct WalBatchExtent(long FirstLsn, long LastLsn, uint L
     {
         var reader = WalBatchCodec.Open(batch, out var firstLsn, out var count);
         var record = ReadOnlySpan<byte>.Empty;
-        for (var left = (long)count; left > 0;)
+        for (var left = count; left > 0;)
         {
             left -= WalBatchCodec.Pass(ref reader, left, out record);
         }
@@ -81,7 +81,7 @@ public readonly record struct WalBatchExtent(long FirstLsn, long LastLsn, uint L
         PassTo(ref reader, fromLsn, throughLsn + 1, end);
         var cut = new byte[WalBatchCodec.HeaderSizeBytes + reader.Position - start];
         batch[start..reader.Position].CopyTo(cut.AsSpan(WalBatchCodec.HeaderSizeBytes));
-        WalBatchCodec.WriteHeader(cut, fromLsn, (int)(throughLsn - fromLsn + 1));
+        WalBatchCodec.WriteHeader(cut, fromLsn, throughLsn - fromLsn + 1);
         return cut;
     }
 

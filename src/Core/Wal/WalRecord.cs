@@ -32,6 +32,9 @@ public enum WalRecordType : byte
     /// messages.
     /// </summary>
     KafkaBatch = 9,
+
+    /// <summary>Skips LSNs, and ends every open transaction. The payload is a <see cref="Mirror.LogGap"/>. Readers never see it.</summary>
+    Gap = 10,
 }
 
 /// <summary>
@@ -40,7 +43,7 @@ public enum WalRecordType : byte
 /// </summary>
 public sealed record WalRecord
 {
-    /// <summary>LSNs that one record takes at most.</summary>
+    /// <summary>LSNs that one record takes at most, but for a gap.</summary>
     public const int MaxPositions = 1_000_000;
 
     /// <summary>What it is.</summary>
@@ -52,8 +55,14 @@ public sealed record WalRecord
     /// </summary>
     public required long TimeTick { get; init; }
 
-    /// <summary>How many LSNs it takes: 1 but for a <see cref="WalRecordType.KafkaBatch"/>.</summary>
-    public int Positions { get; init; } = 1;
+    /// <summary>How many LSNs it takes: 1 but for a <see cref="WalRecordType.KafkaBatch"/> or a gap.</summary>
+    public long Positions { get; init; } = 1;
+
+    /// <summary>
+    /// A mirrored copy of a record that told another cluster's channel about broadcasts, configurations or its source. Readers see it as
+    /// it is, but it changes no role here and no control plane is told of it.
+    /// </summary>
+    public bool IsInert { get; init; }
 
     /// <summary>The logical stream, or null for the channel itself.</summary>
     public string? VChannel { get; init; }

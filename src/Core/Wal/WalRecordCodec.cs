@@ -6,10 +6,10 @@ namespace Baton.Core.Wal;
 internal static class WalRecordCodec
 {
     /// <summary>Where the number of positions ends at the latest.</summary>
-    public const int PositionsEndBytes = FixedSize + 3;
+    public const int PositionsEndBytes = FixedSize + 8;
 
     private const int FixedSize = sizeof(byte) + sizeof(ushort) + sizeof(long);
-    private const WalRecordType LastType = WalRecordType.KafkaBatch;
+    private const WalRecordType LastType = WalRecordType.Gap;
 
     [Flags]
     private enum Fields : ushort
@@ -25,7 +25,8 @@ internal static class WalRecordCodec
         ProducerSequence = 1 << 7,
         Key = 1 << 8,
         Positions = 1 << 9,
-        All = (1 << 10) - 1,
+        Inert = 1 << 10,
+        All = (1 << 11) - 1,
     }
 
     /// <summary>Bytes of the record without its length prefix.</summary>
@@ -89,7 +90,7 @@ internal static class WalRecordCodec
     /// How many LSNs a record takes, by its first <see cref="PositionsEndBytes"/> bytes, or by all where it is shorter; false where no
     /// record says so.
     /// </summary>
-    public static bool TryReadPositions(ReadOnlySpan<byte> body, out int positions)
+    public static bool TryReadPositions(ReadOnlySpan<byte> body, out long positions)
     {
         positions = 1;
         if (body.Length < FixedSize || ((Fields)BinaryPrimitives.ReadUInt16LittleEndian(body[1..]) & Fields.Positions) == Fields.None)
@@ -100,10 +101,10 @@ internal static class WalRecordCodec
         positions = 0;
         for (var (at, shift) = (FixedSize, 0); at < Math.Min(body.Length, PositionsEndBytes); at++, shift += 7)
         {
-            positions |= (body[at] & 0x7F) << shift;
+            positions |= (long)(body[at] & 0x7F) << shift;
             if (body[at] < 0x80)
             {
-                return positions is > 1 and <= WalRecord.MaxPositions;
+                return positions > 1 && positions <= MaxPositionsOf((WalRecordType)body[0]);
             }
         }
 
@@ -131,6 +132,7 @@ internal static class WalRecordCodec
             Type = (WalRecordType)type,
             TimeTick = reader.Int64("time tick"),
             Positions = (fields & Fields.Positions) != Fields.None ? Positions(ref reader, (WalRecordType)type) : 1,
+            IsInert = (fields & Fields.Inert) != Fields.None,
             VChannel = (fields & Fields.VChannel) != Fields.None ? reader.Text("vchannel") : null,
             TxnId = Number(ref reader, fields, Fields.TxnId, "transaction id"),
             KeepaliveMs = Number(ref reader, fields, Fields.KeepaliveMs, "keepalive"),
@@ -147,6 +149,7 @@ internal static class WalRecordCodec
 
     private static Fields FieldsOf(WalRecord record) =>
         If(record.Positions != 1, Fields.Positions)
+        | If(record.IsInert, Fields.Inert)
         | If(record.VChannel is not null, Fields.VChannel)
         | If(record.TxnId != 0, Fields.TxnId)
         | If(record.KeepaliveMs != 0, Fields.KeepaliveMs)
@@ -183,11 +186,13 @@ internal static class WalRecordCodec
         return value != 0 ? value : throw reader.Wrong($"{what} is flagged as present and is 0");
     }
 
-    private static int Positions(ref WireReader reader, WalRecordType type)
+    private static long MaxPositionsOf(WalRecordType type) => type == WalRecordType.Gap ? Api.ExactNumbers.End : WalRecord.MaxPositions;
+
+    private static long Positions(ref WireReader reader, WalRecordType type)
     {
         var positions = reader.Varint("positions");
-        return type == WalRecordType.KafkaBatch && positions is > 1 and <= WalRecord.MaxPositions
-            ? (int)positions
+        return type is WalRecordType.KafkaBatch or WalRecordType.Gap && positions > 1 && positions <= (ulong)MaxPositionsOf(type)
+            ? (long)positions
             : throw reader.Wrong($"a record of type {(int)type} cannot take {positions} positions");
     }
 

@@ -12,8 +12,11 @@ public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, 
     /// <summary>The first version: every record takes one LSN.</summary>
     public const ushort FirstVersion = WalHeaderCodec.FormatVersion;
 
-    /// <summary>The newest version: there may be records of type <see cref="WalRecordType.KafkaBatch"/>.</summary>
+    /// <summary>There may be records of type <see cref="WalRecordType.KafkaBatch"/>.</summary>
     public const ushort KafkaVersion = 2;
+
+    /// <summary>The newest version: there may be gaps and inert records.</summary>
+    public const ushort MirrorVersion = 3;
 
     /// <summary>Bytes at the start that say how long the header is.</summary>
     public const int PrefixSizeBytes = WalHeaderCodec.PrefixSizeBytes;
@@ -29,7 +32,7 @@ public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, 
     /// <summary>Bytes of the whole header that begins with <paramref name="start"/>, of which <see cref="PrefixSizeBytes"/> are enough.</summary>
     /// <exception cref="WalFormatException">It is no segment, or one of another format version.</exception>
     public static int SizeOf(ReadOnlySpan<byte> start) =>
-        WalHeaderCodec.SizeOf(start, Magic, "this is no segment of a log: it does not begin with BATONWAL", KafkaVersion);
+        WalHeaderCodec.SizeOf(start, Magic, "this is no segment of a log: it does not begin with BATONWAL", MirrorVersion);
 
     /// <summary>Decodes exactly one header.</summary>
     /// <exception cref="WalFormatException">It is not one whole, undamaged header.</exception>

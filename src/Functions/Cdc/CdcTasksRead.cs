@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Functions.Mirror;
 using Baton.Functions.Nodes;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
@@ -45,7 +46,7 @@ internal sealed class CdcTasksRead(CdcTaskStore tasks, ReplicateConfigurationSto
 }
 
 /// <summary><c>GET /api/salvage</c>: the records that only this cluster has since another was promoted in its place.</summary>
-internal sealed class SalvageRead(CdcTaskStore tasks, ReplicateConfigurationStore configurations)
+internal sealed class SalvageRead(CdcTaskStore tasks, ReplicateConfigurationStore configurations, MirrorNodes mirror)
 {
     /// <summary>Answers them. While this cluster is superseded, channels that nobody has looked at yet are listed too, as such.</summary>
     [Function("SalvageRead")]
@@ -56,7 +57,11 @@ internal sealed class SalvageRead(CdcTaskStore tasks, ReplicateConfigurationStor
         var standing = await configurations.ReadStandingAsync(cancellationToken);
         var rows = await tasks.ListAsync(cancellationToken);
         var listed = rows.Select(r => r.Task).Where(t => t.Version <= standing.Version && (t.Departure is not null || (t.State == CdcTaskState.Running && t.TargetCluster == standing.Superseded?.By)));
-        return Results.Json(new SalvageView(standing.Superseded, [.. listed.Select(t => new ChannelSalvage(t.Channel, t.TargetCluster, t.Departure?.From.Lsn, t.Salvage))]), BatonJson.Options);
+        var channels = listed.Select(t => new ChannelSalvage(t.Channel, t.TargetCluster, t.Departure?.From.Lsn, t.Salvage));
+        var partitions = standing.Mirror is { Topics: not null } topics
+            ? await mirror.SalvageAsync(standing.Superseded?.By ?? topics.Source ?? "", cancellationToken)
+            : [];
+        return Results.Json(new SalvageView(standing.Superseded, [.. channels, .. partitions]), BatonJson.Options);
     }
 }
 

@@ -45,7 +45,7 @@ internal sealed class CompletePromotion(
             }
         }
 
-        await report.RunAsync(promotion, fenced.BroadcastId, kept, cancellationToken);
+        await report.RunAsync(promotion, fenced, kept, cancellationToken);
         await finish.RunAsync(new OperationEnd(id, promotion.InstanceId), cancellationToken);
         return PromotionRound.Ended;
     }

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.ForcedPromotion;
+using Baton.Functions.Mirror;
 using Baton.Functions.Nodes;
 using Baton.Functions.Topology;
 
@@ -10,7 +11,8 @@ namespace Baton.Functions.ForcedPromotion;
 /// What the report of a promotion would say if it were ordered now, for a dry run. The leader of each channel is asked; one that does not
 /// answer keeps nobody waiting, since whoever asks has a failure at hand.
 /// </summary>
-internal sealed class ExpectedPromotion(ClusterStateStore states, NodeClient nodes, PlanSupplement supplement, TimeProvider time)
+internal sealed class ExpectedPromotion(
+    ClusterStateStore states, NodeClient nodes, MirrorNodes mirror, PlanSupplement supplement, TimeProvider time)
 {
     /// <summary>For all channels together.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
@@ -18,11 +20,12 @@ internal sealed class ExpectedPromotion(ClusterStateStore states, NodeClient nod
     private const int CallsAtOnce = 32;
 
     /// <summary>Looks. Writes nothing.</summary>
-    public async Task<PromotionReport> LookAsync(CancellationToken cancellationToken)
+    public async Task<PromotionReport> LookAsync(Core.Replication.ReplicateConfiguration inForce, CancellationToken cancellationToken)
     {
+        var topics = inForce.Topics is null ? null : mirror.LossAsync(inForce.MaxLagMs, TimeSpan.Zero, cancellationToken);
         var broadcasts = supplement.LookAsync(long.MaxValue, cancellationToken);
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var channels = state.PChannels.OrderBy(c => c.Value.Index).ToList();
+        var channels = state.PChannels.Where(c => topics is null || c.Value.TopicId is null).OrderBy(c => c.Value.Index).ToList();
         var found = new (LastReplicated Last, int OpenTransactions)[channels.Count];
         using var over = new CancellationTokenSource(Patience, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
@@ -32,7 +35,7 @@ internal sealed class ExpectedPromotion(ClusterStateStore states, NodeClient nod
         cancellationToken.ThrowIfCancellationRequested();
         List<LastReplicated> last = [.. found.Select(f => f.Last)];
         var plan = await broadcasts;
-        return new PromotionReport(
+        var report = new PromotionReport(
             channels.Count,
             found.Sum(f => f.OpenTransactions),
             plan.Completed,
@@ -41,6 +44,7 @@ internal sealed class ExpectedPromotion(ClusterStateStore states, NodeClient nod
             TakenOver.LossWindowMs(last, time.GetUtcNow()),
             ElapsedMs: 0,
             Steps: []);
+        return topics is null ? report : (await topics).AddTo(report, time.GetUtcNow());
     }
 
     private async Task<(LastReplicated Last, int OpenTransactions)> LookAsync(

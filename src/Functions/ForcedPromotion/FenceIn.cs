@@ -14,7 +14,9 @@ namespace Baton.Functions.ForcedPromotion;
 /// <summary>A promotion that is alone in the cluster and decided.</summary>
 /// <param name="BroadcastId">The id that every append of it carries.</param>
 /// <param name="Message">The forced configuration as a message, to every channel that the cluster had when it was decided.</param>
-internal sealed record Fenced(long BroadcastId, BroadcastMessage Message);
+/// <param name="MirrorsTopics">The cluster's topics were mirrored, and so are promoted by the stored configuration alone.</param>
+/// <param name="MaxLagMs">The bound on lag that the primary had.</param>
+internal sealed record Fenced(long BroadcastId, BroadcastMessage Message, bool MirrorsTopics = false, long? MaxLagMs = null);
 
 /// <summary>What became of fencing in. None of these: there is nothing left but to finish.</summary>
 /// <param name="HeldBy">Not yet: these operations hold the lock.</param>
@@ -113,8 +115,10 @@ internal sealed class FenceIn(
                 await operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Unchanged), cancellationToken);
                 return new FenceState();
             default:
-                var message = ConfigurationMessage.Forced(state, await asked);
-                return new FenceState(Fenced: new Fenced(await broadcasts.AllocateIdAsync(cancellationToken), message));
+                var left = (await read).Meta.Configuration!;
+                var message = ConfigurationMessage.Forced(state, await asked, left.Topics is not null);
+                return new FenceState(
+                    Fenced: new Fenced(await broadcasts.AllocateIdAsync(cancellationToken), message, left.Topics is not null, left.MaxLagMs));
         }
     }
 }

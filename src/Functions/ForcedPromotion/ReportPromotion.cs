@@ -4,6 +4,7 @@ using Baton.Core.ForcedPromotion;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Mirror;
 using Baton.Functions.Operations;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Timeline;
@@ -16,27 +17,35 @@ namespace Baton.Functions.ForcedPromotion;
 /// <see cref="FinishOperation"/>.
 /// </summary>
 internal sealed class ReportPromotion(
-    OperationStore operations, BroadcastStore broadcasts, TimelineStore timeline, TimeProvider time, ILogger<ReportPromotion> logger)
+    OperationStore operations,
+    BroadcastStore broadcasts,
+    TimelineStore timeline,
+    MirrorNodes mirror,
+    TimeProvider time,
+    ILogger<ReportPromotion> logger)
 {
+    /// <summary>For the nodes to accept writes to the topics. Beyond it, the report says what it does not know.</summary>
+    private static readonly TimeSpan TopicsWithin = TimeSpan.FromSeconds(10);
+
     /// <summary>Reports it.</summary>
     /// <param name="promotion">The promotion.</param>
-    /// <param name="broadcastId">Its broadcast.</param>
+    /// <param name="fenced">What it decided.</param>
     /// <param name="kept">The report, where a run before this one has kept it.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public async Task RunAsync(PromotionWork promotion, long broadcastId, PromotionReport? kept, CancellationToken cancellationToken)
+    public async Task RunAsync(PromotionWork promotion, Fenced fenced, PromotionReport? kept, CancellationToken cancellationToken)
     {
         var id = promotion.OperationId;
-        var report = kept ?? await KeepAsync(promotion, cancellationToken);
+        var report = kept ?? await KeepAsync(promotion, fenced, cancellationToken);
         var end = promotion.RequestedAt.AddMilliseconds(report.ElapsedMs);
         await Task.WhenAll(
             timeline.AddAsync(
                 new TimelineEntry($"{id}-finished", TimelineKinds.PromotionFinished, end, Summary(report), id, Timings(report.Steps, end))
                     .OrderedBy(promotion.Order),
                 cancellationToken),
-            EndBroadcastAsync(broadcastId, cancellationToken));
+            EndBroadcastAsync(fenced.BroadcastId, cancellationToken));
     }
 
-    private async Task<PromotionReport> KeepAsync(PromotionWork promotion, CancellationToken cancellationToken)
+    private async Task<PromotionReport> KeepAsync(PromotionWork promotion, Fenced fenced, CancellationToken cancellationToken)
     {
         var id = promotion.OperationId;
         await operations.RecordStepAsync(id, PromotionSteps.Report, nameof(PromotionSteps.Report), null, cancellationToken);
@@ -45,7 +54,9 @@ internal sealed class ReportPromotion(
         var steps = operations.ReadStepsAsync(id, cancellationToken);
         await Task.WhenAll(planned, appended, steps);
         var plan = await planned ?? throw new InvalidOperationException($"Promotion {id} has no plan to report.");
+        var topics = fenced.MirrorsTopics ? await mirror.LossAsync(fenced.MaxLagMs, TopicsWithin, cancellationToken) : null;
         var report = Report(promotion, await appended, plan, await steps, time.GetUtcNow());
+        report = topics?.AddTo(report, promotion.RequestedAt) ?? report;
         if (!await operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Applied, report), cancellationToken))
         {
             return (await operations.ReadResultAsync<UpdateResult>(id, cancellationToken))!.Promotion!;
@@ -86,7 +97,9 @@ internal sealed class ReportPromotion(
     }
 
     private static string Summary(PromotionReport report) =>
-        $"Forced promotion done in {report.ElapsedMs} ms: {report.Channels} channels, {report.TransactionsRolledBack} transactions rolled back, "
+        $"Forced promotion done in {report.ElapsedMs} ms: {report.Channels} channels, "
+        + (report.Topics is { } topics ? $"{topics.Partitions.Count} mirrored partitions, " : "")
+        + $"{report.TransactionsRolledBack} transactions rolled back, "
         + $"{report.BroadcastsSupplemented} broadcasts supplemented, {report.BroadcastsIncomplete.Count} left incomplete."
         + (TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } unknown
             ? $" The loss is unknown: nothing had arrived on {InWords.Few(unknown)}."

@@ -1,5 +1,6 @@
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Hooks;
+using Baton.Functions.Mirror;
 using Baton.Functions.Operations;
 using Baton.Functions.Topics;
 
@@ -10,7 +11,13 @@ namespace Baton.Functions.Looks;
 /// lost, and two at once, leave what the next run goes on with.
 /// </summary>
 internal sealed class Backstop(
-    OlderOperations operations, Look look, TombstoneSweep tombstones, DeletedLogSweep logs, HookDelivery hooks, TimeProvider time)
+    OlderOperations operations,
+    Look look,
+    TopicHandover handover,
+    TombstoneSweep tombstones,
+    DeletedLogSweep logs,
+    HookDelivery hooks,
+    TimeProvider time)
 {
     /// <summary>One run.</summary>
     [Function("Backstop")]
@@ -23,6 +30,7 @@ internal sealed class Backstop(
         [
             () => operations.PlaceRunningAsync(cancellationToken),
             () => look.RunAsync(client, cancellationToken),
+            () => handover.ResumeIfAbandonedAsync(cancellationToken),
             () => tombstones.RunAsync(cancellationToken),
             () => isFullHour ? logs.RunAsync(cancellationToken) : Task.CompletedTask,
             () => hooks.RunAsync(cancellationToken),

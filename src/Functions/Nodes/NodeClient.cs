@@ -104,6 +104,11 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     public async Task<ChannelStatus> StatusAsync(Uri endpoint, string channel, CancellationToken cancellationToken) =>
         Read<ChannelStatus>(await SendAsync(HttpMethod.Get, endpoint, $"channels/{Uri.EscapeDataString(channel)}/status", null, StatusTimeout, cancellationToken));
 
+    /// <summary>Reads one of a node's routes below <c>/mirror</c>.</summary>
+    /// <exception cref="NodeCallException">It came to nothing.</exception>
+    public async Task<T> MirrorAsync<T>(Uri endpoint, string pathAndQuery, CancellationToken cancellationToken) =>
+        Read<T>(await SendAsync(HttpMethod.Get, endpoint, $"mirror/{pathAndQuery}", null, ControlTimeout, cancellationToken));
+
     /// <summary>A step of a recovery session.</summary>
     /// <param name="endpoint">The node.</param>
     /// <param name="channel">The channel of which it has a replica.</param>

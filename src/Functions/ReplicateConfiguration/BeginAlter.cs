@@ -1,7 +1,9 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Mirror;
 using Baton.Functions.Operations;
 using Baton.Functions.Settings;
 using Baton.Functions.Topology;
@@ -19,8 +21,9 @@ internal sealed record AlterBegun(IReadOnlyList<string>? HeldBy = null, bool End
 /// Which way the first attempt took, by the role it found. Every later one keeps to it: an update that waits on a secondary must not turn into one that
 /// a newly promoted primary carries out.
 /// </summary>
-/// <param name="BroadcastId">The broadcast of a primary's update; null when a secondary waits.</param>
-internal sealed record AlterNote(long? BroadcastId);
+/// <param name="BroadcastId">The broadcast of a primary's update; null when a secondary waits, or it is refused.</param>
+/// <param name="Refused">Why a switchover was called off after it had paused the writes.</param>
+internal sealed record AlterNote(long? BroadcastId, ApiError? Refused = null);
 
 /// <summary>
 /// Activity: takes the exclusive cluster lock, looks at role, equality and validity under it, and on a primary makes the broadcast. The note in
@@ -32,6 +35,7 @@ internal sealed class BeginAlter(
     BroadcastStore broadcasts,
     ReplicateConfigurationStore configurations,
     ClusterStateStore states,
+    TopicHandover handover,
     ClusterOptions cluster,
     TimeProvider time)
 {
@@ -49,6 +53,12 @@ internal sealed class BeginAlter(
         }
 
         var taken = await operations.ReadNoteAsync<AlterNote>(input.OperationId, NoteName, cancellationToken);
+        if (taken is { Refused: { } calledOff })
+        {
+            await handover.ResumeAsync(input.OperationId, cancellationToken);
+            return new AlterBegun(Refused: calledOff);
+        }
+
         if (taken is { BroadcastId: null })
         {
             return await WaitAsync(input, cancellationToken);
@@ -82,7 +92,7 @@ internal sealed class BeginAlter(
         var state = (await states.ReadAsync(cancellationToken)).State;
         if (ReplicateConfigurationValidator.ValidateUpdate(wanted, meta, stored.Superseded, cluster.Id, state) is { } error)
         {
-            return new AlterBegun(Refused: error);
+            return await DecideAsync(input, error, stored.Mirror?.HandoverId == input.OperationId, cancellationToken);
         }
 
         if (secondary)
@@ -91,9 +101,32 @@ internal sealed class BeginAlter(
             return await WaitAsync(input, cancellationToken);
         }
 
-        var note = await operations.KeepNoteAsync(input.OperationId, NoteName, new AlterNote(await broadcasts.AllocateIdAsync(cancellationToken)), cancellationToken);
-        return await BroadcastAsync(input, note.BroadcastId!.Value, cancellationToken);
+        var refusal = MirrorConfiguration.SuccessorIn(meta.Configuration, wanted, cluster.Id) is { } successor && stored.Superseded?.By != successor
+            ? await HandOverAsync(input.OperationId, successor, wanted.Topics == meta.Configuration!.Topics, cancellationToken)
+            : null;
+        var hasPaused = refusal is not null && (await configurations.ReadAsync(cancellationToken)).Mirror?.HandoverId == input.OperationId;
+        return await DecideAsync(input, refusal, hasPaused, cancellationToken);
     }
+
+    // A refusal is noted only where writes must be resumed. That raises the version, so the next request is another operation.
+    private async Task<AlterBegun> DecideAsync(AlterInput input, ApiError? refusal, bool hasPaused, CancellationToken cancellationToken)
+    {
+        if (refusal is not null && !hasPaused)
+        {
+            return new AlterBegun(Refused: refusal);
+        }
+
+        var decided = refusal is null ? new AlterNote(await broadcasts.AllocateIdAsync(cancellationToken)) : new AlterNote(null, refusal);
+        var note = await operations.KeepNoteAsync(input.OperationId, NoteName, decided, cancellationToken);
+        return note.BroadcastId is { } broadcastId
+            ? await BroadcastAsync(input, broadcastId, cancellationToken)
+            : await RunAsync(input, cancellationToken);
+    }
+
+    // The successor would lack the topics that the change includes, and this cluster would then retire them.
+    private async Task<ApiError?> HandOverAsync(string operationId, string successor, bool hasSameTopics, CancellationToken ct) => hasSameTopics
+        ? await handover.DrainAsync(operationId, successor, ct)
+        : ApiError.InvalidArgument("topics cannot change in the update that turns the edges round: change one, and then the other");
 
     // Without the lock, which it took a moment ago: a promotion must be able to overtake it.
     private async Task<AlterBegun> WaitAsync(AlterInput input, CancellationToken cancellationToken)

@@ -20,8 +20,9 @@ internal static class ConfigurationMessage
         return Of(state, c => named is null || named.Contains(c, StringComparer.Ordinal), new AlterReplicateConfig(configuration));
     }
 
-    /// <summary>A forced one: to every channel that clients have.</summary>
-    public static BroadcastMessage Forced(ClusterState state, Configuration configuration) => Of(state, _ => true, new AlterReplicateConfig(configuration, Forced: true));
+    /// <summary>A forced one: to every channel that clients have, but for partitions whose topics are mirrored.</summary>
+    public static BroadcastMessage Forced(ClusterState state, Configuration configuration, bool mirrorsTopics = false) =>
+        Of(state, c => !mirrorsTopics || state.Channels[c].TopicId is null, new AlterReplicateConfig(configuration, Forced: true));
 
     private static BroadcastMessage Of(ClusterState state, Func<string, bool> isTarget, AlterReplicateConfig change) => new(
         BroadcastMessage.AlterReplicateConfigKind,

@@ -3,6 +3,7 @@ using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Hooks;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Hooks;
 using Baton.Functions.Settings;
@@ -20,7 +21,11 @@ namespace Baton.Functions.ReplicateConfiguration;
 /// <param name="Superseded">Which cluster was promoted in this one's place.</param>
 /// <param name="ETag">The row's version.</param>
 internal sealed record StoredConfiguration(
-    ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId, Supersession? Superseded, ETag ETag);
+    ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId, Supersession? Superseded, ETag ETag)
+{
+    /// <summary>The role of the cluster's topics. It follows from each change of the configuration.</summary>
+    public MirrorStanding? Mirror { get; init; }
+}
 
 /// <summary>Table <c>ReplicateConfig</c>: one row, one conditional write a change.</summary>
 internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster)
@@ -40,12 +45,18 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
                 row.Value!.GetInt64("OwnBroadcastId"),
                 StandingRow.SupersededOf(row.Value!),
                 row.Value!.ETag)
+            {
+                Mirror = StandingRow.MirrorOf(row.Value!),
+            }
             : new StoredConfiguration(ReplicateConfigurationMeta.Empty, null, null, null, null, null, default);
     }
 
-    /// <summary>What nodes are told with every heartbeat: a few columns of the row, without the configuration.</summary>
-    public Task<ReplicateStanding> ReadStandingAsync(CancellationToken cancellationToken) =>
-        StandingRow.ReadAsync(tables.ReplicateConfig, cluster.Id, cancellationToken);
+    /// <summary>What nodes are told with every heartbeat: a few columns of the row, without the configuration or any token.</summary>
+    public async Task<ReplicateStanding> ReadStandingAsync(CancellationToken cancellationToken)
+    {
+        var standing = await StandingRow.ReadAsync(tables.ReplicateConfig, cluster.Id, cancellationToken);
+        return standing with { Mirror = standing.Mirror?.Redacted() };
+    }
 
     /// <summary>
     /// Applies a change once: a repeat finds its own <paramref name="changeId"/> and writes nothing. A repeat that comes after somebody else's
@@ -75,6 +86,7 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
     public async Task<StoredConfiguration> RaiseAsync(string? changeId, StoredConfiguration read, StoredConfiguration next, CancellationToken cancellationToken)
     {
         next = next with { ChangeId = changeId, Meta = next.Meta with { Version = read.Meta.Version + 1 } };
+        next = next with { Mirror = MirrorStanding.After(next.Mirror, read.Meta.Configuration, next.Meta, cluster.Id) };
         await WriteAsync(read, next, cancellationToken);
         return next;
     }
@@ -98,6 +110,11 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
         if (next.Superseded is { } superseded)
         {
             row["Superseded"] = JsonSerializer.Serialize(superseded, BatonJson.Options);
+        }
+
+        if (next.Mirror is { } mirror)
+        {
+            row[StandingRow.MirrorColumn] = JsonSerializer.Serialize(mirror, BatonJson.Options);
         }
 
         if (next.ArrivedFrom is { } from && next.ArrivedBroadcastId is { } broadcastId)

@@ -1,11 +1,13 @@
 using Baton.Core.Api;
 using Baton.Core.ForcedPromotion;
+using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Functions.Cdc;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Hooks;
 using Baton.Functions.Hosting;
+using Baton.Functions.Mirror;
 using Baton.Functions.Operations;
 using Baton.Functions.Requests;
 using Baton.Functions.Settings;
@@ -32,6 +34,7 @@ internal sealed class ReplicateConfigurationUpdate(
     TargetStandings targets,
     OrderLog orders,
     ExpectedPromotion expected,
+    MirrorNodes mirror,
     ForceUpdateOptions forceUpdate,
     ClusterOptions cluster,
     PromotionVeto veto,
@@ -56,7 +59,8 @@ internal sealed class ReplicateConfigurationUpdate(
         }
 
         var stored = await configurations.ReadAsync(cancellationToken);
-        update = update with { Configuration = ReplicateTokens.Kept(update.Configuration, stored.Meta.Configuration) };
+        var wanted = MirrorConfiguration.Kept(update.Configuration, stored.Meta.Configuration);
+        update = update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) };
         var unchanged = update.ForceUpdate
             ? IsForceUnchanged(update.Configuration, stored.Meta)
             : await IsUnchangedAsync(update.Configuration, stored, cancellationToken);
@@ -74,7 +78,7 @@ internal sealed class ReplicateConfigurationUpdate(
                 : answers.Of(
                     UpdateOutcome.Validated,
                     stored,
-                    update.ForceUpdate ? await expected.LookAsync(cancellationToken) : null,
+                    update.ForceUpdate ? await expected.LookAsync(stored.Meta.Configuration!, cancellationToken) : null,
                     operationId: null);
             return Results.Json(answer with { Hook = allowed }, BatonJson.Options);
         }
@@ -107,9 +111,9 @@ internal sealed class ReplicateConfigurationUpdate(
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
-        return ReplicateConfigurationValidator.ValidateUpdate(configuration, stored.Meta, stored.Superseded, cluster.Id, state) is { } error
-            ? throw error.ToException()
-            : false;
+        var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, stored.Meta, stored.Superseded, cluster.Id, state)
+            ?? (configuration!.Topics is not null && stored.Mirror is null ? await mirror.CheckVersionsAsync(state, cancellationToken) : null);
+        return error is null ? false : throw error.ToException();
     }
 
     // Who put in force what this request asks for. While that promotion is still at work, this is a second request for it and gets the same

@@ -5,6 +5,7 @@ using Baton.Core.Replication;
 using Baton.Functions.Cdc;
 using Baton.Functions.Hooks;
 using Baton.Functions.Looks;
+using Baton.Functions.Mirror;
 using Baton.Functions.Operations;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
@@ -32,6 +33,7 @@ internal sealed class SwitchoverSchedule(
     ClusterStateStore states,
     ReplicateConfigurationStore configurations,
     TargetStandings targets,
+    MirrorNodes mirror,
     PromotionVeto veto,
     OperationStore operations,
     OperationStarter starter,
@@ -70,6 +72,14 @@ internal sealed class SwitchoverSchedule(
         var standings = await targets.ReadAsync(stored, TimeSpan.Zero, cancellationToken);
         var target = standings?.FirstOrDefault(s => string.Equals(s.ClusterId, to, StringComparison.Ordinal));
         var own = PlannedSwitchover.Check(state, stored.Meta.Configuration, stored.Superseded, target, to);
+        if (stored.Meta.Configuration?.Topics is not null && own.All(p => p.Passed))
+        {
+            // A topic that was created a moment ago is not being mirrored yet.
+            var status = await mirror.WaitAsync(
+                s => PlannedSwitchover.CheckTopics(s, to).Passed, withPartitions: false, TimeSpan.FromSeconds(5), cancellationToken);
+            own = [.. own, PlannedSwitchover.CheckTopics(status, to)];
+        }
+
         return asksHook && own.All(p => p.Passed) && await AskHookAsync(stored.Meta, to, dryRun, cancellationToken) is { } hook
             ? [.. own, hook]
             : own;

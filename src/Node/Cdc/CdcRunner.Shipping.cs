@@ -133,6 +133,7 @@ internal sealed partial class CdcRunner
         Volatile.Write(ref _movedAt, _around.Time.GetTimestamp());
         Volatile.Write(ref _ackedLsn, throughLsn);
         Volatile.Write(ref _headTick, 0);
+        _source.Acked?.Invoke(_task.TargetCluster, throughLsn);
     }
 
     /// <summary>Says why nothing is sent, once for each reason and not for each try.</summary>

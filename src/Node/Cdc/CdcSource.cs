@@ -30,6 +30,9 @@ internal sealed record CdcSource(
     Func<ReplicateConfiguration?> Configuration,
     Func<IReadOnlyList<TakenHistory>> Taken)
 {
+    /// <summary>Is told when a target has everything through an LSN: writes may wait for that.</summary>
+    public Action<string, long>? Acked { get; init; }
+
     /// <summary>
     /// The record that holds <paramref name="lsn"/>, which may be any LSN of a Kafka batch; null where it has been deleted, or there is
     /// none yet.

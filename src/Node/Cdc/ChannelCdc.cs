@@ -107,6 +107,29 @@ internal sealed class ChannelCdc(CdcSource source, long openedLsn) : IAsyncDispo
         }
     }
 
+    /// <summary>
+    /// Has the sender to <paramref name="target"/> ask it anew. An idle sender asks nothing, and would not learn that it was promoted.
+    /// </summary>
+    public async Task ReconnectAsync(string target, CdcSurroundings around)
+    {
+        await _turn.WaitAsync();
+        try
+        {
+            if (Runners().FirstOrDefault(r => r.View.TargetCluster == target) is { Over: false, Superseded: false } runner)
+            {
+                await runner.DisposeAsync();
+                lock (_lock)
+                {
+                    _runners[target] = _stopped ? runner : CdcRunner.Start(runner.View, source, around);
+                }
+            }
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
     /// <summary>The channel is not led here any more: stops everything, without waiting for it.</summary>
     public void Stop()
     {

@@ -2,6 +2,7 @@ using Baton.Node.Broadcasts;
 using Baton.Node.Leadership;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 using Baton.Node.Replication;
 using Baton.Node.Settings;
 using Baton.Node.Status;
@@ -17,6 +18,7 @@ internal sealed partial class ChannelOpener(
     AckTurns ackTurns,
     LeaderHints hints,
     HeardStanding heard,
+    MirrorRole mirror,
     NodeMetrics metrics,
     SnapshotTurns snapshotTurns,
     RecentBytes recentBytes,
@@ -32,6 +34,7 @@ internal sealed partial class ChannelOpener(
         metrics,
         hints,
         heard,
+        mirror,
         TimeSpan.FromMilliseconds(node.Value.AckFlushTimeoutMs),
         node.Value.SnapshotEveryRecords,
         snapshotTurns,

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Node.Leadership;
 using Baton.Node.Messages;
+using Baton.Node.Mirror;
 using Baton.Node.Replication;
 using Baton.Node.Status;
 
@@ -12,6 +13,7 @@ namespace Baton.Node.Channels;
 /// <param name="Metrics">The numbers.</param>
 /// <param name="Hints">Who leads elsewhere.</param>
 /// <param name="Heard">How the cluster replicates.</param>
+/// <param name="Mirror">The role of its topics.</param>
 /// <param name="AckFlushTimeout">How long a change of configuration waits for acks.</param>
 /// <param name="SnapshotEveryRecords">Records after which a channel takes a snapshot.</param>
 /// <param name="SnapshotTurns">How many of them may be taken at the same time.</param>
@@ -23,6 +25,7 @@ internal sealed record ChannelSurroundings(
     NodeMetrics Metrics,
     LeaderHints Hints,
     HeardStanding Heard,
+    MirrorRole Mirror,
     TimeSpan AckFlushTimeout,
     int SnapshotEveryRecords,
     SnapshotTurns SnapshotTurns,

@@ -5,6 +5,7 @@ using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Edge.Telemetry;
 using Baton.Node.Broadcasts;
+using Baton.Node.Mirror;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels;
@@ -21,13 +22,13 @@ internal sealed partial class LedChannel
     public async Task<ControlResponse> ControlAsync(ControlRequest request)
     {
         var repeat = false;
-        var result = await ChangeAsync(now =>
+        var result = await ChangeAsync(request.Message?.AlterReplicateConfig is null ? Writer.Broadcast : Writer.Cluster, now =>
         {
             var prepared = _machine.PrepareControl(request, now);
             repeat = prepared.Records.Count == 0;
             return prepared;
         });
-        if (request.Message.AlterReplicateConfig is not null
+        if (request.Message?.AlterReplicateConfig is not null
             && !await _acks.FlushedBelowAsync(result.Ack.Lsn, _around.AckFlushTimeout, CancellationToken.None))
         {
             // The change is in force; its caller counts broadcasts next, and would miss what is not acked yet. Asked again, it gets the same answer.
@@ -79,11 +80,14 @@ internal sealed partial class LedChannel
     /// </summary>
     private Task<TAnswer> WriteAsync<TAnswer>(
         Func<Moment, Prepared<TAnswer>> prepare, Func<IReadOnlyList<WalRecord>, ApiError?>? check = null)
-        where TAnswer : class => ChangeAsync(now => _machine.CheckClient(_around.Heard.Now) is { } refusal ? throw refusal.ToException() : prepare(now), check);
+        where TAnswer : class =>
+        _around.Mirror.Mirror is { MaxLagMs: not null } mirror && _around.Mirror.PlaceOf(Name).Kind != ChannelKind.Excluded
+            ? WriteBoundedAsync(mirror, prepare, check)
+            : ChangeAsync(Writer.Client, prepare, check);
 
     /// <summary>Decides, appends and applies in turn; the answer comes when what it rests on is durable.</summary>
     private async Task<TAnswer> ChangeAsync<TAnswer>(
-        Func<Moment, Prepared<TAnswer>> prepare, Func<IReadOnlyList<WalRecord>, ApiError?>? check = null)
+        Writer writer, Func<Moment, Prepared<TAnswer>> prepare, Func<IReadOnlyList<WalRecord>, ApiError?>? check = null)
         where TAnswer : class
     {
         Prepared<TAnswer> prepared;
@@ -91,6 +95,12 @@ internal sealed partial class LedChannel
         await EnterAsync();
         try
         {
+            if (writer != Writer.Cluster && await AdmitAsync() == ChannelKind.Plain && writer == Writer.Client
+                && _machine.CheckClient(_around.Heard.Now) is { } violation)
+            {
+                throw violation.ToException();
+            }
+
             prepared = prepare(_around.Now);
             if (prepared.Error is null && check?.Invoke(prepared.Records) is { } refusal)
             {
@@ -151,9 +161,11 @@ internal sealed partial class LedChannel
         }
 
         Apply(append, prepared.Records);
-        _tail = WhenDurableAsync(append, _machine.LastConfirmedLsn, Kafka.Applied, _metadata?.Head, started);
+        _tail = WhenDurableAsync(append, CountOf(prepared.Records), _machine.LastConfirmedLsn, Kafka.Applied, _metadata?.Head, started);
         return _tail;
     }
+
+    private static int CountOf(IReadOnlyList<WalRecord> records) => (int)records.Sum(r => r.Type == WalRecordType.Gap ? 0 : r.Positions);
 
     private WalAppend Enqueue(IReadOnlyList<WalRecord> records)
     {
@@ -231,7 +243,7 @@ internal sealed partial class LedChannel
     }
 
     private async Task WhenDurableAsync(
-        WalAppend append, long confirmedLsn, (long All, long Committed) kafkaEnds, MetadataState? metadata, long started)
+        WalAppend append, int count, long confirmedLsn, (long All, long Committed) kafkaEnds, MetadataState? metadata, long started)
     {
         await append.Durable;
         if (metadata is not null)
@@ -240,7 +252,7 @@ internal sealed partial class LedChannel
             _metadata!.Durable(metadata);
         }
 
-        _around.Metrics.Appended(Name, (int)(append.LastLsn - append.FirstLsn + 1), _around.Time.GetElapsedTime(started));
+        _around.Metrics.Appended(Name, count, _around.Time.GetElapsedTime(started));
         if (_opening is not null)
         {
             TraceFirst(_around.Time.GetElapsedTime(started));
@@ -248,6 +260,12 @@ internal sealed partial class LedChannel
 
         DurableProgress.Raise(ref _confirmedLsn, confirmedLsn);
         Kafka.Durable(kafkaEnds);
+        Secondaries.Written(append.FirstLsn);
+        if (_around.Mirror.Mirror is { Secondaries.Count: > 0 })
+        {
+            _around.Mirror.News.Pulse();
+        }
+
         _progress.Pulse();
     }
 

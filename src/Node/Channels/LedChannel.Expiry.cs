@@ -28,10 +28,10 @@ internal sealed partial class LedChannel
             await SettledAsync(durable.WaitAsync(ct));
             return next;
         }
-        catch (ApiException e)
+        catch (ApiException)
         {
-            // Anything but too much waiting is the end of the log, which the channel's owner is told by the log itself.
-            return e.Error.Code == ApiErrorCode.Overloaded ? WhenOverloaded : null;
+            // Too much is waiting, or the role has just changed. Of the log's end the channel's owner is told by the log itself.
+            return Ended ? null : WhenOverloaded;
         }
         catch (InvalidDataException) when (Ended)
         {
@@ -48,6 +48,17 @@ internal sealed partial class LedChannel
             if (Ended)
             {
                 return (Task.CompletedTask, null);
+            }
+
+            // A copy gets the ends of its transactions from the primary. Promoted, it rolls them back with its gap.
+            if (CheckRole() is not null)
+            {
+                return (Task.CompletedTask, _machine.OpenTransactionCount > 0 ? WhenOverloaded : null);
+            }
+
+            if (_machine.OpenTransactionCount > 0)
+            {
+                await AdmitAsync();
             }
 
             var now = _around.Now;

@@ -71,12 +71,13 @@ internal sealed partial class LedChannel
     /// </summary>
     private long? NeededFromLsn(IReadOnlyList<PendingAck> owed)
     {
-        if (_machine is { Role: ClusterRole.Secondary, Checkpoint.TimeTick: 0 } || Cdc.NeededFromLsn(_machine.Configuration) is not { } cdc)
+        if (_machine is { Role: ClusterRole.Secondary, Checkpoint.TimeTick: 0 } || Cdc.NeededFromLsn(_machine.Configuration) is not { } cdc
+            || MirrorNeedsFromLsn() is not { } mirror)
         {
             return null;
         }
 
-        var unconfirmed = Math.Min(_machine.LastConfirmedLsn + 1, cdc);
+        var unconfirmed = Math.Min(_machine.LastConfirmedLsn + 1, Math.Min(cdc, mirror));
         return owed.Count == 0 ? unconfirmed : Math.Min(unconfirmed, owed[0].Lsn);
     }
 

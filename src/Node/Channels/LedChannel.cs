@@ -8,6 +8,7 @@ using Baton.Node.Cdc;
 using Baton.Node.Kafka;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 using Baton.Node.Replicas.Feed;
 using Baton.Storage.Wal;
 
@@ -75,6 +76,8 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _feed = new LeaderFeed(writer.LastDurableLsn, _recent);
         _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log);
         _expiry = new ExpiryWatch(EndExpiredAsync, around.Time);
+        Secondaries = new SecondaryProgress(Name, () => LastDurableLsn, around.Mirror, around.Time);
+        Copy = new CopyProgress(around.Time);
         Kafka = new KafkaLog(this, writer, store, RecordsAsync, around);
         Cdc = new ChannelCdc(
             new CdcSource(
@@ -86,7 +89,10 @@ internal sealed partial class LedChannel : IAsyncDisposable
                 () => LastDurableLsn,
                 () => writer.History.FirstLsn,
                 () => machine.Configuration,
-                () => machine.Taken),
+                () => machine.Taken)
+            {
+                Acked = (target, lsn) => Secondaries.Acked(target, lsn, version: 0),
+            },
             machine.LastLsn);
     }
 
@@ -189,14 +195,15 @@ internal sealed partial class LedChannel : IAsyncDisposable
     public async Task<AppendResponse> RollbackAsync(long txnId) => Written(await WriteAsync(now => _machine.PrepareRollback(txnId, now)));
 
     /// <summary>Messages from an LSN on; waits for the first one up to <paramref name="wait"/>.</summary>
-    public Task<ReadResponse> ReadAsync(long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, CancellationToken ct) => _readers.ReadAsync(
+    public Task<ReadResponse> ReadAsync(
+        long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, bool salvage, CancellationToken ct) => _readers.ReadAsync(
         _progress,
         from,
         wait,
         async next =>
         {
             ThrowIfEnded();
-            return await LookAsync(new LogRead(next, LastDurableLsn, max, isolation, showTokens), ct);
+            return await LookAsync(new LogRead(next, LastDurableLsn, max, isolation, showTokens), salvage, ct);
         },
         ct);
 
@@ -254,16 +261,21 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
     private AppendResponse Written(WriteAnswer answer) => new(answer.FirstLsn, answer.LastLsn, answer.TimeTick, Term);
 
-    private async Task<Look> LookAsync(LogRead read, CancellationToken ct)
+    private async Task<Look> LookAsync(LogRead read, bool salvage, CancellationToken ct)
     {
-        if (_writer.FirstWantedLsn is var first && read.From < first)
+        if (!salvage && _around.Mirror.PlaceOf(Name).Kind == ChannelKind.Retired)
+        {
+            throw MirrorRole.Retired(Name).ToException();
+        }
+
+        if ((salvage ? FirstLsn : StartLsn) is var first && read.From < first)
         {
             throw LogReader.BelowHistory(first);
         }
 
         try
         {
-            var (messages, next) = await LogReader.ReadAsync(RecordsAsync, read, ct);
+            var (messages, next) = await LogReader.ReadAsync(salvage ? AllRecordsAsync : RecordsAsync, read, ct);
             return new Look(messages, next, read.Through);
         }
         catch (WalFaultedException e)
@@ -273,8 +285,14 @@ internal sealed partial class LedChannel : IAsyncDisposable
         }
     }
 
-    // What was written just now is in memory; all else is in the storage.
-    private IAsyncEnumerable<WalEntry> RecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+    /// <summary>The durable records that are not void.</summary>
+    public IAsyncEnumerable<WalEntry> RecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+        _machine.Voids is [.., var last] voids && last.LastLsn >= fromLsn
+            ? VoidFilter.ReadAsync(AllRecordsAsync, voids, fromLsn, throughLsn, ct)
+            : AllRecordsAsync(fromLsn, throughLsn, ct);
+
+    /// <summary>The durable records, void or not. What was written just now is in memory; all else is in the storage.</summary>
+    public IAsyncEnumerable<WalEntry> AllRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
         _recent.Find(fromLsn, throughLsn, Term) is { } recent
             ? recent.ToAsyncEnumerable()
             : _around.Reads.ReadAsync(Name, Term, fromLsn, throughLsn, ct);
@@ -288,6 +306,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
             Cdc.Stop();
             _progress.Pulse();
             _batchTaken.Pulse();
+            _around.Mirror.News.Pulse();
             _feed.End();
         }
     }

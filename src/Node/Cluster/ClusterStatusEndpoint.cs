@@ -2,6 +2,7 @@ using Azure;
 using Baton.Core.Api;
 using Baton.Node.Access;
 using Baton.Node.Leadership;
+using Baton.Node.Mirror;
 using Baton.Storage.Status;
 
 namespace Baton.Node.Cluster;
@@ -15,12 +16,14 @@ internal static class ClusterStatusEndpoint
     public static void MapClusterStatus(this IEndpointRouteBuilder routes) =>
         routes.MapGet("/status/cluster", ReadAsync).Takes(Caller.Client);
 
-    private static Task<IResult> ReadAsync(HttpContext context, StatusReader reader, Drain drain) => drain.AnswerAsync(context, async ct =>
+    private static Task<IResult> ReadAsync(
+        HttpContext context, StatusReader reader, MirrorSurveyor mirror, Drain drain) => drain.AnswerAsync(context, async ct =>
     {
         context.Response.Headers.CacheControl = "no-store";
         try
         {
-            return Results.Json(await reader.ReadAsync(ct), BatonJson.Options);
+            var status = await reader.ReadAsync(ct);
+            return Results.Json(status with { Mirror = await mirror.ForPageAsync(ct) }, BatonJson.Options);
         }
         catch (Exception e) when (e is RequestFailedException or AggregateException
             || (e is OperationCanceledException && !ct.IsCancellationRequested))

@@ -37,12 +37,7 @@ internal static class RouteEndpoint
         var query = context.Request.Query;
         var since = QueryNumber.Read(query, "since", otherwise: -1, 0, long.MaxValue);
         var wait = TimeSpan.FromMilliseconds(QueryNumber.Read(query, "waitMs", 0, 0, RequestLimits.WaitMs));
-        var look = query["look"].ToString() switch
-        {
-            "" or "false" => false,
-            "true" => true,
-            _ => throw new ApiException(ApiErrorCode.InvalidArgument, "look must be true or false"),
-        };
+        var look = QueryFlag.Read(query, "look");
         using var place = wait > TimeSpan.Zero ? readers.Enter() : null;
         return await drain.AnswerAsync(context, async ct =>
             await WaitAsync(cluster, since, wait, look, time, ct) is { } state

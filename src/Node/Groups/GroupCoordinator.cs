@@ -4,6 +4,7 @@ using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Groups;
@@ -12,7 +13,8 @@ namespace Baton.Node.Groups;
 /// Coordinates all groups of Kafka's clients where the catalogue is led. What members did last is in memory; how they last shared is in
 /// the catalogue, so that the next leader goes on with it. Of each leadership there is one set of sessions.
 /// </summary>
-internal sealed class GroupCoordinator(MetadataWriter writer, MetadataCopy copy, IOptions<MetadataSettings> settings, TimeProvider time)
+internal sealed class GroupCoordinator(
+    MetadataWriter writer, MetadataCopy copy, MirrorRole role, IOptions<MetadataSettings> settings, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private Leadership? _present;
@@ -21,6 +23,11 @@ internal sealed class GroupCoordinator(MetadataWriter writer, MetadataCopy copy,
     /// <exception cref="ApiException">NotLeader where the leadership has ended; Overloaded with too many groups in use.</exception>
     public GroupSession? Find(LedChannel led, string name, bool create)
     {
+        if (role.IsCopy)
+        {
+            return create ? throw Core.Mirror.MirrorAccess.Changing.ToException() : null;
+        }
+
         var present = Of(led);
         var groupId = KafkaNames.GroupOf(name);
         if (present.Sessions.TryGetValue(groupId, out var known))
@@ -49,6 +56,16 @@ internal sealed class GroupCoordinator(MetadataWriter writer, MetadataCopy copy,
         }
 
         return session;
+    }
+
+    /// <summary>The cluster has become a secondary. When it is primary again, its groups go on from the mirrored metadata.</summary>
+    public void EndAll()
+    {
+        lock (_gate)
+        {
+            _present?.End();
+            _present = null;
+        }
     }
 
     private Leadership Of(LedChannel led)

@@ -8,6 +8,7 @@ using Baton.Node.Access;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
 
 namespace Baton.Node.Groups;
@@ -50,7 +51,7 @@ internal static class GroupEndpoints
             || version >= FirstVersionThatComesAgain);
 
     /// <summary>What all these paths share: Kafka's body in, at the leader, Kafka's body out.</summary>
-    internal sealed class Calls(GroupCalls groups, GroupOffsets offsets, MetadataForwarder forwarder, Drain drain)
+    internal sealed class Calls(GroupCalls groups, GroupOffsets offsets, MetadataForwarder forwarder, MirrorRole role, Drain drain)
     {
         public GroupCalls Groups => groups;
 
@@ -74,8 +75,18 @@ internal static class GroupEndpoints
 
             return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(
                 ForwardedRequest.Of(context.Request, body),
-                async (led, _) => Results.Bytes(MessageCodec.WriteBody(api, await answer(led, request, ct)).ToArray()),
+                async (led, _) => CheckRole(request) is { } refusal
+                    ? throw refusal.ToException()
+                    : Results.Bytes(MessageCodec.WriteBody(api, await answer(led, request, ct)).ToArray()),
                 ct));
         }
+
+        // Members stay alive while writes are paused for a switchover, in case it is called off.
+        private ApiError? CheckRole(object? request) => request switch
+        {
+            OffsetFetchRequest or DescribeGroupsRequest or ListGroupsRequest => null,
+            HeartbeatRequest when role.Mirror is { HandingOverTo: not null } => null,
+            _ => role.CheckGroups(),
+        };
     }
 }

@@ -34,7 +34,7 @@ internal sealed class Fetch(FetchRequest request, Func<string, long, LedChannel?
             var isEnough = bytes >= Math.Max(1, request.MinBytes) || _parts.Any(p => p.Found.HasMore || p.Found.Error is not null);
             if (isEnough || left <= TimeSpan.Zero)
             {
-                return new FetchAnswer([.. _parts.Select(p => p.Found)], [.. _parts.SelectMany(p => p.Batches)]);
+                return new FetchAnswer(new FetchHead([.. _parts.Select(p => p.Found)]), [.. _parts.SelectMany(p => p.Batches)]);
             }
 
             using var over = CancellationTokenSource.CreateLinkedTokenSource(ct);

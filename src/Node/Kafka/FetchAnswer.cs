@@ -5,16 +5,16 @@ using Baton.Edge.Answers;
 
 namespace Baton.Node.Kafka;
 
-/// <summary>The answer to a <see cref="Fetch"/>: a length, as much JSON, and the batches of all channels behind it.</summary>
-internal sealed class FetchAnswer(IReadOnlyList<FetchedChannel> channels, IReadOnlyList<ReadOnlyMemory<byte>> pieces) : IResult
+/// <summary>The response to a consumer's or a secondary's fetch: a length, as much JSON, and the batches of all channels behind it.</summary>
+internal sealed class FetchAnswer(object json, IReadOnlyList<ReadOnlyMemory<byte>> pieces) : IResult
 {
     public async Task ExecuteAsync(HttpContext httpContext)
     {
-        var head = JsonSerializer.SerializeToUtf8Bytes(new FetchHead(channels), BatonJson.Options);
+        var head = JsonSerializer.SerializeToUtf8Bytes(json, BatonJson.Options);
         var length = new byte[sizeof(int)];
         BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
         httpContext.Response.ContentType = "application/octet-stream";
-        httpContext.Response.ContentLength = length.Length + head.Length + channels.Sum(c => c.Bytes);
+        httpContext.Response.ContentLength = length.Length + head.Length + pieces.Sum(p => (long)p.Length);
         var ct = httpContext.RequestAborted;
         await httpContext.Response.StartAsync(ct);
         await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], ct);

@@ -32,7 +32,9 @@ internal sealed class FetchedBatches(int maxBytes)
     {
         var payload = entry.Record.Payload;
         var isBatch = entry.Record.Type == WalRecordType.KafkaBatch;
-        if (isBatch || _run.Count == MaxRun)
+
+        // A batch cannot reach over a gap: it holds each offset as a 32-bit distance from its first.
+        if (isBatch || _run.Count == MaxRun || (_run.Count > 0 && entry.Lsn - _run[0].Offset > int.MaxValue))
         {
             EndRun();
         }

@@ -35,7 +35,18 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
     public void Begin(ReadableEnds ends) => (_ends, _lastShown, _lastCommitted) = (ends, ends.All, ends.Committed);
 
     /// <summary>The rules have applied a record, in the channel's turn.</summary>
-    public void Apply(long lsn, WalRecord record, ChannelMachine machine) => _ends.Apply(lsn, record, machine);
+    public void Apply(long lsn, WalRecord record, ChannelMachine machine)
+    {
+        _ends.Apply(lsn, record, machine);
+
+        // The last message may just have become void. The log is then searched for it, as after an opening.
+        if (record.Type == WalRecordType.Gap && _ends.All == 0)
+        {
+            Volatile.Write(ref _lastShown, 0);
+            Volatile.Write(ref _lastCommitted, 0);
+            (_foundAll, _foundCommitted) = (null, null);
+        }
+    }
 
     /// <summary>What <see cref="Applied"/> once was is durable.</summary>
     public void Durable((long All, long Committed) ends)
@@ -51,7 +62,7 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
         var (through, confirmed, first) = (writer.LastDurableLsn, led.ConfirmedLsn, writer.FirstWantedLsn);
         var all = await LastShownAsync(Isolation.All, first, through, through, ct);
         var committed = await LastShownAsync(Isolation.Committed, first, confirmed, through, ct);
-        if (from < first || from > through + 1)
+        if (from < first || (from > through + 1 && !led.WaitsAt(from)))
         {
             throw new ApiException(
                 ApiErrorCode.RangeNotSatisfiable,
@@ -111,6 +122,11 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
     /// <exception cref="ApiException">RangeNotSatisfiable behind the last message; NotLeader; Unavailable: it is done or not.</exception>
     public async Task<DeletedMessages> DeleteMessagesAsync(long beforeLsn, CancellationToken ct)
     {
+        if (led.CheckRole() is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
         var end = (await EndsAsync(ct)).EndLsn;
         if (beforeLsn > end)
         {
@@ -122,7 +138,10 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
         {
             // Carried through: what the storage has taken, this leader must know.
             await writer.GiveUpBelowAsync(beforeLsn == DeleteMessagesRequest.All ? end : beforeLsn, CancellationToken.None);
-            return new DeletedMessages(writer.FirstWantedLsn);
+            around.Mirror.News.Pulse();
+
+            // A switchover that began meanwhile may not have waited for it.
+            return led.CheckRole() is { } changed ? throw changed.ToException() : new DeletedMessages(writer.FirstWantedLsn);
         }
         catch (Exception e) when (e is WalFencedException or ObjectDisposedException)
         {

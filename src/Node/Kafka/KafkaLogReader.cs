@@ -66,6 +66,7 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
             {
                 _outcomes.Pass(entry.Record);
                 last = await IsShownAsync(entry, ct) ? entry.Lsn : last;
+                from = Math.Min(from, entry.FirstLsn);
             }
 
             to = from - 1;

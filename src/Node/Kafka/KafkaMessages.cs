@@ -66,7 +66,7 @@ internal static class KafkaMessages
     private static ReadMessage Whole(WalEntry entry) =>
         new(entry.Lsn, entry.Record.TimeTick, entry.Record.Type, null, null, entry.Record.Payload.ToArray(), Source: entry.Record.Source)
         {
-            Positions = entry.Record.Positions,
+            Positions = (int)entry.Record.Positions,
         };
 
     // What a producer says may be no time at all.

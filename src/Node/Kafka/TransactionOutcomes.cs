@@ -46,7 +46,8 @@ internal sealed class TransactionOutcomes(ReadLog log, long through)
     {
         var ends = record.Type == WalRecordType.AlterReplicateConfig
             ? ConfigurationRecord.EndsTransaction(record)(txnId)
-            : record.TxnId == txnId && record.Type is WalRecordType.TxnCommit or WalRecordType.TxnRollback or WalRecordType.TxnBegin;
+            : record.Type == WalRecordType.Gap
+                || (record.TxnId == txnId && record.Type is WalRecordType.TxnCommit or WalRecordType.TxnRollback or WalRecordType.TxnBegin);
         return ends ? record.Type == WalRecordType.TxnCommit : null;
     }
 

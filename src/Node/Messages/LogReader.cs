@@ -57,6 +57,13 @@ internal static class LogReader
                     continue;
                 }
 
+                if (entry.Record.Type == WalRecordType.Gap)
+                {
+                    open.Drop(_ => true);
+                    next = entry.Lsn + 1;
+                    continue;
+                }
+
                 var shown = read.Isolation == Isolation.All ? [Show(entry, null, read.ShowTokens)] : await CommittedAsync(log, entry, open, read.ShowTokens, ct);
                 if (shown is null || !answer.TryAdd(shown))
                 {
@@ -148,6 +155,7 @@ internal static class LogReader
     {
         WalRecordType.AlterReplicateConfig => ConfigurationRecord.EndsTransaction(record)(txnId),
         WalRecordType.TxnRollback => record.TxnId == txnId,
+        WalRecordType.Gap => true,
         _ => false,
     };
 

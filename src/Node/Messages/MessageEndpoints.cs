@@ -18,7 +18,7 @@ internal static class MessageEndpoints
         routes.MapPost("/channels/{channel}/messages", AppendAsync).Takes(Caller.Client);
         routes.MapGet("/channels/{channel}/messages", ReadAsync)
             .Takes(Caller.Client)
-            .TakesQuery("from", "max", "waitMs", "isolation", "local");
+            .TakesQuery("from", "max", "waitMs", "isolation", "local", "salvage");
     }
 
     private static async Task<IResult> AppendAsync(string channel, HttpRequest request, ChannelTable channels, PartitionForwarder partitions, Drain drain)
@@ -55,6 +55,7 @@ internal static class MessageEndpoints
             _ => throw new ApiException(ApiErrorCode.InvalidArgument, "isolation must be committed or all"),
         };
 
+        var salvage = QueryFlag.Read(query, "salvage");
         var own = LocalReads.Asked(query) && channels.Find(channel) is null ? replicas.Find(channel) : null;
         using var place = wait > TimeSpan.Zero ? readers.Enter() : null;
 
@@ -62,7 +63,7 @@ internal static class MessageEndpoints
         return await drain.AnswerAsync(context, async ct =>
         {
             var answer = own is null
-                ? await channels.Led(channel).ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, ct)
+                ? await channels.Led(channel).ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
                 : await own.ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, ct);
             return Results.Json(answer, BatonJson.Options);
         });

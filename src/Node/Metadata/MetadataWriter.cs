@@ -1,8 +1,10 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Node.Mirror;
 using Baton.Node.Replication;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -15,6 +17,7 @@ internal sealed class MetadataWriter(
     TopicInitializer initializer,
     LeaderHints hints,
     SecondaryTopicGuard secondary,
+    MirrorRole role,
     MetadataMetrics metrics,
     IOptions<MetadataSettings> settings,
     IOptions<NodeSettings> node)
@@ -32,6 +35,8 @@ internal sealed class MetadataWriter(
 
         var deleted = whole.OfType<DeleteTopic>().Select(c => copy.State.Topics.GetValueOrDefault(c.Name ?? "")).OfType<TopicState>();
         await secondary.CheckDeleteAsync([.. deleted], ct);
+        var awaitedBy = role.Mirror is { MaxLagMs: 0 } mirror
+            && whole.Any(c => !c.IsInternal && MirrorAccess.ChangesMirrored(c, copy.State, mirror.Topics!)) ? mirror : null;
         var written = await led.CommandAsync(whole, producer);
         metrics.Written(whole.Count);
         if (settings.Value.Commit == MetadataCommit.Quorum)
@@ -42,6 +47,11 @@ internal sealed class MetadataWriter(
         if (toPlace.Count > 0)
         {
             await initializer.InitializeAsync(led, toPlace, TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), ct);
+        }
+
+        if (awaitedBy is not null)
+        {
+            await led.Secondaries.ConfirmAsync(written.LastLsn, awaitedBy);
         }
 
         return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, led.Term, node.Value.Id, MetadataViews.Created(copy.State, whole, written.FirstLsn, written.LastLsn));

@@ -8,6 +8,7 @@ using Baton.Core.Time;
 using Baton.Edge.Producers;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Node.Mirror;
 using Baton.Node.Replication;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -31,6 +32,7 @@ internal sealed class PartitionForwarder(
     PeerReports reports,
     EarlyBeat early,
     HeardStanding heard,
+    MirrorRole role,
     IOptions<NodeSettings> node,
     IOptions<ClusterSettings> cluster,
     IOptions<MetadataSettings> settings,
@@ -156,8 +158,13 @@ internal sealed class PartitionForwarder(
             throw new ApiException(ApiErrorCode.NotFound, $"there is no channel {channel}: topic {topic} was deleted; create it again by a CreateTopic command, which answers the channels of its partitions");
         }
 
+        if (role.CheckCommands([new CreateTopic(topic)], copy.State) is { } elsewhere)
+        {
+            throw elsewhere.ToException();
+        }
+
         // A channel that no configuration names takes no appends there.
-        if (heard.Now is { Replicates: true })
+        if (heard.Now is { Replicates: true } && role.Mirror is null)
         {
             throw new ApiException(
                 ApiErrorCode.NotFound, $"there is no channel {channel}, and while clusters replicate no append creates topic {topic}: create it on every cluster, then send a configuration that names its channels");

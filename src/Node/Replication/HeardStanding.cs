@@ -11,6 +11,9 @@ internal sealed class HeardStanding
     /// <summary>What was heard last; null before the first answer that said it.</summary>
     public ReplicateStanding? Now => Volatile.Read(ref _now);
 
+    /// <summary>Whether the control plane has responded to this node at all.</summary>
+    public bool HasJoined { get; private set; }
+
     /// <summary>Completes when something else is heard than at the call. Take it before reading <see cref="Now"/>.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 
@@ -22,6 +25,8 @@ internal sealed class HeardStanding
             Volatile.Write(ref _now, standing);
             Interlocked.Exchange(ref _changed, New()).SetResult();
         }
+
+        HasJoined = true;
     }
 
     private static TaskCompletionSource New() => new(TaskCreationOptions.RunContinuationsAsynchronously);

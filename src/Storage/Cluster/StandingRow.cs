@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Azure.Data.Tables;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Storage.Tables;
 
@@ -14,7 +15,10 @@ public static class StandingRow
     /// <summary>The partition.</summary>
     public const string Partition = "meta";
 
-    private static readonly string[] Columns = ["Version", "Replicates", "Superseded"];
+    /// <summary>The column with the <see cref="MirrorStanding"/>. It holds the other clusters' tokens.</summary>
+    public const string MirrorColumn = "Mirror";
+
+    private static readonly string[] Columns = ["Version", "Replicates", "Superseded", MirrorColumn];
 
     /// <summary>How the cluster replicates.</summary>
     public static async Task<ReplicateStanding> ReadAsync(TableClient table, string clusterId, CancellationToken cancellationToken)
@@ -24,6 +28,9 @@ public static class StandingRow
         return row.HasValue
             ? new ReplicateStanding(
                 row.Value!.GetInt64("Version")!.Value, row.Value!.GetBoolean("Replicates") ?? false, SupersededOf(row.Value!))
+            {
+                Mirror = MirrorOf(row.Value!),
+            }
             : new ReplicateStanding(0, Replicates: false);
     }
 
@@ -34,6 +41,13 @@ public static class StandingRow
         ArgumentNullException.ThrowIfNull(table);
         var row = await table.GetEntityIfExistsAsync<TableEntity>(Partition, clusterId, null, cancellationToken).ConfigureAwait(false);
         return row.HasValue ? LargeValue.Read<ReplicateConfigurationMeta>(row.Value!)?.Configuration : null;
+    }
+
+    /// <summary>The role of the cluster's topics; null where they were never mirrored.</summary>
+    public static MirrorStanding? MirrorOf(TableEntity row)
+    {
+        ArgumentNullException.ThrowIfNull(row);
+        return row.GetString(MirrorColumn) is { } text ? JsonSerializer.Deserialize<MirrorStanding>(text, BatonJson.Options) : null;
     }
 
     /// <summary>Which cluster was promoted in this one's place; null where none was.</summary>

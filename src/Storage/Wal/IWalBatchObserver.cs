@@ -7,7 +7,7 @@ public interface IWalBatchObserver
     /// <param name="firstLsn">LSN of its first record.</param>
     /// <param name="count">How many LSNs its records take.</param>
     /// <param name="batch">The batch as it stands in the segment; valid during this call only.</param>
-    public void Writing(long firstLsn, int count, ReadOnlyMemory<byte> batch);
+    public void Writing(long firstLsn, long count, ReadOnlyMemory<byte> batch);
 
     /// <summary>The storage has everything through <paramref name="lastLsn"/>.</summary>
     public void Durable(long lastLsn);

@@ -33,7 +33,7 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
 
     /// <summary>Queues records as one unit. <paramref name="start"/>: nobody takes, and the caller must see to it that somebody does.</summary>
     /// <exception cref="WalOverloadedException">Too much is waiting.</exception>
-    public WalAppend Append(IReadOnlyList<WalRecord> records, int positions, int sizeBytes, out bool start)
+    public WalAppend Append(IReadOnlyList<WalRecord> records, long positions, int sizeBytes, out bool start)
     {
         lock (_gate)
         {

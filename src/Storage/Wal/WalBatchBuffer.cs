@@ -19,7 +19,7 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
     public int Count { get; private set; }
 
     /// <summary>LSNs that they take.</summary>
-    public int Positions { get; private set; }
+    public long Positions { get; private set; }
 
     /// <summary>The oldest version of segments that may hold it.</summary>
     public ushort FormatVersion { get; private set; }
@@ -36,7 +36,7 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
     /// <summary>Encodes <paramref name="records"/> into it, all or none.</summary>
     /// <param name="records">The records.</param>
     /// <param name="positions">LSNs that they take.</param>
-    public void Add(IReadOnlyList<WalRecord> records, int positions)
+    public void Add(IReadOnlyList<WalRecord> records, long positions)
     {
         var before = LengthBytes;
         var whole = false;
@@ -45,10 +45,7 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
             for (var i = 0; i < records.Count; i++)
             {
                 WalBatchCodec.AppendRecord(this, records[i]);
-                if (records[i].Type == WalRecordType.KafkaBatch)
-                {
-                    FormatVersion = WalSegmentHeader.KafkaVersion;
-                }
+                FormatVersion = Math.Max(FormatVersion, VersionFor(records[i]));
             }
 
             whole = true;
@@ -94,6 +91,14 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
         Reserve(sizeHint);
         return _bytes.AsSpan(LengthBytes);
     }
+
+    // 0 stands for the first version, as in the manifest.
+    private static ushort VersionFor(WalRecord record) => record switch
+    {
+        { Type: WalRecordType.Gap } or { IsInert: true } => WalSegmentHeader.MirrorVersion,
+        { Type: WalRecordType.KafkaBatch } => WalSegmentHeader.KafkaVersion,
+        _ => 0,
+    };
 
     private void Reserve(int bytes)
     {

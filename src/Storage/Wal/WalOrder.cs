@@ -48,7 +48,9 @@ internal sealed class WalOrder(WalManifest manifest)
         foreach (var (lsn, record) in scanned.Batch?.Entries ?? [])
         {
             var tick = record.TimeTick;
-            if (tick <= _lastTick && wrong is null)
+
+            // Behind a gap the ticks are those of the new primary, whatever a void tail before it had.
+            if (tick <= _lastTick && record.Type != Core.Wal.WalRecordType.Gap && wrong is null)
             {
                 var damage = new WalDamage(
                     WalDamageKind.TimeTick, manifest.Channel, scanned.Segment.BlobName(manifest.Channel), scanned.Offset, null, null, $"LSN {lsn} has time tick {tick}, which is not above {_lastTick} before it");

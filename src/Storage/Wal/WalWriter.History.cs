@@ -20,6 +20,9 @@ public sealed partial class WalWriter
     /// <summary>The first LSN that is retained and was not given up: where the channel begins for its clients.</summary>
     public long FirstWantedLsn => Math.Max(_held.Manifest.FirstLsn, _held.Manifest.WantedFromLsn);
 
+    /// <summary>The first LSN that was not given up, retained or not.</summary>
+    public long WantedFromLsn => Math.Max(1, _held.Manifest.WantedFromLsn);
+
     /// <summary>
     /// Gives up the records below <paramref name="lsn"/>, for every later holder too, by one change of the manifest. They stay in the log
     /// for those who need them, until a trim finds that nobody does.
@@ -27,13 +30,20 @@ public sealed partial class WalWriter
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: it is done or not, and doing it again is right.</exception>
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
-    public async Task GiveUpBelowAsync(long lsn, CancellationToken cancellationToken)
+    public Task GiveUpBelowAsync(long lsn, CancellationToken cancellationToken) => WantFromAsync(lsn, mayGoBack: false, cancellationToken);
+
+    /// <summary>As <see cref="GiveUpBelowAsync"/>, but also backwards: a mirrored log begins where its source does.</summary>
+    public Task BeginAtAsync(long lsn, CancellationToken cancellationToken) => WantFromAsync(lsn, mayGoBack: true, cancellationToken);
+
+    private async Task WantFromAsync(long lsn, bool mayGoBack, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(lsn, LastDurableLsn + 1);
         _queue.ThrowIfClosed();
         await _listed.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-        var change = await _fence.ChangeAsync(_held, m => m.WantedFromLsn >= lsn ? m : m with { WantedFromLsn = lsn }, cancellationToken)
-            .ConfigureAwait(false);
+        var change = await _fence.ChangeAsync(
+            _held,
+            m => m.WantedFromLsn == lsn || (m.WantedFromLsn > lsn && !mayGoBack) ? m : m with { WantedFromLsn = lsn },
+            cancellationToken).ConfigureAwait(false);
         Hold(change.Now);
     }
 

@@ -111,7 +111,7 @@ public sealed partial class WalWriter : IAsyncDisposable
             throw new ArgumentException("An append has at least one record.", nameof(records));
         }
 
-        var (size, positions) = (0L, 0);
+        var (size, positions) = (0L, 0L);
         for (var i = 0; i < records.Count; i++)
         {
             positions += records[i].Positions;

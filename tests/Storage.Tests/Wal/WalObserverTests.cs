@@ -94,7 +94,7 @@ public sealed class WalObserverTests
 
         public IReadOnlyList<byte> Bytes => _bytes;
 
-        public void Writing(long firstLsn, int count, ReadOnlyMemory<byte> batch)
+        public void Writing(long firstLsn, long count, ReadOnlyMemory<byte> batch)
         {
             _bytes.AddRange(batch.Span);
             Add($"writing {firstLsn} x{count}");

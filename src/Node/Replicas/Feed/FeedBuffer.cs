@@ -47,7 +47,7 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
     public void Add(byte[] batch)
     {
         var first = BinaryPrimitives.ReadInt64LittleEndian(batch.AsSpan(WalBatchCodec.PrefixSizeBytes));
-        var count = BinaryPrimitives.ReadUInt32LittleEndian(batch.AsSpan(WalBatchCodec.PrefixSizeBytes + sizeof(long)));
+        var count = WalBatchCodec.PositionsOf(batch);
         lock (_gate)
         {
             if (first < 1 || count < 1 || first > long.MaxValue - count || (_lastLsn > 0 && first != _lastLsn + 1))

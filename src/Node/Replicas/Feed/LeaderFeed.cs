@@ -114,7 +114,7 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
     }
 
     /// <inheritdoc/>
-    public void Writing(long firstLsn, int count, ReadOnlyMemory<byte> batch)
+    public void Writing(long firstLsn, long count, ReadOnlyMemory<byte> batch)
     {
         lock (_gate)
         {

@@ -1,0 +1,25 @@
+using System.Text.Json.Serialization;
+using Baton.Core.Mirror;
+
+namespace Baton.Core.Metadata;
+
+/// <summary>Replaces the <see cref="MirrorState"/>.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record SetMirrorState([property: JsonRequired] MirrorState State) : MetadataCommand;
+
+/// <summary>Creates the copy of a primary's topic. An existing topic of the name becomes the copy, and keeps its channels.</summary>
+/// <param name="Topic">The topic as the primary has it. The copy gets its generation, and so its channel names, where those are free.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record MirrorTopic([property: JsonRequired] PortableTopic Topic) : MetadataCommand;
+
+/// <summary>Deletes a topic but keeps its channels, as a <see cref="RetiredTopic"/>.</summary>
+/// <param name="Name">The topic.</param>
+/// <param name="TopicId">Only if this is its id.</param>
+/// <param name="MirrorVersion">Only while the topics are copies, at this <see cref="MirrorState.Version"/>.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record RetireTopic([property: JsonRequired] string Name, [property: JsonRequired] long TopicId, long? MirrorVersion = null)
+    : MetadataCommand;
+
+/// <summary>Gives up the channels of a <see cref="RetiredTopic"/>.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record DropRetiredTopic([property: JsonRequired] long TopicId) : MetadataCommand;

@@ -1,0 +1,29 @@
+namespace Baton.Core.Mirror;
+
+/// <summary>Where a partition's log ends, and by which epochs it got there: enough to tell how far two logs are the same.</summary>
+/// <param name="Lsn">Its last LSN; 0 where it is empty.</param>
+/// <param name="TimeTick">The time tick of that record; 0 where there is none to compare.</param>
+/// <param name="Epochs">Its epochs, oldest first.</param>
+public sealed record LogEnd(long Lsn, long TimeTick, IReadOnlyList<EpochStart> Epochs)
+{
+    /// <summary>The epoch of the last record.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public long Epoch => Epochs.Count == 0 ? 0 : Epochs[^1].Epoch;
+
+    /// <summary>The last LSN through which this log and <paramref name="other"/> hold the same records.</summary>
+    public long CommonLsn(LogEnd other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        var shared = SharedEpochs(other);
+        return Math.Min(EndOfEpoch(shared), other.EndOfEpoch(shared));
+    }
+
+    /// <summary>How many epochs begin alike in both logs.</summary>
+    internal int SharedEpochs(LogEnd other) => Epochs.Zip(other.Epochs).TakeWhile(pair => pair.First == pair.Second).Count();
+
+    /// <summary>The LSNs behind <paramref name="lsn"/> that are no gap between epochs.</summary>
+    public long PositionsAfter(long lsn) =>
+        Math.Max(0, Lsn - lsn) - Epochs.Where(e => e.Lsn > lsn).Sum(e => e.Lsn - Math.Max(lsn, e.PreviousLsn));
+
+    private long EndOfEpoch(int index) => index < Epochs.Count ? Epochs[index].PreviousLsn : Lsn;
+}

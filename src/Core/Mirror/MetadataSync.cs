@@ -1,0 +1,118 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>
+/// The commands that make a secondary's metadata say what the primary's says. They are worked out from the two states, so they may be
+/// written in several batches: after a crash between two, a complete <see cref="PortableMetadata"/> gives the rest.
+/// <para>
+/// Removals come first, while the old mirror state still tells whether a topic was deleted at the primary or never got there. The new state
+/// comes next, so that no partition is filled before the epoch is durable.
+/// </para>
+/// </summary>
+/// <param name="own">The secondary's metadata.</param>
+/// <param name="primary">What the primary has sent.</param>
+/// <param name="clusterId">The secondary.</param>
+public sealed class MetadataSync(MetadataState own, PortableMetadata primary, string clusterId)
+{
+    private readonly Dictionary<string, PortableTopic> _topics = primary.Topics.ToDictionary(t => t.Name, StringComparer.Ordinal);
+
+    /// <summary>Topics of the secondary that another topic of the same name replaces. One that has no record yet can become the copy.</summary>
+    public IEnumerable<TopicState> Namesakes => Candidates.Where(t => !WasFollowing(t)
+        && _topics.TryGetValue(t.Name, out var theirs) && theirs.Origin != t.OriginIn(clusterId) && t.PartitionCount <= theirs.Partitions);
+
+    private IEnumerable<TopicState> Candidates => primary.IsComplete
+        ? own.Topics.Values.Where(t => _topics.ContainsKey(t.Name) || primary.State.Topics.Matches(t))
+        : _topics.Keys.Concat(primary.DeletedTopics).Select(own.Topics.GetValueOrDefault).OfType<TopicState>();
+
+    /// <summary>The commands, in order.</summary>
+    /// <param name="source">The primary's id.</param>
+    /// <param name="version">The secondary's configuration version.</param>
+    /// <param name="empty">Names of those <see cref="Namesakes"/> whose partitions have no record.</param>
+    public IReadOnlyList<MetadataCommand> Commands(string source, long version, IReadOnlySet<string> empty)
+    {
+        ArgumentNullException.ThrowIfNull(empty);
+        var (commands, state) = (new List<MetadataCommand>(), own);
+        foreach (var topic in Candidates.Where(t => !empty.Contains(t.Name) && !CanContinue(t)))
+        {
+            Add(WasFollowing(topic) ? new DeleteTopic(topic.Name, topic.TopicId) : new RetireTopic(topic.Name, topic.TopicId));
+        }
+
+        if (primary.State.FollowedBy(own.Mirror, source, version) is var mirror && mirror != own.Mirror)
+        {
+            Add(new SetMirrorState(mirror));
+        }
+
+        foreach (var topic in primary.Topics.Where(t => !IsSame(state.Topics.GetValueOrDefault(t.Name), t)))
+        {
+            Add(new MirrorTopic(topic));
+        }
+
+        commands.AddRange(primary.Groups.SelectMany(g => Updates(state, g)));
+        commands.AddRange(GoneGroups().SelectMany(id => Removals(state, id)));
+        return commands;
+
+        void Add(MetadataCommand command)
+        {
+            commands.Add(command);
+            state = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, command);
+        }
+    }
+
+    // A topic cannot lose partitions, so one that grew only on the old primary is replaced too.
+    private bool CanContinue(TopicState topic) =>
+        _topics.TryGetValue(topic.Name, out var theirs) && theirs.Origin == topic.OriginIn(clusterId) && topic.PartitionCount <= theirs.Partitions;
+
+    // Within one epoch nothing is lost between the clusters: what the primary lacks was deleted there.
+    private bool WasFollowing(TopicState topic) => own.Mirror is { } mirror
+        && (mirror.Lineage, mirror.Epoch) == (primary.State.Lineage, primary.State.Epoch)
+        && mirror.Topics.Matches(topic);
+
+    private bool IsSame(TopicState? topic, PortableTopic theirs) => topic is not null
+        && (topic.OriginIn(clusterId), topic.PartitionCount, topic.Config.Count) == (theirs.Origin, theirs.Partitions, theirs.Config.Count)
+        && theirs.Config.All(entry => topic.Config.Contains(entry));
+
+    private IEnumerable<string> GoneGroups() => primary.IsComplete
+        ? own.Groups.Keys.Except(primary.Groups.Select(g => g.GroupId), StringComparer.Ordinal)
+        : primary.DeletedGroups.Where(own.Groups.ContainsKey);
+
+    private IEnumerable<MetadataCommand> Updates(MetadataState state, PortableGroup theirs)
+    {
+        var group = state.Groups.GetValueOrDefault(theirs.GroupId);
+        if (theirs is { Name: { } name, Membership: { } membership } && (group?.Name != name || Json(group.Membership) != Json(membership)))
+        {
+            yield return new SetGroupMembership(theirs.GroupId, name, membership);
+        }
+        else if (group is null)
+        {
+            yield return new CreateConsumerGroup(theirs.GroupId, theirs.Protocol);
+        }
+
+        var offsets = group is null ? [] : PortableMetadata.OffsetsOf(group, state, primary.State.Topics);
+        var onlyHere = offsets.ExceptBy(theirs.Offsets.Select(o => (o.Topic, o.Partition)), o => (o.Topic, o.Partition));
+        foreach (var offset in theirs.Offsets.Concat(onlyHere.Select(Cleared)).Except(offsets))
+        {
+            yield return new CommitOffset(theirs.GroupId, offset.Topic, offset.Partition, offset.Offset, offset.Note);
+        }
+    }
+
+    // A group that has offsets on topics which are not mirrored keeps those.
+    private IEnumerable<MetadataCommand> Removals(MetadataState state, string groupId)
+    {
+        var group = state.Groups[groupId];
+        if (group.Offsets.Keys.Any(t => !primary.State.Topics.Matches(state.Topics[t])))
+        {
+            return Updates(state, new PortableGroup(groupId, null, null, null, []));
+        }
+
+        return group.Members.IsEmpty
+            ? [new DeleteConsumerGroup(groupId)]
+            : [new UpdateConsumerGroup(groupId, GroupState.Empty, Members: []), new DeleteConsumerGroup(groupId)];
+    }
+
+    private static PortableOffset Cleared(PortableOffset offset) => offset with { Offset = 0, Note = null };
+
+    private static string Json(Groups.GroupMembership? membership) => JsonSerializer.Serialize(membership, BatonJson.Options);
+}

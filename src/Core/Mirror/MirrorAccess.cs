@@ -1,0 +1,73 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Replication;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>Who may change mirrored topics and consumer groups on a cluster.</summary>
+public static class MirrorAccess
+{
+    /// <summary>
+    /// Null where clients may write. Unavailable means that the role is changing and the write should be retried here. A replicate
+    /// violation names the primary to go to.
+    /// </summary>
+    /// <param name="standing">What the node has heard of the configuration.</param>
+    /// <param name="state">What it has of the metadata.</param>
+    public static ApiError? CheckWrite(ReplicateStanding standing, MirrorState? state)
+    {
+        ArgumentNullException.ThrowIfNull(standing);
+        if (standing.Superseded is { RefusesWrites: true } superseded)
+        {
+            return ReplicateAdmission.Refusal(superseded) with { Primary = superseded.By };
+        }
+
+        if (standing.Mirror is { Source: { } primary })
+        {
+            return ToPrimary(primary, "is the primary");
+        }
+
+        if (standing.Mirror is { HandingOverTo: { } successor })
+        {
+            return new ApiError(ApiErrorCode.Unavailable, $"Writes are paused for a switchover to cluster {successor}.");
+        }
+
+        return standing.Mirror is { IsRedacted: false } mirror && state?.IsCopy != true && (state?.Version ?? 0) == mirror.PrimarySince
+            ? null
+            : Changing;
+    }
+
+    /// <summary>The error while a node does not know the role of its cluster.</summary>
+    public static ApiError Changing { get; } =
+        new(ApiErrorCode.Unavailable, "The role of this cluster's topics is changing, or this node has not read it yet.");
+
+    /// <summary>The error that sends a client to <paramref name="primary"/>.</summary>
+    public static ApiError ToPrimary(string primary, string why) =>
+        ApiError.ReplicateViolation($"Cluster {primary} {why}: topics and consumer groups are changed there.") with { Primary = primary };
+
+    /// <summary>Whether <paramref name="command"/> changes something that is mirrored under <paramref name="topics"/>.</summary>
+    public static bool ChangesMirrored(MetadataCommand command, MetadataState state, TopicFilter topics)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(topics);
+        return command switch
+        {
+            CreateTopic c => topics.Matches(c.Config is null ? c.Name : KafkaNames.Of(c.Name, c.Config)),
+            GrowTopic c => IsMirrored(c.Name),
+            DeleteTopic c => IsMirrored(c.Name),
+            UpdateTopicConfig c => IsMirrored(c.Name),
+            CommitOffset c => IsMirrored(c.Topic),
+            CreateConsumerGroup or UpdateConsumerGroup or DeleteConsumerGroup or SetGroupMembership => true,
+            _ => false,
+        };
+
+        // A topic that is not here may be on its way from the primary.
+        bool IsMirrored(string name) => state.Topics.TryGetValue(name, out var topic) ? topics.Matches(topic) : topics.Matches(name);
+    }
+
+    /// <summary>The epoch in which the partitions of <paramref name="topic"/> are written.</summary>
+    public static long EpochOf(TopicState topic, MirrorState? state)
+    {
+        ArgumentNullException.ThrowIfNull(topic);
+        return (state?.Epoch ?? 0) - topic.BaseEpoch;
+    }
+}

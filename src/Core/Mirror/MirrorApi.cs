@@ -1,0 +1,107 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>
+/// <c>POST /mirror/fetch</c>: one node of a secondary asks one node of the primary for all partitions between the two. The request says
+/// where each log ends, so it is the acknowledgement too, and neither side keeps a session. The response is the length of a JSON
+/// <see cref="MirrorFetchHead"/>, that JSON, and the batches of all its parts.
+/// </summary>
+/// <param name="ClusterId">The secondary.</param>
+/// <param name="Epoch">The epoch that its metadata has. It gets no records before that is the primary's.</param>
+/// <param name="Topics">The partitions.</param>
+/// <param name="WaitMs">How long to wait while there is nothing new.</param>
+public sealed record MirrorFetchRequest(string ClusterId, long Epoch, IReadOnlyList<TopicPositions> Topics, int WaitMs = 0) : IRequestBody;
+
+/// <summary><c>POST /mirror/compare</c>: asks how far the logs of another cluster are the same as these. It changes nothing.</summary>
+public sealed record MirrorCompareRequest(IReadOnlyList<TopicPositions> Topics) : IRequestBody;
+
+/// <summary>The response to it.</summary>
+/// <param name="CommonLsns">For each partition in order: 0 where that cluster lacks it, null where the node does not lead it.</param>
+public sealed record MirrorCompareResponse(IReadOnlyList<long?> CommonLsns);
+
+/// <summary>Partitions of one topic.</summary>
+public sealed record TopicPositions(string Name, TopicOrigin Origin, IReadOnlyList<PartitionPosition> Partitions);
+
+/// <summary>Where a partition is at the cluster that asks.</summary>
+/// <param name="Partition">Its number.</param>
+/// <param name="End">The end of its log, including what is being written.</param>
+/// <param name="DurableLsn">How far the log is durable.</param>
+/// <param name="StartLsn">Where it begins for readers.</param>
+public sealed record PartitionPosition(int Partition, LogEnd End, long DurableLsn, long StartLsn);
+
+/// <summary>The partitions about which there is something to say. All others are equal on both clusters.</summary>
+public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts);
+
+/// <summary>What a fetch has for one partition.</summary>
+/// <param name="Index">Its place among all partitions of the request.</param>
+/// <param name="Outcome">What came of it.</param>
+/// <param name="StartLsn">Where the partition begins for readers at the primary.</param>
+/// <param name="Bytes">The size of its batches.</param>
+/// <param name="Behind">How many LSNs the primary has behind those.</param>
+public sealed record MirrorPart(int Index, MirrorOutcome Outcome, long StartLsn = 0, int Bytes = 0, long Behind = 0);
+
+/// <summary>What came of fetching one partition.</summary>
+public enum MirrorOutcome
+{
+    /// <summary>The batches continue the log.</summary>
+    Shipped,
+
+    /// <summary>The node does not lead it, does not know it yet, or cannot read it now.</summary>
+    Retry,
+
+    /// <summary>See <see cref="ShipmentStep.Diverged"/>.</summary>
+    Diverged,
+}
+
+/// <summary><c>POST /mirror/metadata</c>: the metadata leader of a secondary asks that of the primary for <see cref="PortableMetadata"/>.</summary>
+/// <param name="ClusterId">The secondary.</param>
+/// <param name="Topics">Its filter, which must be the primary's.</param>
+/// <param name="SinceLsn">The <see cref="PortableMetadata.Lsn"/> that it has made durable; 0 asks for everything.</param>
+/// <param name="WaitMs">How long to wait while there is nothing new.</param>
+public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics, long SinceLsn, int WaitMs = 0) : IRequestBody;
+
+/// <summary>Has the primary create a topic that a Kafka client has asked a secondary for, with the primary's defaults.</summary>
+/// <param name="Name">What Kafka clients call it.</param>
+public sealed record WantedTopicRequest(string Name) : IRequestBody;
+
+/// <summary><c>GET /mirror/salvage</c>: what only this cluster has of the partitions that one node leads.</summary>
+/// <param name="Checked">The channels that the node has looked at.</param>
+/// <param name="Channels">Those of them that have such records, or may have.</param>
+public sealed record NodeSalvage(IReadOnlyList<string> Checked, IReadOnlyList<ChannelSalvage> Channels);
+
+/// <summary><c>GET /mirror/route</c>: who leads what, by topic, since channel names may differ between clusters.</summary>
+/// <param name="Nodes">The live nodes.</param>
+/// <param name="MetadataLeader">An index into <paramref name="Nodes"/>, or −1.</param>
+/// <param name="Topics">For each topic and partition the index of its leader, or −1.</param>
+public sealed record MirrorRoute(IReadOnlyList<Uri> Nodes, int MetadataLeader, IReadOnlyDictionary<string, IReadOnlyList<int>> Topics)
+{
+    /// <summary>The node at <paramref name="index"/>, or null.</summary>
+    public Uri? NodeAt(int index) => Nodes.ElementAtOrDefault(index);
+
+    /// <summary>The leader of a partition, or null.</summary>
+    public Uri? LeaderOf(string topic, int partition) =>
+        Topics.TryGetValue(topic, out var leaders) && partition < leaders.Count ? NodeAt(leaders[partition]) : null;
+}
+
+/// <summary><c>GET /metadata/role</c> and <c>GET /mirror/role</c>: where Kafka clients belong, as one node knows it.</summary>
+/// <param name="ClusterId">The node's cluster.</param>
+/// <param name="KafkaClusterId">The cluster id for Kafka clients.</param>
+/// <param name="BrokerId">The cluster's broker id.</param>
+/// <param name="Primary">The cluster that takes writes.</param>
+/// <param name="Brokers">The other clusters that have a Kafka address.</param>
+public sealed record MirrorRoleView(string ClusterId, string KafkaClusterId, int BrokerId, string Primary, IReadOnlyList<MirrorBroker> Brokers)
+{
+    /// <summary>The mirrored topics; null where none are.</summary>
+    public TopicFilter? Topics { get; init; }
+
+    /// <summary>The primary was promoted in this cluster's place, so reads here would show a tail that the primary lacks.</summary>
+    public bool IsSuperseded { get; init; }
+
+    /// <summary>See <see cref="MirrorStanding.PromotedFrom"/>.</summary>
+    public string? PromotedFrom { get; init; }
+}
+
+/// <summary>Another cluster as a Kafka broker.</summary>
+public sealed record MirrorBroker(string ClusterId, int BrokerId, KafkaAddress Address);

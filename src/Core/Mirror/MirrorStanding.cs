@@ -1,0 +1,98 @@
+using System.Text.Json.Serialization;
+using Baton.Core.Replication;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>Another cluster of the configuration.</summary>
+/// <param name="ClusterId">Its id.</param>
+/// <param name="Uri">Its control plane.</param>
+/// <param name="Token">Its replication secret.</param>
+/// <param name="Kafka">Its Kafka listener.</param>
+public sealed record MirrorPeer(string ClusterId, string Uri, string? Token, string? Kafka);
+
+/// <summary>
+/// The role of a cluster's topics. It is stored beside the replicate configuration and changes in the same conditional write, whatever the
+/// number of partitions. Nodes read it with every heartbeat. A cluster has none until a configuration first names topics.
+/// </summary>
+/// <param name="Topics">
+/// The mirrored topics. It stays when the cluster stands alone again, since their epochs go on; null under a configuration that lists
+/// partitions in <c>pchannels</c>.
+/// </param>
+/// <param name="Source">The primary, where this cluster is a secondary.</param>
+/// <param name="Peers">The other clusters.</param>
+public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOnlyList<MirrorPeer> Peers)
+{
+    /// <summary>See <see cref="ReplicateConfiguration.MaxLagMs"/>.</summary>
+    public long? MaxLagMs { get; init; }
+
+    /// <summary>The configuration version at which the cluster last stopped being a secondary; 0 where it never was one.</summary>
+    public long PrimarySince { get; init; }
+
+    /// <summary>That was by a switchover, so the cluster has everything that its source had, and the epoch goes on.</summary>
+    public bool TookOver { get; init; }
+
+    /// <summary>The primary that this cluster replaced by force, until it is a secondary again.</summary>
+    public string? PromotedFrom { get; init; }
+
+    /// <summary>The secondary that is about to take over. Writes wait meanwhile.</summary>
+    public string? HandingOverTo { get; init; }
+
+    /// <summary>The operation that has paused the writes, and alone may resume them.</summary>
+    public string? HandoverId { get; init; }
+
+    /// <summary>It came over HTTP, without tokens, and may be older than the node's join. A node waits for the one in the table.</summary>
+    public bool IsRedacted { get; init; }
+
+    /// <summary>The secondaries, where this cluster is their primary.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<MirrorPeer> Secondaries => Source is null ? Peers : [];
+
+    /// <summary>The standing once <paramref name="after"/> replaces <paramref name="before"/>.</summary>
+    /// <param name="standing">The standing under <paramref name="before"/>.</param>
+    /// <param name="before">The configuration that was in force.</param>
+    /// <param name="after">The next one, with its version.</param>
+    /// <param name="clusterId">This cluster.</param>
+    public static MirrorStanding? After(MirrorStanding? standing, ReplicateConfiguration? before, ReplicateConfigurationMeta after, string clusterId)
+    {
+        ArgumentNullException.ThrowIfNull(after);
+        var configuration = after.Configuration;
+        if (ReplicateEquality.Same(before, configuration) || (standing is null && configuration?.Topics is null))
+        {
+            return standing;
+        }
+
+        var replicates = ReplicateAdmission.Replicates(configuration, clusterId);
+        var mirrors = replicates && configuration!.Topics is not null;
+        var source = ReplicateRoles.SourceOf(configuration, clusterId);
+        var left = source is null ? ReplicateRoles.SourceOf(before, clusterId) : null;
+        var peers = mirrors ? configuration!.Clusters!.Where(c => c!.ClusterId != clusterId) : [];
+        return new MirrorStanding(
+            replicates ? configuration!.Topics : configuration?.Topics ?? standing?.Topics,
+            mirrors ? source : null,
+            [.. peers.Select(c => new MirrorPeer(c!.ClusterId!, c.Uri!, c.Token, c.Kafka))])
+        {
+            MaxLagMs = mirrors ? configuration!.MaxLagMs : null,
+            PrimarySince = left is null ? standing?.PrimarySince ?? 0 : after.Version,
+            TookOver = left is null
+                ? standing?.TookOver == true
+                : !after.ForceUpdated && mirrors && MirrorConfiguration.SuccessorIn(before, configuration!, left) == clusterId,
+            PromotedFrom = source is not null ? null : left is not null && after.ForceUpdated ? left : standing?.PromotedFrom,
+        };
+    }
+
+    /// <summary>The other cluster with this id, or null.</summary>
+    public MirrorPeer? Peer(string? clusterId) => Peers.FirstOrDefault(p => p.ClusterId == clusterId);
+
+    /// <summary>As it may be sent over HTTP.</summary>
+    public MirrorStanding Redacted() => this with { Peers = [.. Peers.Select(p => p with { Token = null })], IsRedacted = true };
+
+    /// <summary>Whether both say the same.</summary>
+    public bool Equals(MirrorStanding? other) => other is not null
+        && Peers.SequenceEqual(other.Peers)
+        && (Topics, Source, MaxLagMs, PrimarySince, TookOver) == (other.Topics, other.Source, other.MaxLagMs, other.PrimarySince, other.TookOver)
+        && (PromotedFrom, HandoverId, IsRedacted) == (other.PromotedFrom, other.HandoverId, other.IsRedacted)
+        && HandingOverTo == other.HandingOverTo;
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Source, PrimarySince);
+}

@@ -1,0 +1,121 @@
+using System.Text.Json.Serialization;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>
+/// What the metadata log holds about mirroring. The metadata leader is its only writer, and makes it follow the
+/// <see cref="MirrorStanding"/>. Clients may write only while the two agree (<see cref="MirrorAccess"/>).
+/// <code>
+/// standing                      state              the metadata leader writes            a crash before that leaves
+/// secondary of S                any                S's state, with Source = S            partitions that fetch nothing yet
+/// primary after a switchover    Source = S         Source = null, the same epoch         writes that wait; the next leader does it
+/// primary by force, or dropped  Source = S or old  Source = null, the next epoch         the same
+/// </code>
+/// </summary>
+/// <param name="Lineage">
+/// Drawn by the first primary. A cluster that is deployed anew under an old id draws another, so its empty metadata deletes nothing.
+/// </param>
+/// <param name="KafkaClusterId">The cluster id that all clusters report to Kafka clients: that of the first primary.</param>
+/// <param name="Slots">
+/// The clusters that have taken part. A cluster's index is its Kafka broker id minus 1, and the remainder of every epoch that it begins. So
+/// two secondaries that are promoted without knowing of each other begin different epochs.
+/// </param>
+/// <param name="Topics">The filter under which the state was last written.</param>
+public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyList<string> Slots, TopicFilter Topics)
+{
+    /// <summary>Clusters that mirror each other's topics.</summary>
+    public const int MaxClusters = 8;
+
+    /// <summary>Rises whenever a cluster becomes primary without a switchover.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>The highest epoch that this cluster has known. Above <see cref="Epoch"/> once it was attached to an older primary.</summary>
+    public long HighestEpoch { get; init; }
+
+    /// <summary>
+    /// The epoch that new topics count from, and so begin without a gap. It catches up once the promoted cluster has a secondary again.
+    /// Until then a new topic may be one that was lost with the old primary, and consumers may hold offsets of that.
+    /// </summary>
+    public long BaseEpoch { get; init; }
+
+    /// <summary>The cluster that the topics are copies from; null where they are this cluster's to write.</summary>
+    public string? Source { get; init; }
+
+    /// <summary>With a source, the configuration version when it was written. Else <see cref="MirrorStanding.PrimarySince"/>.</summary>
+    public long Version { get; init; }
+
+    /// <summary>Whether the topics are copies.</summary>
+    [JsonIgnore]
+    public bool IsCopy => Source is not null;
+
+    /// <summary>The state that a cluster must have while it is no secondary. Equal to <paramref name="state"/> where it has it.</summary>
+    /// <param name="state">The state that it has.</param>
+    /// <param name="standing">What the metadata leader has heard.</param>
+    /// <param name="clusterId">The cluster.</param>
+    /// <param name="lineage">A new id, for a cluster that has no state yet.</param>
+    public static MirrorState? Leading(MirrorState? state, MirrorStanding standing, string clusterId, Guid lineage)
+    {
+        ArgumentNullException.ThrowIfNull(standing);
+
+        // A state of a later version was written by a leader that had heard more than this one.
+        if (standing is not { Source: null, Topics: { } topics } || state?.Version > standing.PrimarySince)
+        {
+            return state;
+        }
+
+        var next = (state ?? new MirrorState(lineage, clusterId, [], topics))
+            .WithSlots([clusterId, .. standing.Peers.Select(p => p.ClusterId)]);
+        if (standing.PrimarySince > next.Version)
+        {
+            var goesOn = standing.TookOver && next.IsCopy && next.Epoch == next.HighestEpoch;
+            var epoch = goesOn ? next.Epoch : next.NextEpoch(clusterId);
+            next = next with { Source = null, Version = standing.PrimarySince, Epoch = epoch, HighestEpoch = epoch };
+        }
+
+        return next with { Topics = topics, BaseEpoch = standing.Peers.Count > 0 ? next.Epoch : next.BaseEpoch };
+    }
+
+    /// <summary>The state of a secondary that has <paramref name="own"/>, once it follows this one.</summary>
+    /// <param name="own">The secondary's state so far.</param>
+    /// <param name="source">The cluster that this state is of.</param>
+    /// <param name="version">The secondary's configuration version.</param>
+    public MirrorState FollowedBy(MirrorState? own, string source, long version) =>
+        this with { Source = source, Version = version, HighestEpoch = Math.Max(HighestEpoch, own?.HighestEpoch ?? 0) };
+
+    /// <summary>The Kafka broker id of a cluster; null where it has no slot.</summary>
+    public int? BrokerIdOf(string clusterId) => Slots.Index().Where(s => s.Item == clusterId).Select(s => (int?)s.Index + 1).FirstOrDefault();
+
+    /// <summary>Whether both say the same.</summary>
+    public bool Equals(MirrorState? other) => other is not null
+        && Slots.SequenceEqual(other.Slots, StringComparer.Ordinal)
+        && (Lineage, Topics, Source, Version) == (other.Lineage, other.Topics, other.Source, other.Version)
+        && (Epoch, HighestEpoch, BaseEpoch) == (other.Epoch, other.HighestEpoch, other.BaseEpoch);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Epoch, Version);
+
+    private long NextEpoch(string clusterId)
+    {
+        var epoch = HighestEpoch - (HighestEpoch % MaxClusters) + BrokerIdOf(clusterId)!.Value - 1;
+        return epoch > HighestEpoch ? epoch : epoch + MaxClusters;
+    }
+
+    // A slot is given again only when all are taken, and then that of a cluster which has left.
+    private MirrorState WithSlots(IReadOnlyList<string> clusters)
+    {
+        List<string> slots = [.. Slots];
+        foreach (var cluster in clusters.Except(Slots, StringComparer.Ordinal))
+        {
+            if (slots.Count < MaxClusters)
+            {
+                slots.Add(cluster);
+            }
+            else
+            {
+                slots[slots.FindIndex(s => !clusters.Contains(s, StringComparer.Ordinal))] = cluster;
+            }
+        }
+
+        return this with { Slots = slots };
+    }
+}

@@ -1,0 +1,81 @@
+namespace Baton.Core.Mirror;
+
+/// <summary>
+/// <c>GET /api/mirror</c>: how far a cluster's topics are mirrored. The metadata leader makes it from one call to each node, so nothing in
+/// it is older than the request.
+/// </summary>
+/// <param name="Topics">The mirrored topics; null where none are.</param>
+/// <param name="Epoch">The cluster's epoch.</param>
+/// <param name="TakesWrites">Whether clients can write to the mirrored topics here.</param>
+/// <param name="TopicCount">How many topics are mirrored.</param>
+/// <param name="PartitionCount">How many partitions they have.</param>
+/// <param name="ExcludedCount">How many topics the filter leaves out.</param>
+/// <param name="Links">On a primary one for each secondary, on a secondary one for the primary.</param>
+/// <param name="Problems">Everything that is not being mirrored, or that could not be checked. Empty where all is.</param>
+public sealed record MirrorStatus(
+    TopicFilter? Topics,
+    long Epoch,
+    bool TakesWrites,
+    int TopicCount,
+    int PartitionCount,
+    int ExcludedCount,
+    IReadOnlyList<MirrorLink> Links,
+    IReadOnlyList<string> Problems)
+{
+    /// <summary>See <see cref="Replication.ReplicateConfiguration.MaxLagMs"/>.</summary>
+    public long? MaxLagMs { get; init; }
+
+    /// <summary>The cluster that was promoted in this one's place.</summary>
+    public string? SupersededBy { get; init; }
+
+    /// <summary>Every mirrored partition; only where asked for.</summary>
+    public IReadOnlyList<PartitionMirror>? Partitions { get; init; }
+}
+
+/// <summary>Mirroring between this cluster and one other, over all partitions and the metadata.</summary>
+/// <param name="ClusterId">The other cluster.</param>
+/// <param name="IsConnected">Every partition and the metadata have been compared with it in the last seconds, and continue there.</param>
+/// <param name="IsEqual">Besides, the secondary has all of it durably.</param>
+/// <param name="LagMs">The age of the oldest record that the secondary lacks; null where that is not known.</param>
+/// <param name="PartitionsBehind">How many partitions are not known to be equal.</param>
+public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual, long? LagMs, int PartitionsBehind);
+
+/// <summary>One mirrored partition. After a forced promotion it tells what the partition may have lost.</summary>
+/// <param name="Topic">The topic, as Kafka clients call it.</param>
+/// <param name="Partition">The partition.</param>
+/// <param name="NextOffset">The first offset that did not arrive from the primary; null where the partition's leader did not respond.</param>
+/// <param name="CompleteAt">
+/// When the partition last had everything that the primary had. Whatever the primary acknowledged later may be missing; how much that is
+/// only the primary knows. Null where not even the time is known.
+/// </param>
+/// <param name="KnownMissing">Offsets that the primary is known to have had beyond these: a lower bound of the loss.</param>
+/// <param name="OpenTransactions">Transactions that a promotion rolls back, or has.</param>
+public sealed record PartitionMirror(
+    string Topic, int Partition, long? NextOffset, DateTimeOffset? CompleteAt, long KnownMissing, int OpenTransactions);
+
+/// <summary><c>GET /mirror/node</c>: what one node knows of the channels that it leads.</summary>
+/// <param name="Version">The configuration version that it had heard before it looked.</param>
+/// <param name="Channels">Its mirrored partitions, the metadata, and channels without a topic that replicate.</param>
+public sealed record NodeMirrorStatus(long Version, IReadOnlyList<ChannelMirrorStatus> Channels);
+
+/// <summary>One of them.</summary>
+/// <param name="Channel">The channel.</param>
+/// <param name="Term">The term at which the node leads it.</param>
+/// <param name="MirroredLsn">The last LSN before the cluster's present epoch, or the log's end where that has no gap yet.</param>
+/// <param name="OpenTransactions">As in <see cref="PartitionMirror"/>.</param>
+/// <param name="Links">What it knows of each other cluster.</param>
+public sealed record ChannelMirrorStatus(string Channel, long Term, long MirroredLsn, int OpenTransactions, IReadOnlyList<ChannelLink> Links)
+{
+    /// <summary>As in <see cref="PartitionMirror"/>.</summary>
+    public DateTimeOffset? CompleteAt { get; init; }
+
+    /// <summary>As in <see cref="PartitionMirror"/>.</summary>
+    public long KnownMissing { get; init; }
+}
+
+/// <summary>One channel and one other cluster.</summary>
+/// <param name="ClusterId">The other cluster.</param>
+/// <param name="IsEqual">The secondary has all of it durably, and said so under the present configuration.</param>
+/// <param name="LagMs">The age of the oldest record that the secondary lacks.</param>
+/// <param name="Problem">Why it is not being mirrored; null where it is.</param>
+public sealed record ChannelLink(string ClusterId, bool IsEqual, long LagMs, string? Problem);

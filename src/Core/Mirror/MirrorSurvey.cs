@@ -1,0 +1,93 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Replication;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>
+/// Makes a <see cref="MirrorStatus"/> of what the nodes said. A channel counts only by the word of its leader at its term, given under the
+/// present configuration. A switchover relies on that: where a link is equal while writes are paused, no node can add a record any more.
+/// </summary>
+/// <param name="standing">The configuration that the nodes were asked to have heard.</param>
+/// <param name="cluster">The cluster's state, read after that configuration.</param>
+/// <param name="metadata">The metadata.</param>
+/// <param name="nodes">The response of each live node; null where it gave none.</param>
+public sealed class MirrorSurvey(
+    ReplicateStanding standing, ClusterState cluster, MetadataState metadata, IReadOnlyDictionary<string, NodeMirrorStatus?> nodes)
+{
+    private readonly Dictionary<string, ChannelMirrorStatus> _said = (
+        from node in nodes
+        where node.Value?.Version == standing.Version
+        from channel in node.Value!.Channels
+        where cluster.Channels.TryGetValue(channel.Channel, out var led) && (led.Leader, led.Term) == (node.Key, channel.Term)
+        select channel).ToDictionary(c => c.Channel, StringComparer.Ordinal);
+
+    /// <summary>The status.</summary>
+    /// <param name="withPartitions">Whether it lists every partition.</param>
+    public MirrorStatus Status(bool withPartitions)
+    {
+        if (standing.Mirror is not { Topics: { } filter } mirror)
+        {
+            return new MirrorStatus(null, 0, TakesWrites: true, 0, 0, metadata.Topics.Count, [], []);
+        }
+
+        var topics = metadata.Topics.Values.Where(filter.Matches).ToList();
+        var partitions = topics.SelectMany(t => Enumerable.Range(0, t.PartitionCount).Select(p => (Topic: t, Partition: p))).ToList();
+        List<string> channels = [MetadataChannel.Name, .. partitions.Select(p => p.Topic.ChannelOf(p.Partition))];
+        var refusal = MirrorAccess.CheckWrite(standing, metadata.Mirror);
+        var peers = mirror.Source is null ? mirror.Peers : [mirror.Peer(mirror.Source)!];
+        List<string> silent = [.. nodes.Where(n => n.Value?.Version != standing.Version).Select(n => n.Key).Order(StringComparer.Ordinal)];
+        List<string> problems = refusal?.Code == ApiErrorCode.Unavailable ? [refusal.Detail] : [];
+        if (silent.Count > 0 && peers.Count > 0)
+        {
+            problems.Add($"Mirroring could not be checked on {InWords.Few(silent)}: no response under the present configuration.");
+        }
+
+        List<MirrorLink> links = [.. peers.Select(p => LinkTo(p.ClusterId, channels, everyNodeSaid: silent.Count == 0, problems))];
+        return new MirrorStatus(
+            filter, metadata.Mirror?.Epoch ?? 0, refusal is null, topics.Count, partitions.Count, metadata.Topics.Count - topics.Count, links, problems)
+        {
+            MaxLagMs = mirror.MaxLagMs,
+            SupersededBy = standing.Superseded?.By,
+            Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
+        };
+    }
+
+    private MirrorLink LinkTo(string peer, List<string> channels, bool everyNodeSaid, List<string> problems)
+    {
+        var isSecondary = standing.Mirror!.Source is not null;
+        var direction = isSecondary ? $"from cluster {peer}" : $"to cluster {peer}";
+        var mirrored = channels.Select(c => (Channel: c, Link: LinkOf(c, peer))).ToList();
+        var others = _said.Keys.Except(channels, StringComparer.Ordinal).Select(c => (Channel: c, Link: LinkOf(c, peer)));
+        var broken = mirrored.Where(c => c.Link is not { Problem: null }).Concat(others.Where(c => c.Link?.Problem is not null)).ToList();
+        foreach (var same in broken.GroupBy(c => c.Link?.Problem ?? "no leader has reported on it", StringComparer.Ordinal).Take(5))
+        {
+            problems.Add($"Not being mirrored {direction}: {InWords.Few([.. same.Select(c => c.Channel)])}. Reason: {same.Key.TrimEnd('.')}.");
+        }
+
+        var lagMs = mirrored.Exists(c => c.Link is null) ? (long?)null : mirrored.Max(c => c.Link!.LagMs);
+        if (broken.Count == 0 && lagMs >= PlannedSwitchover.MostLagMs)
+        {
+            problems.Add($"Mirroring {direction} is {lagMs / 1_000} s behind.");
+        }
+
+        if (!isSecondary && standing.Mirror.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
+        {
+            problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. If that cluster is gone, run `baton rpo off`.");
+        }
+
+        var isConnected = everyNodeSaid && broken.Count == 0;
+        var behind = mirrored.Where(c => c.Link is not { IsEqual: true }).ToList();
+        return new MirrorLink(peer, isConnected, isConnected && behind.Count == 0, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)));
+    }
+
+    private ChannelLink? LinkOf(string channel, string peer) => _said.GetValueOrDefault(channel)?.Links.FirstOrDefault(l => l.ClusterId == peer);
+
+    private PartitionMirror Of(TopicState topic, int partition)
+    {
+        var said = _said.GetValueOrDefault(topic.ChannelOf(partition));
+        return new PartitionMirror(
+            KafkaNames.Of(topic.Name, topic.Config), partition, said?.MirroredLsn, said?.CompleteAt, said?.KnownMissing ?? 0, said?.OpenTransactions ?? 0);
+    }
+}

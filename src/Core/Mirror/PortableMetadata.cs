@@ -1,0 +1,98 @@
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>A topic without what belongs to one cluster: leaders, replicas, and its id there.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Origin">Its identity.</param>
+/// <param name="Generation">Its generation at the primary.</param>
+/// <param name="BaseEpoch">See <see cref="TopicState.BaseEpoch"/>.</param>
+/// <param name="Partitions">How many partitions it has.</param>
+/// <param name="ReplicationFactor">Its replication factor.</param>
+/// <param name="Config">Its configs.</param>
+public sealed record PortableTopic(
+    string Name,
+    TopicOrigin Origin,
+    long Generation,
+    long BaseEpoch,
+    int Partitions,
+    int ReplicationFactor,
+    IReadOnlyDictionary<string, string> Config);
+
+/// <summary>A consumer group with its offsets on mirrored topics.</summary>
+/// <param name="GroupId">Its id.</param>
+/// <param name="Protocol">Its protocol.</param>
+/// <param name="Name">What Kafka clients call it; null where none has used it.</param>
+/// <param name="Membership">
+/// Its members and their assignments. With them a consumer keeps its partitions and its position through a switchover. Without them it
+/// would rejoin, and read again from its committed offset.
+/// </param>
+/// <param name="Offsets">Its committed offsets.</param>
+public sealed record PortableGroup(
+    string GroupId, string? Protocol, string? Name, GroupMembership? Membership, IReadOnlyList<PortableOffset> Offsets);
+
+/// <summary>A committed offset, as the next LSN to read. It is mirrored as it is, even where the secondary's log ends before it.</summary>
+public sealed record PortableOffset(string Topic, int Partition, long Offset, string? Note);
+
+/// <summary>The mirrored part of a primary's metadata, or what has changed in it since an earlier state.</summary>
+/// <param name="Lsn">The LSN of the metadata that it was taken from.</param>
+/// <param name="State">The primary's mirror state.</param>
+/// <param name="IsComplete">It lists everything, so whatever it does not list is gone.</param>
+/// <param name="Topics">Topics that are new or changed.</param>
+/// <param name="Groups">Groups that are new or changed.</param>
+/// <param name="DeletedTopics">Names of topics that are gone.</param>
+/// <param name="DeletedGroups">Ids of groups that are gone.</param>
+public sealed record PortableMetadata(
+    long Lsn,
+    MirrorState State,
+    bool IsComplete,
+    IReadOnlyList<PortableTopic> Topics,
+    IReadOnlyList<PortableGroup> Groups,
+    IReadOnlyList<string> DeletedTopics,
+    IReadOnlyList<string> DeletedGroups)
+{
+    /// <summary>Whether a secondary has nothing to do about it.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public bool IsEmpty => !IsComplete && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
+
+    /// <summary>What a secondary needs of <paramref name="now"/>.</summary>
+    /// <param name="before">The state that it has; null where that is not known.</param>
+    /// <param name="now">The primary's metadata, which has a mirror state.</param>
+    /// <param name="clusterId">The primary.</param>
+    public static PortableMetadata Between(MetadataState? before, MetadataState now, string clusterId)
+    {
+        ArgumentNullException.ThrowIfNull(now);
+        var mirror = now.Mirror ?? throw new ArgumentException("The metadata has no mirror state.", nameof(now));
+        var isComplete = before?.Mirror != mirror;
+        before = isComplete ? MetadataState.Empty : before!;
+
+        // States share what has not changed, so most comparisons end at the references.
+        var topics = ReferenceEquals(before.Topics, now.Topics) ? [] : now.Topics.Values.Where(t => IsChanged(before, t));
+        var groups = ReferenceEquals(before.Groups, now.Groups) ? []
+            : now.Groups.Values.Where(g => !ReferenceEquals(g, before.Groups.GetValueOrDefault(g.GroupId)));
+        return new PortableMetadata(
+            now.LastLsn,
+            mirror,
+            isComplete,
+            [.. topics.Where(mirror.Topics.Matches).Select(t => Of(t, clusterId))],
+            [.. groups.Select(g => new PortableGroup(g.GroupId, g.Protocol, g.Name, g.Membership, OffsetsOf(g, now, mirror.Topics)))],
+            ReferenceEquals(before.Topics, now.Topics) ? []
+                : [.. before.Topics.Values.Where(t => !now.Topics.ContainsKey(t.Name) && mirror.Topics.Matches(t)).Select(t => t.Name)],
+            ReferenceEquals(before.Groups, now.Groups) ? [] : [.. before.Groups.Keys.Where(id => !now.Groups.ContainsKey(id))]);
+    }
+
+    /// <summary>The offsets of <paramref name="group"/> on mirrored topics.</summary>
+    internal static PortableOffset[] OffsetsOf(ConsumerGroup group, MetadataState state, TopicFilter topics) =>
+    [
+        .. group.Offsets.Where(t => topics.Matches(state.Topics[t.Key]))
+            .SelectMany(t => t.Value.Select(p => new PortableOffset(t.Key, p.Key, p.Value.Offset, p.Value.Note))),
+    ];
+
+    private static bool IsChanged(MetadataState before, TopicState topic) => !before.Topics.TryGetValue(topic.Name, out var known)
+        || (known.TopicId, known.PartitionCount) != (topic.TopicId, topic.PartitionCount)
+        || !ReferenceEquals(known.Config, topic.Config);
+
+    private static PortableTopic Of(TopicState t, string clusterId) =>
+        new(t.Name, t.OriginIn(clusterId), t.Generation, t.BaseEpoch, t.PartitionCount, t.ReplicationFactor, t.Config);
+}

@@ -1,0 +1,116 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Functions.Nodes;
+using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Topology;
+
+namespace Baton.Functions.Mirror;
+
+/// <summary>What the control plane asks its nodes about mirroring. No question costs more than one call to each node.</summary>
+internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurationStore configurations, NodeClient nodes, TimeProvider time)
+{
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The status, once every node has heard the configuration in force. Where there is none, its one problem says why.</summary>
+    public async Task<MirrorStatus> StatusAsync(bool withPartitions, CancellationToken cancellationToken)
+    {
+        var standing = await configurations.ReadStandingAsync(cancellationToken);
+        if (standing.Mirror is not { Topics: { } topics } mirror)
+        {
+            return new MirrorStatus(null, 0, TakesWrites: true, 0, 0, 0, [], []);
+        }
+
+        var reason = "the metadata has no leader";
+        if (MetadataChannel.LeaderIn((await states.ReadAsync(cancellationToken)).State) is { } leader)
+        {
+            try
+            {
+                var query = string.Create(CultureInfo.InvariantCulture, $"version={standing.Version}&partitions={(withPartitions ? "true" : "false")}");
+                return await nodes.MirrorAsync<MirrorStatus>(leader.Endpoint, $"status?{query}", cancellationToken);
+            }
+            catch (NodeCallException e)
+            {
+                reason = $"the metadata leader, node {leader.NodeId}, gave no status ({e.Problem?.Detail ?? e.Failure.ToString()})";
+            }
+        }
+
+        return new MirrorStatus(topics, 0, TakesWrites: false, 0, 0, 0, [], [$"Mirroring could not be checked: {reason}."])
+        {
+            MaxLagMs = mirror.MaxLagMs,
+            SupersededBy = standing.Superseded?.By,
+        };
+    }
+
+    /// <summary>The first status of which <paramref name="holds"/> is true, or the last one within <paramref name="longest"/>.</summary>
+    public async Task<MirrorStatus> WaitAsync(
+        Func<MirrorStatus, bool> holds, bool withPartitions, TimeSpan longest, CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            var status = await StatusAsync(withPartitions, cancellationToken);
+            var elapsed = time.GetElapsedTime(began);
+            if (holds(status) || elapsed >= longest)
+            {
+                return status;
+            }
+
+            await Task.Delay(Backoff + (elapsed / 10), time, cancellationToken);
+        }
+    }
+
+    /// <summary>
+    /// What a promotion costs the topics. Asking has every node hear the configuration, so after a promotion it also opens the writes.
+    /// </summary>
+    /// <param name="maxLagMs">The bound on lag that the primary had.</param>
+    /// <param name="wait">How long to wait for writes to be accepted, and for every partition's leader.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    public async Task<TopicLoss> LossAsync(long? maxLagMs, TimeSpan wait, CancellationToken cancellationToken)
+    {
+        var status = await WaitAsync(
+            s => s is { TakesWrites: true, Partitions: { } all } && all.All(p => p.NextOffset is not null), withPartitions: true, wait, cancellationToken);
+        return new TopicLoss(status.Partitions ?? [], maxLagMs, status.Partitions is null ? status.Problems.ElementAtOrDefault(0) : null);
+    }
+
+    /// <summary>What only this cluster has of its partitions. One that no leader has looked at is listed as unknown.</summary>
+    public async Task<IReadOnlyList<ChannelSalvage>> SalvageAsync(string other, CancellationToken cancellationToken)
+    {
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var partitions = state.Channels.Where(c => c.Value.TopicId is not null).ToLookup(c => c.Value.Leader, c => c.Key, StringComparer.Ordinal);
+        var found = await Task.WhenAll(partitions.Select(async led =>
+        {
+            var said = led.Key is null ? null : await TryAsync<NodeSalvage>(state.Nodes[led.Key].Endpoint, "salvage", cancellationToken);
+            var unknown = led.Except(said?.Checked ?? [], StringComparer.Ordinal).Select(c => new ChannelSalvage(c, other, null, null));
+            return (said?.Channels ?? []).IntersectBy(led, c => c.Channel, StringComparer.Ordinal).Concat(unknown);
+        }));
+        return [.. found.SelectMany(f => f).OrderBy(c => c.Channel, StringComparer.Ordinal)];
+    }
+
+    /// <summary>Null where every live node can mirror topics. An older one could not read the configuration, or log format 3.</summary>
+    public async Task<ApiError?> CheckVersionsAsync(ClusterState state, CancellationToken cancellationToken)
+    {
+        var said = await Task.WhenAll(state.Nodes.Where(n => n.Value.IsLive).Select(
+            async n => (n.Key, Role: await TryAsync<MirrorRoleView>(n.Value.Endpoint, "role", cancellationToken))));
+        return said.Where(n => n.Role is null).Select(n => n.Key).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } older
+            ? ApiError.Conflict(
+                $"topics cannot be mirrored yet: {InWords.Few(older)} did not respond as a node that can. Upgrade every node of both "
+                + "clusters first, or list the partitions in pchannels (`baton attach --pchannels`).")
+            : null;
+    }
+
+    // The callers name a node without a response.
+    private async Task<T?> TryAsync<T>(Uri endpoint, string path, CancellationToken cancellationToken)
+        where T : class
+    {
+        try
+        {
+            return await nodes.MirrorAsync<T>(endpoint, path, cancellationToken);
+        }
+        catch (NodeCallException)
+        {
+            return null;
+        }
+    }
+}

@@ -1,0 +1,43 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Node.Metadata;
+using Baton.Node.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>Has the metadata leader retire a topic of which a partition has diverged. <see cref="MetadataMirror"/> then copies it anew.</summary>
+internal sealed class DivergedTopics(
+    MetadataForwarder forwarder, MetadataWriter writer, IOptions<ClusterSettings> cluster, ILogger<DivergedTopics> log)
+{
+    private readonly ConcurrentDictionary<long, bool> _inFlight = new();
+
+    /// <summary>Asks once for all partitions that diverge together. Where it fails, the partition's next fetch leads here again.</summary>
+    public async Task RetireAsync(TopicState topic, long version, CancellationToken ct)
+    {
+        if (!_inFlight.TryAdd(topic.TopicId, true))
+        {
+            return;
+        }
+
+        try
+        {
+            log.LogWarning("Topic {Topic} has diverged from the primary's. It is retired and copied anew", topic.Name);
+            MetadataCommand[] commands = [new RetireTopic(topic.Name, topic.TopicId, version)];
+            var body = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest(commands), BatonJson.Options);
+            var request = new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body);
+            await forwarder.AnswerAsync(
+                request, async (led, _) => Results.Json(await writer.WriteAsync(led, commands, producer: null, ct), BatonJson.Options), ct);
+        }
+        catch (ApiException e)
+        {
+            log.LogInformation("Topic {Topic} was not retired by this request: {Reason}", topic.Name, e.Message);
+        }
+        finally
+        {
+            _inFlight.TryRemove(topic.TopicId, out _);
+        }
+    }
+}

@@ -1,0 +1,222 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Wal;
+using Baton.Node.Channels;
+using Baton.Node.Metadata;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>The primary's side of <see cref="MirrorFetchRequest"/>: takes the acknowledgements, and ships what each partition lacks.</summary>
+internal sealed class FetchHandler(
+    ChannelTable channels, MetadataCopy copy, MirrorRole role, IOptions<MirrorSettings> settings, TimeProvider time, ILogger<FetchHandler> log)
+{
+    /// <summary>Partitions that are read side by side.</summary>
+    private const int ReadsAtOnce = 16;
+
+    /// <summary>The least that one partition gets of a response, so that each takes several records per storage call.</summary>
+    private const int LeastShareBytes = 256 * 1024;
+
+    /// <summary>For each channel and secondary, the end that is known to be a record of this log.</summary>
+    private readonly ConditionalWeakTable<LedChannel, ConcurrentDictionary<string, (long Lsn, long TimeTick)>> _verified = [];
+    private readonly ConcurrentDictionary<string, long> _heardAt = new(StringComparer.Ordinal);
+
+    /// <summary>How long ago <paramref name="secondary"/> fetched here; null where it never has.</summary>
+    public TimeSpan? SilenceOf(string secondary) => _heardAt.TryGetValue(secondary, out var at) ? time.GetElapsedTime(at) : null;
+
+    /// <summary>The parts, and their batches in order.</summary>
+    /// <exception cref="ApiException">Unavailable: this cluster is not the primary of that secondary in that epoch.</exception>
+    public async Task<(MirrorFetchHead Head, IReadOnlyList<byte[]> Batches)> FetchAsync(MirrorFetchRequest request, CancellationToken ct)
+    {
+        var (began, changed, metadata) = (time.GetTimestamp(), role.Changed, copy.State);
+        var standing = CheckPrimary(role.Standing, metadata, request.ClusterId);
+        if (request.Epoch != metadata.Mirror!.Epoch)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"the primary is in epoch {metadata.Mirror.Epoch}, not {request.Epoch}");
+        }
+
+        _heardAt[request.ClusterId] = began;
+        Part[] parts = [.. request.Topics.SelectMany(t => t.Partitions.Select(p => Find(metadata, t, p))).Select((p, i) => p with { Index = i })];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = ct };
+        await Parallel.ForEachAsync(parts, options, (part, token) => TryAsync(part, () => PlanAsync(part, request.ClusterId, standing, token)));
+
+        var news = role.News.Moved;
+        while (!Array.Exists(parts, p => p.HasNews) && !changed.IsCompleted
+            && TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is { Ticks: > 0 } left)
+        {
+            await Waits.ForAnyAsync([news, changed], left, time, ct);
+            news = role.News.Moved;
+        }
+
+        // Where not all fit, each has the same chance.
+        var moved = Array.FindAll(parts, p => p.HasNews);
+        Random.Shared.Shuffle(moved);
+        long room = settings.Value.FetchBytes;
+        var share = (int)Math.Max(room / Math.Max(1, moved.Length), Math.Min(room, LeastShareBytes));
+        await Parallel.ForEachAsync(moved.Where(p => p.Outcome == MirrorOutcome.Shipped), options, (part, token) => TryAsync(part, async () =>
+        {
+            await ShipAsync(part, request.ClusterId, Interlocked.Read(ref room) > 0 ? share : 0, token);
+            Interlocked.Add(ref room, -part.Batches.Sum(b => b.Length));
+        }));
+        return (new MirrorFetchHead([.. moved.Select(p => p.ToPart())]), [.. moved.SelectMany(p => p.Batches)]);
+    }
+
+    /// <summary>How far the logs here are the same as those of the request.</summary>
+    public MirrorCompareResponse Compare(MirrorCompareRequest request)
+    {
+        var metadata = copy.State;
+        return new MirrorCompareResponse([.. request.Topics.SelectMany(t => t.Partitions.Select(p => CommonLsn(t, p)))]);
+
+        long? CommonLsn(TopicPositions asked, PartitionPosition position) => TopicOf(metadata, asked, position) is not { } topic
+            ? metadata.Mirror is null ? null : 0
+            : channels.Find(topic.ChannelOf(position.Partition))?.DurableEnd.CommonLsn(position.End);
+    }
+
+    /// <summary>The standing, where this cluster is the primary of <paramref name="secondary"/> by it and by its metadata.</summary>
+    /// <exception cref="ApiException">Unavailable: it is not, or not yet.</exception>
+    public static ReplicateStanding CheckPrimary(ReplicateStanding? standing, MetadataState metadata, string secondary) =>
+        standing?.Mirror is { Source: null } mirror && mirror.Peer(secondary) is not null
+        && metadata.Mirror is { IsCopy: false } state && (state.Version, state.Topics) == (mirror.PrimarySince, mirror.Topics)
+        && state.BrokerIdOf(secondary) is not null
+            ? standing
+            : throw new ApiException(ApiErrorCode.Unavailable, $"it is not the primary of cluster {Names.Shown(secondary)}, or not yet");
+
+    private TopicState? TopicOf(MetadataState metadata, TopicPositions asked, PartitionPosition position) =>
+        metadata.Topics.TryGetValue(asked.Name, out var topic) && topic.OriginIn(role.ClusterId) == asked.Origin
+        && position.Partition >= 0 && position.Partition < topic.PartitionCount
+            ? topic
+            : null;
+
+    private Part Find(MetadataState metadata, TopicPositions asked, PartitionPosition position) =>
+        TopicOf(metadata, asked, position) is { } topic && metadata.Mirror!.Topics.Matches(topic)
+            ? new Part(position, channels.Find(topic.ChannelOf(position.Partition)), MirrorAccess.EpochOf(topic, metadata.Mirror))
+            : new Part(position, null, 0);
+
+    private async Task PlanAsync(Part part, string secondary, ReplicateStanding standing, CancellationToken ct)
+    {
+        var (led, target) = (part.Led!, part.Position);
+        var plan = ShipmentPlan.Of(led.DurableEnd, part.Epoch, target.End);
+        if (plan.Step == ShipmentStep.BeginEpoch)
+        {
+            await led.BeginEpochAsync();
+            plan = ShipmentPlan.Of(led.DurableEnd, part.Epoch, target.End);
+        }
+
+        var hasTail = plan.KeptLsn < target.End.Lsn;
+        if (plan.Step != ShipmentStep.Send || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
+        {
+            await led.ConfirmLeadershipAsync(ct);
+            part.Outcome = MirrorOutcome.Diverged;
+            led.Secondaries.Acked(secondary, 0, standing.Version, problem: "its log has diverged, and it copies the topic anew");
+            return;
+        }
+
+        part.Plan = plan;
+        var problem = hasTail ? "it has not voided its old tail yet" : null;
+        led.Secondaries.Acked(secondary, Math.Min(plan.KeptLsn, target.DurableLsn), standing.Version, target.StartLsn, problem);
+    }
+
+    /// <summary>
+    /// Whether the secondary's last record is this log's. Epochs rule out any other, but for a storage account that was restored or a
+    /// cluster that was written to while it was being attached. Where the record has been deleted, nobody can tell.
+    /// </summary>
+    private async Task<bool> HoldsAsync(LedChannel led, string secondary, LogEnd end, CancellationToken ct)
+    {
+        var verified = _verified.GetOrCreateValue(led);
+        if (end.TimeTick == 0 || end.Lsn < led.FirstLsn || verified.GetValueOrDefault(secondary) == (end.Lsn, end.TimeTick))
+        {
+            return true;
+        }
+
+        var own = (await led.PositionAsync(0)).End;
+        var holds = (own.Lsn, own.TimeTick) == (end.Lsn, end.TimeTick);
+        if (!holds)
+        {
+            await foreach (var entry in led.RecordsAsync(end.Lsn, led.LastDurableLsn, ct))
+            {
+                holds = entry.Record.Type == WalRecordType.Gap || (entry.Lsn, entry.Record.TimeTick) == (end.Lsn, end.TimeTick);
+                break;
+            }
+        }
+
+        verified[secondary] = holds ? (end.Lsn, end.TimeTick) : default;
+        return holds;
+    }
+
+    private async Task ShipAsync(Part part, string secondary, int maxBytes, CancellationToken ct)
+    {
+        var (led, plan) = (part.Led!, part.Plan!);
+        led.ThrowIfEnded();
+        var (end, firstLsn) = (led.DurableEnd, led.FirstLsn);
+        var shipment = new Shipment(part.Position.End.Lsn, plan.KeptLsn, maxBytes);
+        if (maxBytes > 0 && plan.FromLsn <= end.Lsn)
+        {
+            if (plan.FromLsn < firstLsn)
+            {
+                shipment.SkipTo(firstLsn, end.Epochs);
+            }
+
+            await foreach (var entry in led.RecordsAsync(Math.Max(plan.FromLsn, firstLsn), end.Lsn, ct))
+            {
+                if (!shipment.TryAdd(entry.Lsn, entry.Record))
+                {
+                    break;
+                }
+
+                _verified.GetOrCreateValue(led)[secondary] = (entry.Lsn, entry.Record.TimeTick);
+            }
+        }
+
+        part.Batches = shipment.ToBatches();
+        (part.StartLsn, part.Behind) = (led.StartLsn, end.PositionsAfter(part.Batches.Count > 0 ? shipment.LastLsn : plan.KeptLsn));
+    }
+
+    // What is wrong with one partition must not hold up the others.
+    private async ValueTask TryAsync(Part part, Func<Task> work)
+    {
+        try
+        {
+            if (part.Led is not null)
+            {
+                await work();
+                return;
+            }
+        }
+        catch (Exception e) when (e is ApiException or WalTrimmedException)
+        {
+            log.LogDebug("Channel {Channel} is left out of a mirror fetch, and the secondary asks again: {Reason}", part.Led!.Name, e.Message);
+        }
+        catch (Exception e) when (e is WalFaultedException or WalDamagedException)
+        {
+            log.LogWarning(e, "Failed to read channel {Channel} for a secondary, which asks again", part.Led!.Name);
+        }
+
+        (part.Outcome, part.Batches) = (MirrorOutcome.Retry, []);
+    }
+
+    /// <summary>One partition of a request, and what has come of it so far.</summary>
+    private sealed record Part(PartitionPosition Position, LedChannel? Led, long Epoch)
+    {
+        public int Index { get; init; }
+
+        public MirrorOutcome Outcome { get; set; }
+
+        public ShipmentPlan? Plan { get; set; }
+
+        public IReadOnlyList<byte[]> Batches { get; set; } = [];
+
+        public long StartLsn { get; set; }
+
+        public long Behind { get; set; }
+
+        public bool HasNews =>
+            Outcome != MirrorOutcome.Shipped || Led!.Ended || Led.LastDurableLsn >= Plan!.FromLsn || Led.StartLsn != Position.StartLsn;
+
+        public MirrorPart ToPart() => new(Index, Outcome, StartLsn, Batches.Sum(b => b.Length), Behind);
+    }
+}

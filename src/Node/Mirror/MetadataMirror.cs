@@ -1,0 +1,203 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Edge.Retries;
+using Baton.Node.Channels;
+using Baton.Node.Groups;
+using Baton.Node.Metadata;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>
+/// Runs on the metadata leader, and is the only writer of the <see cref="MirrorState"/>. On a secondary it copies the primary's metadata.
+/// On any other cluster it begins the epoch. It keeps nothing that the next leader needs: that one begins with the complete metadata.
+/// </summary>
+internal sealed class MetadataMirror(
+    ChannelTable channels,
+    MetadataCopy copy,
+    MirrorRole role,
+    PeerClusters peers,
+    TopicInitializer initializer,
+    GroupCoordinator groups,
+    WalStore store,
+    IOptions<MirrorSettings> settings,
+    TimeProvider time,
+    ILogger<MetadataMirror> log) : BackgroundService
+{
+    private const int WaitMs = 1_000;
+
+    /// <summary>Bytes of the commands of one append. One command has at most 1 MiB.</summary>
+    private const int MaxAppendBytes = 4 * 1024 * 1024;
+
+    /// <summary>Longer than the wait, and short enough to leave a primary's node that has frozen.</summary>
+    private static readonly TimeSpan ChangesTimeout = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan SweepEvery = TimeSpan.FromMinutes(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var (backoff, logged) = (NewBackoff(), "");
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var (changed, opened, led) = (role.Changed, channels.Opened, channels.Find(MetadataChannel.Name));
+            var pause = SweepEvery;
+            try
+            {
+                if (led is not null && role.Standing is { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
+                {
+                    await DropOldAsync(led);
+                    await (mirror.Source is null ? LeadAsync(led, standing) : FollowAsync(led, standing, changed, Succeeded, stoppingToken));
+                }
+            }
+            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
+            {
+                led!.Copy.Failed(e is PeerException or ApiException ? e.Message : "an unexpected error; the node's log has the details");
+                if (e.Message != logged)
+                {
+                    log.LogWarning(e is PeerException or ApiException ? null : e, "Failed to mirror the metadata, retrying: {Reason}", e.Message);
+                }
+
+                (pause, logged) = (backoff.Next(), e.Message);
+            }
+
+            await Waits.ForAnyAsync([changed, led is null ? opened : led.WaitEndAsync()], pause, time, stoppingToken);
+        }
+
+        void Succeeded() => (backoff, logged) = (NewBackoff(), "");
+    }
+
+    private static Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500));
+
+    private async Task LeadAsync(LedChannel led, ReplicateStanding standing)
+    {
+        var state = (await led.MetadataHeadAsync()).Mirror;
+        if (MirrorState.Leading(state, standing.Mirror!, role.ClusterId, Guid.NewGuid()) is { } next && next != state)
+        {
+            await led.MirrorCommandsAsync([new SetMirrorState(next)], standing.Version);
+            log.LogInformation("This cluster writes the mirrored topics ({Topics}) in epoch {Epoch}", next.Topics, next.Epoch);
+        }
+    }
+
+    /// <summary>Copies until the configuration changes or the leadership ends.</summary>
+    private async Task FollowAsync(LedChannel led, ReplicateStanding standing, Task changed, Action succeeded, CancellationToken stopping)
+    {
+        groups.EndAll();
+        led.Secondaries.Forget();
+        using var following = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+        var copying = CopyAsync(led, standing, succeeded, following.Token);
+        await Task.WhenAny(copying, changed, led.WaitEndAsync());
+        var hasFailed = copying.IsCompleted;
+        await following.CancelAsync();
+
+        // A copy that is interrupted has been overtaken by a newer configuration or leader, and the caller goes on with that.
+        await copying.ConfigureAwait(hasFailed ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task CopyAsync(LedChannel led, ReplicateStanding standing, Action succeeded, CancellationToken ct)
+    {
+        var primary = standing.Mirror!.Peer(standing.Mirror.Source)!;
+        var leader = await peers.MetadataLeaderAsync(primary, ct);
+        var (sinceLsn, retired) = (0L, copy.State.Retired);
+        while (true)
+        {
+            // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
+            sinceLsn = ReferenceEquals(retired, copy.State.Retired) ? sinceLsn : 0;
+            retired = copy.State.Retired;
+            var askedAt = time.GetUtcNow();
+            var request = new MirrorMetadataRequest(role.ClusterId, standing.Mirror.Topics!, sinceLsn, WaitMs);
+            var timeout = sinceLsn == 0 ? PeerClusters.LongTimeout : ChangesTimeout;
+            var news = await peers.CallAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
+            if (!news.IsEmpty)
+            {
+                await ApplyAsync(led, news, primary.ClusterId, standing.Version, ct);
+            }
+
+            sinceLsn = news.Lsn;
+            led.Copy.Heard(primary.ClusterId, askedAt, behind: 0);
+            succeeded();
+            await DropOldAsync(led);
+        }
+    }
+
+    private async Task ApplyAsync(LedChannel led, PortableMetadata news, string primary, long version, CancellationToken ct)
+    {
+        var own = await led.MetadataHeadAsync();
+        if (own.Mirror?.Version > version)
+        {
+            throw MirrorAccess.Changing.ToException();
+        }
+
+        var sync = new MetadataSync(own, news, role.ClusterId);
+        var empty = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var topic in sync.Namesakes)
+        {
+            if (await IsEmptyAsync(topic, ct))
+            {
+                empty.Add(topic.Name);
+            }
+        }
+
+        var commands = sync.Commands(primary, version, empty);
+        foreach (var batch in InBatches(commands))
+        {
+            await led.MirrorCommandsAsync(batch, version);
+        }
+
+        foreach (var retired in commands.OfType<RetireTopic>())
+        {
+            log.LogWarning("Retired topic {Topic}, which cluster {Primary} does not have so. `baton salvage` lists it", retired.Name, primary);
+        }
+
+        if (commands.Any(c => c is MirrorTopic))
+        {
+            initializer.Begin(led);
+        }
+    }
+
+    private async Task<bool> IsEmptyAsync(TopicState topic, CancellationToken ct)
+    {
+        for (var partition = 0; partition < topic.PartitionCount; partition++)
+        {
+            if (await store.ReadHistoryAsync(topic.ChannelOf(partition), ct) is { HeadLsn: > 0 })
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    private async Task DropOldAsync(LedChannel led)
+    {
+        var oldest = time.GetUtcNow() - TimeSpan.FromMilliseconds(settings.Value.RetainRetiredMs);
+        foreach (var batch in InBatches(copy.State.Retired.Values.Where(t => t.RetiredAt < oldest).Select(t => new DropRetiredTopic(t.TopicId))))
+        {
+            await led.CommandAsync(batch, producer: null);
+        }
+    }
+
+    private static IEnumerable<List<MetadataCommand>> InBatches(IEnumerable<MetadataCommand> commands)
+    {
+        var (batch, bytes) = (new List<MetadataCommand>(), 0);
+        foreach (var command in commands)
+        {
+            batch.Add(command);
+            bytes += MetadataCodec.Encode(command).Length;
+            if (batch.Count == MetadataLimits.MaxCommandsPerRequest || bytes >= MaxAppendBytes)
+            {
+                yield return batch;
+                (batch, bytes) = ([], 0);
+            }
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return batch;
+        }
+    }
+}

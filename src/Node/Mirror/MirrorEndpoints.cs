@@ -1,0 +1,124 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Edge.Queries;
+using Baton.Node.Access;
+using Baton.Node.Answers;
+using Baton.Node.Kafka;
+using Baton.Node.Leadership;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>The routes of mirroring: for other clusters, for this cluster's control plane, and for its gateways.</summary>
+internal static class MirrorEndpoints
+{
+    /// <summary>JSON objects of a request that names every channel of a cluster, each with some epochs.</summary>
+    private const int MaxObjects = 16 * PartitionInitializer.MaxChannels;
+
+    public static void MapMirror(this IEndpointRouteBuilder routes)
+    {
+        routes.MapPost("/mirror/fetch", FetchAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/compare", CompareAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/metadata", MetadataAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/topics", CreateTopicAsync).Takes(Caller.Replication);
+        routes.MapGet("/mirror/route", RouteAsync).Takes(Caller.Replication).TakesQuery("look");
+        routes.MapGet("/mirror/role", (MirrorRole role) => Json(role.View())).Takes(Caller.Replication);
+        routes.MapGet("/mirror/status", StatusAsync).Takes(Caller.Replication).TakesQuery("version", "partitions");
+        routes.MapGet("/mirror/node", NodeStatusAsync).Takes(Caller.Control).TakesQuery("version");
+        routes.MapGet("/mirror/salvage", SalvageAsync).Takes(Caller.Control);
+        routes.MapGet("/metadata/role", RoleAsync).Takes(Caller.Client);
+        routes.MapPost("/metadata/wanted-topics", WantTopicAsync).Takes(Caller.Client);
+    }
+
+    private static IResult Json<T>(T body) => Results.Json(body, BatonJson.Options);
+
+    private static long VersionIn(HttpContext context) => QueryNumber.Read(context.Request.Query, "version", 0, 0, long.MaxValue);
+
+    private static async Task<IResult> FetchAsync(HttpContext context, FetchHandler fetches, Drain drain)
+    {
+        var request = await JsonBody.ReadAsync<MirrorFetchRequest>(context.Request, MaxObjects);
+        CheckWait(request.WaitMs);
+        CheckPositions(request.Topics);
+        return await drain.AnswerAsync(context, async ct =>
+        {
+            var (head, batches) = await fetches.FetchAsync(request, ct);
+            return new FetchAnswer(head, [.. batches]);
+        });
+    }
+
+    private static async Task<IResult> CompareAsync(HttpRequest request, FetchHandler fetches)
+    {
+        var compare = await JsonBody.ReadAsync<MirrorCompareRequest>(request, MaxObjects);
+        CheckPositions(compare.Topics);
+        return Json(fetches.Compare(compare));
+    }
+
+    private static async Task<IResult> MetadataAsync(HttpContext context, MetadataHandler metadata, Drain drain)
+    {
+        var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
+        CheckWait(request.WaitMs);
+        return await drain.AnswerAsync(context, async ct => Json(await metadata.FetchAsync(request, ct)));
+    }
+
+    private static async Task<IResult> CreateTopicAsync(HttpContext context, MetadataHandler metadata)
+    {
+        var request = await JsonBody.ReadAsync<WantedTopicRequest>(context.Request);
+        await metadata.CreateAsync(request, context.RequestAborted);
+        return Json(request);
+    }
+
+    private static async Task<IResult> RouteAsync(HttpContext context, MetadataHandler metadata)
+    {
+        try
+        {
+            return Json(await metadata.RouteAsync(QueryFlag.Read(context.Request.Query, "look"), context.RequestAborted));
+        }
+        catch (ControlPlaneException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, e.Message) { RetryAfterSeconds = 1 };
+        }
+    }
+
+    private static async Task<IResult> StatusAsync(HttpContext context, MirrorSurveyor surveyor) =>
+        Json(await surveyor.OfClusterAsync(VersionIn(context), QueryFlag.Read(context.Request.Query, "partitions"), context.RequestAborted));
+
+    private static async Task<IResult> NodeStatusAsync(HttpContext context, MirrorSurveyor surveyor) =>
+        Json(await surveyor.OfThisNodeAsync(VersionIn(context), context.RequestAborted));
+
+    private static async Task<IResult> SalvageAsync(HttpContext context, SalvageFinder salvage) =>
+        Json(await salvage.FindAsync(context.RequestAborted));
+
+    private static async Task<IResult> RoleAsync(HttpContext context, MirrorRole role) => Json(await role.CheckedViewAsync(context.RequestAborted));
+
+    /// <summary>A Kafka client has asked this secondary for a topic that is not there. The primary creates it, and it is mirrored here.</summary>
+    private static async Task<IResult> WantTopicAsync(HttpContext context, MirrorRole role, PeerClusters peers)
+    {
+        var (request, ct) = (await JsonBody.ReadAsync<WantedTopicRequest>(context.Request), context.RequestAborted);
+        var primary = role.Mirror?.Peer(role.Mirror.Source) ?? throw new ApiException(ApiErrorCode.Conflict, "this cluster is no secondary");
+        try
+        {
+            var leader = await peers.MetadataLeaderAsync(primary, ct);
+            return Json(await peers.CallAsync<WantedTopicRequest>(primary, leader, "mirror/topics", request, PeerClusters.ShortTimeout, ct));
+        }
+        catch (PeerException e)
+        {
+            throw new ApiException(ApiErrorCode.Conflict, $"cluster {primary.ClusterId} has not created the topic: {e.Message}");
+        }
+    }
+
+    private static void CheckWait(int waitMs)
+    {
+        if (waitMs is < 0 or > RequestLimits.WaitMs)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"waitMs must be 0 to {RequestLimits.WaitMs}");
+        }
+    }
+
+    private static void CheckPositions(IReadOnlyList<TopicPositions> topics)
+    {
+        if (topics.Any(t => t is null || t.Partitions.Any(p => p is not { End.Lsn: >= 0 and < ExactNumbers.End } || p.End.Epochs.Contains(null))))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "each topic needs partitions, and each partition an end with an LSN and epochs");
+        }
+    }
+}

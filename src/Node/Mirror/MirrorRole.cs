@@ -1,0 +1,199 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Leadership;
+using Baton.Node.Metadata;
+using Baton.Node.Replication;
+using Baton.Node.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>What a channel is to mirroring.</summary>
+internal enum ChannelKind
+{
+    /// <summary>It has no topic, or no topics are mirrored: the configuration in its own log gives its role.</summary>
+    Plain,
+
+    /// <summary>A partition of a topic that the filter leaves out. It takes writes on every cluster.</summary>
+    Excluded,
+
+    /// <summary>A partition of a mirrored topic.</summary>
+    Mirrored,
+
+    /// <summary>A partition of a retired topic.</summary>
+    Retired,
+
+    /// <summary>It may be a partition that this node's metadata does not have yet.</summary>
+    Unknown,
+}
+
+/// <summary>A channel by one state of the metadata.</summary>
+/// <param name="Kind">What it is.</param>
+/// <param name="State">The mirror state.</param>
+/// <param name="Topic">Its topic, where it is mirrored.</param>
+/// <param name="Partition">Its number there.</param>
+internal readonly record struct ChannelPlace(ChannelKind Kind, MirrorState? State = null, TopicState? Topic = null, int Partition = 0)
+{
+    /// <summary>The epoch of its next record.</summary>
+    public long Epoch => Topic is null ? 0 : MirrorAccess.EpochOf(Topic, State);
+}
+
+/// <summary>The role of the cluster's topics as this node knows it: from its heartbeats, its metadata, and its secondaries.</summary>
+internal sealed class MirrorRole(
+    HeardStanding heard, MetadataCopy copy, ICluster cluster, EarlyBeat early, IOptions<ClusterSettings> settings, TimeProvider time)
+{
+    private static readonly TimeSpan HearWithin = TimeSpan.FromSeconds(2);
+
+    private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile Promoted? _promoted;
+
+    /// <summary>This cluster.</summary>
+    public string ClusterId => settings.Value.Id;
+
+    /// <summary>The configuration as last heard.</summary>
+    public ReplicateStanding? Standing => heard.Now;
+
+    /// <summary>Completes when another configuration is heard. Take it before reading <see cref="Standing"/>.</summary>
+    public Task Changed => heard.Changed;
+
+    /// <summary>The role of the topics; null where none are mirrored.</summary>
+    public MirrorStanding? Mirror => heard.Now?.Mirror is { Topics: not null } mirror ? mirror : null;
+
+    /// <summary>Whether the topics and groups here are copies, or were until a moment ago.</summary>
+    public bool IsCopy => Mirror is { } mirror && (mirror.Source is not null || copy.State.Mirror?.IsCopy == true);
+
+    /// <summary>Moves when a partition led here has something new for the secondaries.</summary>
+    public DurableProgress News { get; } = new();
+
+    /// <summary>What <paramref name="channel"/> is.</summary>
+    public ChannelPlace PlaceOf(string channel)
+    {
+        var (hasJoined, mirror) = (heard.HasJoined, Mirror);
+        if ((hasJoined && mirror is null) || !PartitionChannels.MayBePartition(channel)
+            || cluster.Known?.Channels.GetValueOrDefault(channel) is { TopicId: null })
+        {
+            return new ChannelPlace(ChannelKind.Plain);
+        }
+
+        var state = copy.State;
+        if (mirror is not null && state.FindPartition(channel) is var (topic, partition))
+        {
+            return mirror.Topics!.Matches(topic)
+                ? new ChannelPlace(ChannelKind.Mirrored, state.Mirror, topic, partition)
+                : new ChannelPlace(ChannelKind.Excluded);
+        }
+
+        return new ChannelPlace(state.FindRetired(channel) is null ? ChannelKind.Unknown : ChannelKind.Retired);
+    }
+
+    /// <summary>Null where clients may change what is mirrored.</summary>
+    public ApiError? CheckWrite(MirrorState? state)
+    {
+        if (heard.Now is not { } standing)
+        {
+            return MirrorAccess.Changing;
+        }
+
+        var refusal = MirrorAccess.CheckWrite(standing, state)
+            ?? (PromotedUnder(standing) is { } promoted ? MirrorAccess.ToPrimary(promoted, "was promoted in place of this one") : null)
+            ?? (_checked.Task.IsCompleted ? null : MirrorAccess.Changing);
+        if (refusal is not null && standing.Superseded is null)
+        {
+            // A client that was sent here may know of a switchover before this node does.
+            early.AskSoon();
+        }
+
+        return refusal;
+    }
+
+    /// <summary>Null where clients may write to the channel at <paramref name="place"/>, whose log is in <paramref name="logEpoch"/>.</summary>
+    public ApiError? CheckWrite(string channel, ChannelPlace place, long logEpoch) => place.Kind switch
+    {
+        ChannelKind.Mirrored => CheckWrite(place.State) ?? (logEpoch > place.Epoch ? MirrorAccess.Changing : null),
+        ChannelKind.Retired => Retired(channel),
+        ChannelKind.Unknown => MirrorAccess.Changing,
+        _ => null,
+    };
+
+    /// <summary>Null where clients may write these commands to the metadata <paramref name="head"/>.</summary>
+    public ApiError? CheckCommands(IReadOnlyList<MetadataCommand> commands, MetadataState head) =>
+        Mirror is { Topics: { } topics } && commands.Any(c => MirrorAccess.ChangesMirrored(c, head, topics)) ? CheckWrite(head.Mirror) : null;
+
+    /// <summary>Null where consumer groups are coordinated here.</summary>
+    public ApiError? CheckGroups() => Mirror is null ? null : CheckWrite(copy.State.Mirror);
+
+    /// <summary>The error for clients of a retired partition.</summary>
+    public static ApiError Retired(string channel) => new(
+        ApiErrorCode.NotFound, $"channel {channel} belongs to a retired topic: `baton salvage` reads it, and /metadata/topics names the new ones");
+
+    /// <summary>The secondaries have been asked whether one was promoted: see <see cref="PromotionWatch"/>.</summary>
+    public void Checked(long version, string? promoted)
+    {
+        _promoted = promoted is null ? null : new Promoted(version, promoted);
+        _checked.TrySetResult();
+    }
+
+    /// <summary>The secondary that is known to have been promoted, until the control plane has recorded that.</summary>
+    public string? PromotedUnder(ReplicateStanding standing) =>
+        standing.Superseded is null && _promoted is { } promoted && promoted.Version == standing.Version ? promoted.ClusterId : null;
+
+    /// <summary>The configuration, once it is of <paramref name="version"/> or later. An older one where that is not heard in time.</summary>
+    public async Task<ReplicateStanding> HeardAsync(long version, CancellationToken ct)
+    {
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            var (changed, standing) = (heard.Changed, heard.Now);
+            var left = HearWithin - time.GetElapsedTime(began);
+            if ((standing is { Mirror: not { IsRedacted: true } } && standing.Version >= version) || left <= TimeSpan.Zero)
+            {
+                return standing ?? throw MirrorAccess.Changing.ToException();
+            }
+
+            early.Ask();
+            await changed.WaitAsync(left, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Where Kafka clients belong.</summary>
+    public MirrorRoleView View()
+    {
+        var (standing, state) = (heard.Now, copy.State.Mirror);
+        if (standing?.Mirror is not { Topics: not null } mirror)
+        {
+            return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, []);
+        }
+
+        var promoted = standing.Superseded is { RefusesWrites: true } superseded ? superseded.By : PromotedUnder(standing);
+        var brokers = from peer in mirror.Peers
+                      let id = state?.BrokerIdOf(peer.ClusterId)
+                      let address = KafkaAddress.Parse(peer.Kafka)
+                      where id is not null && address is not null
+                      select new MirrorBroker(peer.ClusterId, id.Value, address);
+        return new MirrorRoleView(
+            ClusterId, state?.KafkaClusterId ?? ClusterId, state?.BrokerIdOf(ClusterId) ?? 1, promoted ?? mirror.Source ?? ClusterId, [.. brokers])
+        {
+            Topics = mirror.Topics,
+            IsSuperseded = promoted is not null,
+            PromotedFrom = mirror.PromotedFrom,
+        };
+    }
+
+    /// <summary>As <see cref="View"/>, but on a node that has just started only when its secondaries have been asked.</summary>
+    public async Task<MirrorRoleView> CheckedViewAsync(CancellationToken ct)
+    {
+        if (Mirror is not null)
+        {
+            await _checked.Task.WaitAsync(ct);
+        }
+
+        return View();
+    }
+
+    private sealed record Promoted(long Version, string ClusterId);
+}

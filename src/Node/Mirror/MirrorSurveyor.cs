@@ -1,0 +1,167 @@
+using System.Net.Http.Headers;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Edge.Connections;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Leadership;
+using Baton.Node.Metadata;
+using Baton.Node.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>Collects the <see cref="MirrorStatus"/> of the cluster, with one call to each live node.</summary>
+internal sealed class MirrorSurveyor(
+    ChannelTable channels,
+    MetadataCopy copy,
+    ICluster cluster,
+    MirrorRole role,
+    PeerAnswers nodes,
+    PeerClusters peers,
+    IOptions<ClusterSettings> settings,
+    IOptions<NodeSettings> self,
+    ILogger<MirrorSurveyor> log)
+{
+    private static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>For the metadata leader to write the mirror state that a new configuration asks for.</summary>
+    private static readonly TimeSpan StateWait = TimeSpan.FromSeconds(1);
+
+    /// <summary>The cluster's status. Only the metadata leader knows every topic.</summary>
+    /// <param name="version">Every node hears this configuration version, or a later one, before it responds.</param>
+    /// <param name="withPartitions">Lists every partition, for a promotion. The primary is not contacted then.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="ApiException">NotLeader; Unavailable where the configuration or the cluster's state cannot be read.</exception>
+    public async Task<MirrorStatus> OfClusterAsync(long version, bool withPartitions, CancellationToken ct)
+    {
+        channels.Led(MetadataChannel.Name);
+        var standing = await role.HeardAsync(version, ct);
+        if (standing.Version < version)
+        {
+            throw MirrorAccess.Changing.ToException();
+        }
+
+        if (standing.Mirror is { Source: null, Topics: not null } mirror)
+        {
+            await copy.WaitAsync(s => s.Mirror is { IsCopy: false } state && state.Version == mirror.PrimarySince, StateWait, ct);
+        }
+
+        var state = await ReadStateAsync(ct);
+        var said = await Task.WhenAll(state.Nodes.Where(n => n.Value.IsLive && role.Mirror is not null).Select(
+            async n => KeyValuePair.Create(n.Key, await OfNodeAsync(new LeaderHint(n.Key, n.Value.Endpoint, 0), standing.Version, ct))));
+        var status = new MirrorSurvey(standing, state, copy.State, said.ToDictionary(StringComparer.Ordinal)).Status(withPartitions);
+        return withPartitions || status.Problems.Count > 0 || standing.Mirror?.Peer(standing.Mirror.Source) is not { } primary
+            ? status
+            : await WithPrimaryAsync(status, primary, ct);
+    }
+
+    /// <summary>The status for the status page; null where no topics are mirrored. It names what keeps it from being checked.</summary>
+    public async Task<MirrorStatus?> ForPageAsync(CancellationToken ct)
+    {
+        if (role.Mirror is not { Peers.Count: > 0 } mirror)
+        {
+            return null;
+        }
+
+        try
+        {
+            return await OfClusterAsync(version: 0, withPartitions: false, ct);
+        }
+        catch (ApiException e)
+        {
+            return new MirrorStatus(mirror.Topics, 0, TakesWrites: false, 0, 0, 0, [], [$"Mirroring could not be checked: {e.Message}"]);
+        }
+    }
+
+    /// <summary>What this node knows, once it has heard <paramref name="version"/>.</summary>
+    public async Task<NodeMirrorStatus> OfThisNodeAsync(long version, CancellationToken ct)
+    {
+        var standing = await role.HeardAsync(version, ct);
+        var said = new List<ChannelMirrorStatus>();
+        foreach (var led in standing.Mirror is null ? [] : channels.Held())
+        {
+            try
+            {
+                var place = role.PlaceOf(led.Name);
+                if (place.Kind == ChannelKind.Mirrored || MetadataChannel.Is(led.Name))
+                {
+                    said.Add(await led.MirrorStatusAsync(standing, place));
+                }
+                else if (led.Cdc.Progress() is { Count: > 0 } tasks)
+                {
+                    said.Add(new ChannelMirrorStatus(led.Name, led.Term, led.LastDurableLsn, 0, [.. tasks.Select(LinkOf)]));
+                }
+            }
+            catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotLeader)
+            {
+                // The survey finds that no leader has reported on it.
+            }
+        }
+
+        return new NodeMirrorStatus(standing.Version, said);
+    }
+
+    private static ChannelLink LinkOf(CdcProgress task) => new(
+        task.TargetCluster, task.LagMs == 0, task.LagMs, task.Phase == CdcPhase.Shipping ? null : task.Reason ?? "it is still connecting");
+
+    private async Task<ClusterState> ReadStateAsync(CancellationToken ct)
+    {
+        try
+        {
+            await cluster.RouteAsync(ct);
+            return cluster.Known ?? throw MirrorAccess.Changing.ToException();
+        }
+        catch (ControlPlaneException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, e.Message);
+        }
+    }
+
+    private async Task<NodeMirrorStatus?> OfNodeAsync(LeaderHint node, long version, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(NodeTimeout);
+        try
+        {
+            if (node.NodeId == self.Value.Id)
+            {
+                return await OfThisNodeAsync(version, limit.Token).WaitAsync(limit.Token);
+            }
+
+            using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node.Endpoint.AsFolder(), $"mirror/node?version={version}"));
+            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
+            using var response = await nodes.SendAsync(request, node, limit.Token);
+            return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<NodeMirrorStatus>(BatonJson.Options, limit.Token);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            log.LogInformation("Node {NodeId} gave no mirror status, which the cluster's status says: {Reason}", node.NodeId, e.Message);
+            return null;
+        }
+    }
+
+    // Only the primary knows of a partition that has not arrived at all, and of its channels without a topic.
+    private async Task<MirrorStatus> WithPrimaryAsync(MirrorStatus status, MirrorPeer primary, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(NodeTimeout + StateWait);
+        try
+        {
+            var leader = await peers.MetadataLeaderAsync(primary, limit.Token);
+            var theirs = await peers.CallAsync<MirrorStatus>(primary, leader, "mirror/status", null, PeerClusters.LongTimeout, limit.Token);
+            return status with
+            {
+                Links = [.. theirs.Links.Where(l => l.ClusterId == role.ClusterId).Select(l => l with { ClusterId = primary.ClusterId })],
+                Problems = [.. theirs.Problems.Select(p => $"Cluster {primary.ClusterId} reports: {p}")],
+            };
+        }
+        catch (Exception e) when (e is PeerException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            var reason = e is PeerException ? e.Message : "no response in time";
+            return status with { Problems = [$"Cluster {primary.ClusterId} could not be asked what it has not sent yet: {reason}."] };
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Node.Channels;
+using Baton.Node.Metadata;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>A partition that is led here and copied from the primary.</summary>
+internal sealed record CopiedPartition(LedChannel Led, TopicState Topic, int Partition);
+
+/// <summary>
+/// On a secondary, keeps one <see cref="Fetcher"/> for each node of the primary that leads a partition which is led here. There are no task
+/// rows: what to fetch follows from the metadata and the two routes, and is worked out again several times a second.
+/// </summary>
+internal sealed class PartitionMirrors(
+    ChannelTable channels,
+    MetadataCopy copy,
+    MirrorRole role,
+    PeerClusters peers,
+    DivergedTopics diverged,
+    TimeProvider time,
+    ILogger<PartitionMirrors> log) : BackgroundService
+{
+    /// <summary>Between two assignments, and between two routes while the last one is wrong.</summary>
+    private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Between two routes otherwise. A leader that has frozen fails no fetch, so only the route tells of its successor.</summary>
+    private static readonly TimeSpan RouteEvery = TimeSpan.FromSeconds(1);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var changed = role.Changed;
+            if (role.Standing is { Mirror: { Source: not null, IsRedacted: false } } standing)
+            {
+                using var following = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+                var follow = FollowAsync(standing, following.Token);
+                await Task.WhenAny(follow, changed);
+                await following.CancelAsync();
+                await follow;
+            }
+            else
+            {
+                await changed.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    private async Task FollowAsync(ReplicateStanding standing, CancellationToken ct)
+    {
+        var primary = standing.Mirror!.Peer(standing.Mirror.Source)!;
+        var fetchers = new Dictionary<Uri, Fetcher>();
+        var (route, routeAt, isWrong) = ((MirrorRoute?)null, 0L, false);
+        while (!ct.IsCancellationRequested)
+        {
+            var state = copy.State.Mirror;
+            var partitions = state?.Source == primary.ClusterId ? Partitions() : [];
+            var pause = Soon;
+            try
+            {
+                if (partitions.Count > 0 && (route is null || isWrong || time.GetElapsedTime(routeAt) >= RouteEvery))
+                {
+                    (route, routeAt) = (await peers.RouteAsync(primary, isWrong, ct), time.GetTimestamp());
+                }
+
+                var byNode = partitions.ToLookup(p => route?.LeaderOf(p.Topic.Name, p.Partition));
+                await AssignAsync(fetchers, byNode, node => new Fetcher(node, primary, standing.Version, role, peers, diverged, time, log), state);
+                foreach (var partition in byNode[null])
+                {
+                    partition.Led.Copy.Failed("it has no leader on the primary");
+                }
+
+                isWrong = fetchers.Values.Aggregate(byNode.Contains(null), (wrong, fetcher) => fetcher.TakeFailure() || wrong);
+            }
+            catch (PeerException e)
+            {
+                partitions.ForEach(p => p.Led.Copy.Failed(e.Message));
+                pause = RouteEvery;
+            }
+            catch (OperationCanceledException) when (ct.IsCancellationRequested)
+            {
+                break;
+            }
+
+            await Task.Delay(pause, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        await Task.WhenAll(fetchers.Values.Select(f => f.DisposeAsync().AsTask()));
+    }
+
+    private List<CopiedPartition> Partitions() =>
+    [
+        .. from led in channels.Held()
+           let place = role.PlaceOf(led.Name)
+           where place.Kind == ChannelKind.Mirrored
+           select new CopiedPartition(led, place.Topic!, place.Partition),
+    ];
+
+    private static async Task AssignAsync(
+        Dictionary<Uri, Fetcher> fetchers, ILookup<Uri?, CopiedPartition> byNode, Func<Uri, Fetcher> create, MirrorState? state)
+    {
+        foreach (var node in fetchers.Keys.Where(n => !byNode.Contains(n)).ToArray())
+        {
+            await fetchers[node].DisposeAsync();
+            fetchers.Remove(node);
+        }
+
+        foreach (var partitions in byNode.Where(g => g.Key is not null))
+        {
+            var fetcher = fetchers.GetValueOrDefault(partitions.Key!) ?? (fetchers[partitions.Key!] = create(partitions.Key!));
+            fetcher.Assign([.. partitions], state!.Epoch);
+        }
+    }
+}

@@ -1,0 +1,233 @@
+using System.Collections.Concurrent;
+using System.Net.Http.Headers;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Edge.Connections;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>A call to another cluster that failed. The message is for operators, and holds no secret.</summary>
+internal sealed class PeerException(string message, Exception? inner = null) : Exception(message, inner);
+
+/// <summary>
+/// Calls to the nodes of other clusters. Their control plane is asked only when none of the known nodes responds, so it sleeps while
+/// mirroring runs. No proxy and no redirects: a token goes to the configured address and to the nodes that are named there.
+/// </summary>
+internal sealed class PeerClusters(TimeProvider time) : IDisposable
+{
+    /// <summary>What a small call may take.</summary>
+    public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>What a call that carries records or all metadata may take.</summary>
+    public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>The metadata at its limits.</summary>
+    private const int MaxResponseBytes = 512 * 1024 * 1024;
+
+    /// <summary>An idle control plane in Azure takes up to this long to start.</summary>
+    private static readonly TimeSpan ControlPlaneTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan ControlPlaneBackoff = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, KnownNodes> _known = new(StringComparer.Ordinal);
+    private readonly HttpClient _http = new(new ConnectFaults(new SocketsHttpHandler
+    {
+        AllowAutoRedirect = false,
+        UseProxy = false,
+        UseCookies = false,
+        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        ConnectTimeout = ShortTimeout,
+    }))
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+        MaxResponseContentBufferSize = MaxResponseBytes,
+    };
+
+    /// <summary>Who leads what on <paramref name="peer"/>.</summary>
+    /// <param name="peer">The cluster.</param>
+    /// <param name="look">Has its node read the cluster's state first: the last route was wrong.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="PeerException">No node responds.</exception>
+    public async Task<MirrorRoute> RouteAsync(MirrorPeer peer, bool look, CancellationToken ct)
+    {
+        var route = await AskAnyNodeAsync<MirrorRoute>(peer, look ? "mirror/route?look=true" : "mirror/route", ct);
+        Of(peer).Learn(route.Nodes);
+        return route;
+    }
+
+    /// <summary>The metadata leader of <paramref name="peer"/>.</summary>
+    /// <exception cref="PeerException">It has none, or no node responds.</exception>
+    public async Task<Uri> MetadataLeaderAsync(MirrorPeer peer, CancellationToken ct) =>
+        await RouteAsync(peer, look: true, ct) is var route && route.NodeAt(route.MetadataLeader) is { } leader
+            ? leader
+            : throw new PeerException($"the metadata of cluster {peer.ClusterId} has no leader");
+
+    /// <summary>The response of the first node of <paramref name="peer"/> that gives one.</summary>
+    /// <exception cref="PeerException">None does.</exception>
+    public async Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, string path, CancellationToken ct)
+    {
+        var known = Of(peer);
+        PeerException? failure = null;
+        for (var round = 0; round < 2; round++)
+        {
+            if (round > 0)
+            {
+                await known.RefreshAsync(() => NodesAsync(peer), ControlPlaneBackoff, time).WaitAsync(ct);
+            }
+
+            foreach (var node in known.Nodes)
+            {
+                try
+                {
+                    return await CallAsync<T>(peer, node, path, null, ShortTimeout, ct);
+                }
+                catch (PeerException e)
+                {
+                    failure = e;
+                    known.Demote(node);
+                }
+            }
+        }
+
+        throw failure ?? new PeerException($"cluster {peer.ClusterId} has no live node");
+    }
+
+    /// <summary>A call whose response is JSON; a GET where there is no <paramref name="body"/>.</summary>
+    /// <exception cref="PeerException">It failed.</exception>
+    public async Task<T> CallAsync<T>(MirrorPeer peer, Uri node, string path, object? body, TimeSpan timeout, CancellationToken ct) =>
+        Parse<T>(peer, await SendAsync(peer, new Uri(node.AsFolder(), path), isNode: true, body, timeout, ct));
+
+    /// <summary>One fetch: its head, and the batches of all parts.</summary>
+    /// <exception cref="PeerException">It failed.</exception>
+    public async Task<(MirrorFetchHead Head, ReadOnlyMemory<byte> Batches)> FetchAsync(
+        MirrorPeer peer, Uri node, MirrorFetchRequest request, CancellationToken ct)
+    {
+        var response = await SendAsync(peer, new Uri(node.AsFolder(), "mirror/fetch"), isNode: true, request, LongTimeout, ct);
+        var batchesAt = sizeof(int) + System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(response);
+        return (Parse<MirrorFetchHead>(peer, response.AsSpan(sizeof(int)..batchesAt)), response.AsMemory(batchesAt));
+    }
+
+    public void Dispose() => _http.Dispose();
+
+    private static T Parse<T>(MirrorPeer peer, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json, BatonJson.Options) ?? throw new JsonException("it is null");
+        }
+        catch (JsonException e)
+        {
+            throw new PeerException($"the response of cluster {peer.ClusterId} cannot be read", e);
+        }
+    }
+
+    private KnownNodes Of(MirrorPeer peer) =>
+        _known.AddOrUpdate(peer.ClusterId, _ => new KnownNodes(peer.Uri), (_, known) => known.Address == peer.Uri ? known : new KnownNodes(peer.Uri));
+
+    // Shared by all who wait for it, so no caller's token ends it.
+    private async Task<IReadOnlyList<Uri>> NodesAsync(MirrorPeer peer)
+    {
+        if (!Uri.TryCreate($"{ClusterAddress.Normal(peer.Uri)}/api/replication/route", UriKind.Absolute, out var address) || !address.IsHttp())
+        {
+            throw new PeerException($"the uri of cluster {peer.ClusterId} is neither http nor https");
+        }
+
+        var route = Parse<RouteView>(peer, await SendAsync(peer, address, isNode: false, null, ControlPlaneTimeout, CancellationToken.None));
+        return [.. route.Channels.Values.Concat(route.Others ?? []).Select(e => e.Endpoint).Distinct()];
+    }
+
+    private async Task<byte[]> SendAsync(MirrorPeer peer, Uri address, bool isNode, object? body, TimeSpan timeout, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(timeout);
+        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
+        if (!string.IsNullOrEmpty(peer.Token) && !request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {peer.Token.Trim()}"))
+        {
+            throw new PeerException($"the token of cluster {peer.ClusterId} cannot be sent in a header");
+        }
+
+        if (body is not null)
+        {
+            request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options));
+            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        }
+
+        try
+        {
+            using var response = await _http.SendAsync(request, limit.Token);
+            var content = await response.Content.ReadAsByteArrayAsync(limit.Token);
+            var name = response.Headers.NonValidated.TryGetValues(BatonHeaders.Node, out var given) ? given.ToString() : "";
+            return isNode && !name.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal)
+                ? throw new PeerException($"{address.Authority} is no node of cluster {peer.ClusterId}")
+                : response.IsSuccessStatusCode ? content : throw Refusal(peer, address, (int)response.StatusCode, content);
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new PeerException($"{address.Authority} did not respond in time", e);
+        }
+        catch (HttpRequestException e)
+        {
+            throw new PeerException($"{address.Authority} cannot be reached: {e.Message}", e);
+        }
+    }
+
+    private static PeerException Refusal(MirrorPeer peer, Uri address, int status, byte[] content)
+    {
+        if (status == StatusCodes.Status401Unauthorized)
+        {
+            return new PeerException($"the token of cluster {peer.ClusterId} in the configuration must be its Cluster:ReplicationSecret");
+        }
+
+        try
+        {
+            return new PeerException($"{address.Authority} responded {status}: {Parse<Problem>(peer, content).Detail}");
+        }
+        catch (PeerException e)
+        {
+            return new PeerException($"{address.Authority} responded {status}", e);
+        }
+    }
+
+    /// <summary>The nodes of one cluster, those that failed last.</summary>
+    private sealed class KnownNodes(string address)
+    {
+        private readonly Lock _gate = new();
+        private Task? _refresh;
+        private long _refreshedAt;
+
+        public string Address => address;
+
+        public IReadOnlyList<Uri> Nodes { get; private set; } = [];
+
+        public void Learn(IReadOnlyList<Uri> nodes)
+        {
+            lock (_gate)
+            {
+                Nodes = [.. Nodes.Intersect(nodes).Union(nodes.Where(n => n.IsAbsoluteUri && n.IsHttp()))];
+            }
+        }
+
+        public void Demote(Uri node)
+        {
+            lock (_gate)
+            {
+                Nodes = [.. Nodes.OrderBy(n => n == node)];
+            }
+        }
+
+        public Task RefreshAsync(Func<Task<IReadOnlyList<Uri>>> readAsync, TimeSpan backoff, TimeProvider time)
+        {
+            lock (_gate)
+            {
+                if (_refresh is null || (_refresh.IsCompleted && time.GetElapsedTime(_refreshedAt) >= backoff))
+                {
+                    (_refresh, _refreshedAt) = (Task.Run(async () => Learn(await readAsync())), time.GetTimestamp());
+                }
+
+                return _refresh;
+            }
+        }
+    }
+}
