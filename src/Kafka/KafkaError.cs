@@ -18,6 +18,9 @@ public enum KafkaError : short
     /// <summary>The partition has no leader now.</summary>
     LeaderNotAvailable = 5,
 
+    /// <summary>Another broker leads the partition; clients ask for metadata and send it there.</summary>
+    NotLeaderOrFollower = 6,
+
     /// <summary>No answer in time; it may have been done.</summary>
     RequestTimedOut = 7,
 
@@ -80,6 +83,9 @@ public enum KafkaError : short
 
     /// <summary>A setting that is not there, or cannot have that value.</summary>
     InvalidConfig = 40,
+
+    /// <summary>Another broker changes topics.</summary>
+    NotController = 41,
 
     /// <summary>The request is wrong in itself.</summary>
     InvalidRequest = 42,

@@ -72,9 +72,10 @@ internal sealed class NodeAnswer : IDisposable
         if ((int)Status >= 400)
         {
             var problem = Problem();
-            throw new ApiException(
+            var error = new ApiError(
                 Enum.TryParse<ApiErrorCode>(problem?.Code, out var code) ? code : ApiErrorCode.Internal,
                 problem?.Detail ?? $"the node answered {(int)Status}");
+            throw new ApiException(error with { Primary = problem?.Primary });
         }
     }
 

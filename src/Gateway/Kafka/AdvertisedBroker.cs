@@ -1,19 +1,11 @@
-using Baton.Gateway.Routing;
-using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka;
 
-/// <summary>
-/// The one broker that clients see: leader, only copy and controller of everything. All gateways of a cluster name the same, so that it
-/// does not matter which one answers.
-/// </summary>
-internal sealed class AdvertisedBroker(RouteTable routes, IOptions<KafkaSettings> settings)
+/// <summary>The address of this cluster for Kafka clients. All its gateways name the same, so it does not matter which one responds.</summary>
+internal sealed class AdvertisedBroker(IOptions<KafkaSettings> settings)
 {
-    /// <summary>Its id.</summary>
-    public const int Id = 1;
-
     /// <summary>Where clients come in; its port is known when it is open.</summary>
     public ListenOptions? Door { get; set; }
 
@@ -22,10 +14,4 @@ internal sealed class AdvertisedBroker(RouteTable routes, IOptions<KafkaSettings
 
     /// <summary>The port that clients connect to.</summary>
     public int Port => settings.Value.AdvertisedPort ?? Door?.IPEndPoint?.Port ?? 0;
-
-    /// <summary>The cluster's id.</summary>
-    public string ClusterId => routes.ClusterId ?? "baton";
-
-    /// <summary>As clients are told.</summary>
-    public Broker Broker => new(Id, Host, Port);
 }

@@ -5,6 +5,7 @@ using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Kafka.Messages;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Topics;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -23,6 +24,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSettings<KafkaSettings>(KafkaSettings.Section);
         builder.Services.AddSingleton<IValidateOptions<KafkaSettings>, KafkaSettingsCheck>();
         builder.Services.AddSingleton<AdvertisedBroker>();
+        builder.Services.AddSingleton<Brokers>();
         builder.Services.AddSingleton<LoginSecrets>();
         builder.Services.AddSingleton<LeaderCalls>();
         builder.Services.AddSingleton<Catalogue>();

@@ -1,6 +1,7 @@
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Messages;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Status;
 using Baton.Kafka;
@@ -10,7 +11,7 @@ namespace Baton.Gateway.Kafka;
 
 /// <summary>Reads a request, has it answered by the part that it is for, and writes the answer in the request's version.</summary>
 internal sealed class RequestAnswers(
-    AdvertisedBroker broker,
+    Brokers brokers,
     TopicAnswers topics,
     TopicChanges changes,
     TopicConfigs configs,
@@ -48,7 +49,10 @@ internal sealed class RequestAnswers(
             throw new KafkaFormatException(KafkaError.IllegalSaslState, $"request {header.ApiKey} before it has logged in");
         }
 
-        var answer = await AnswerAsync(MessageCodec.ReadRequest(api, header.Version, body), call);
+        var request = MessageCodec.ReadRequest(api, header.Version, body);
+        call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or CreateTopicsRequest or DeleteTopicsRequest
+            or CreatePartitionsRequest or DeleteRecordsRequest or AlterConfigsRequest or IncrementalAlterConfigsRequest;
+        var answer = await AnswerAsync(request, call);
         return answer is null ? [] : MessageCodec.WriteResponse(api, header.Version, header.CorrelationId, answer);
     }
 
@@ -62,8 +66,8 @@ internal sealed class RequestAnswers(
         ProduceRequest r => await appends.AnswerAsync(r, call),
         FetchRequest r => await fetches.AnswerAsync(r, call),
         ListOffsetsRequest r => await offsets.AnswerAsync(r, call.Aborted),
-        MetadataRequest r => await topics.AnswerAsync(r, call.Header.Version, call.Aborted),
-        FindCoordinatorRequest r => Coordinators(r),
+        MetadataRequest r => await topics.AnswerAsync(r, call),
+        FindCoordinatorRequest r => Coordinators(r, (await brokers.ReadAsync(call.Aborted)).Primary),
         InitProducerIdRequest r => ProducerId(r),
         CreateTopicsRequest r => await changes.CreateAsync(r, call.Aborted),
         DeleteTopicsRequest r => await changes.DeleteAsync(r, call.Aborted),
@@ -72,28 +76,29 @@ internal sealed class RequestAnswers(
         DescribeConfigsRequest r => await configs.DescribeAsync(r, call.Aborted),
         AlterConfigsRequest r => await configs.ReplaceAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),
-        DescribeClusterRequest r => new DescribeClusterResponse(
-            0,
-            KafkaError.None,
-            null,
-            r.EndpointType,
-            broker.ClusterId,
-            AdvertisedBroker.Id,
-            [new(AdvertisedBroker.Id, broker.Host, broker.Port)],
-            r.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked),
+        DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted), call.Client.HasWritten),
         _ => await groups.AnswerAsync(request, call),
     };
 
-    /// <summary>Any gateway passes requests about groups on, so that it names itself. There are no transactions of Kafka's kind.</summary>
-    private FindCoordinatorResponse Coordinators(FindCoordinatorRequest request)
+    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view, bool hasWritten) => new(
+        0,
+        KafkaError.None,
+        null,
+        request.EndpointType,
+        view.Role.KafkaClusterId,
+        view.ControllerId(hasWritten),
+        [.. view.All.Select(b => new DescribedBroker(b.NodeId, b.Host, b.Port))],
+        request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
+
+    /// <summary>Any gateway of the primary passes requests about groups on. There are no transactions of Kafka's kind.</summary>
+    private static FindCoordinatorResponse Coordinators(FindCoordinatorRequest request, Broker primary)
     {
         var (error, message) = request.KeyType == 0
             ? (KafkaError.None, null)
             : (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions);
-        var (host, port) = (broker.Host, broker.Port);
+        var (id, host, port) = (primary.NodeId, primary.Host, primary.Port);
         return new FindCoordinatorResponse(
-            0, error, message, AdvertisedBroker.Id, host, port, [.. request.Keys.Select(
-                k => new Coordinator(k, AdvertisedBroker.Id, host, port, error, message))]);
+            0, error, message, id, host, port, [.. request.Keys.Select(k => new Coordinator(k, id, host, port, error, message))]);
     }
 
     private const string NoTransactions = "Baton has no transactions of Kafka's producers: use an idempotent one, or Baton's HTTP API";

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Edge.Metrics;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -15,7 +16,8 @@ namespace Baton.Gateway.Status;
 /// <param name="RouteVersion">The version of its route; -1 while it has none.</param>
 /// <param name="Channels">How many channels that has.</param>
 /// <param name="Held">How many requests it holds.</param>
-internal sealed record GatewayHealth(string Status, string GatewayId, long RouteVersion, int Channels, int Held);
+/// <param name="Kafka">The <c>host:port</c> that it advertises to Kafka clients; absent where it has no listener for them.</param>
+internal sealed record GatewayHealth(string Status, string GatewayId, long RouteVersion, int Channels, int Held, string? Kafka = null);
 
 /// <summary>Looking at a gateway changes nothing.</summary>
 internal static class StatusEndpoints
@@ -58,11 +60,12 @@ internal static class StatusEndpoints
         return text => metrics.PrintTo(text, routes, held, producers, time.GetUtcNow());
     }
 
-    private static IResult Health(IOptions<GatewaySettings> settings, RouteTable routes, HeldRequests held)
+    private static IResult Health(IOptions<GatewaySettings> settings, RouteTable routes, HeldRequests held, AdvertisedBroker broker)
     {
         var known = routes.Version >= 0;
+        var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
         return Results.Json(
-            new GatewayHealth(known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now),
+            new GatewayHealth(known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka),
             BatonJson.Options,
             statusCode: known ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable);
     }

@@ -11,6 +11,9 @@ internal sealed class KafkaClient(string host, ClientLogin login)
 
     public ClientLogin Login => login;
 
+    /// <summary>It has sent a request that only a primary takes. From then on a secondary directs it there.</summary>
+    public bool HasWritten { get; set; }
+
     /// <summary>Its batches under way.</summary>
     public BatchLines Lines { get; } = new();
 }

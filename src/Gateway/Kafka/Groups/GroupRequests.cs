@@ -51,9 +51,9 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
             // The answer's bytes are used again when it is disposed of.
             return InVersion(call.Header.Version, MessageCodec.ReadAnswer(api, (await answer.BodyAsync(call.Aborted)).ToArray()));
         }
-        catch (ApiException)
+        catch (ApiException e)
         {
-            return InVersion(call.Header.Version, AtLast(request));
+            return InVersion(call.Header.Version, e.Error.Primary is null ? AtLast(request) : Elsewhere(request));
         }
     }
 
@@ -85,6 +85,20 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
         _ => answer,
     };
 
+    /// <summary>What a client gets from a cluster that is not the primary: it looks for the coordinator anew.</summary>
+    private static object Elsewhere(object request) => request switch
+    {
+        HeartbeatRequest => new HeartbeatResponse(0, KafkaError.NotCoordinator),
+        LeaveGroupRequest => new LeaveGroupResponse(0, KafkaError.NotCoordinator, []),
+        OffsetCommitRequest r => NotCommitted(r, KafkaError.NotCoordinator),
+        OffsetDeleteRequest => new OffsetDeleteResponse(KafkaError.NotCoordinator, 0, []),
+        DeleteGroupsRequest r => new DeleteGroupsResponse(0, [.. r.Groups.Select(g => new DeletedGroup(g, KafkaError.NotCoordinator))]),
+        _ => AtLast(request),
+    };
+
+    private static OffsetCommitResponse NotCommitted(OffsetCommitRequest request, KafkaError error) => new(
+        0, [.. request.Topics.Select(t => new PartitionErrors(t.Name, [.. t.Partitions.Select(p => new PartitionError(p.Index, error))]))]);
+
     /// <summary>What a client gets when nobody has coordinated groups for as long as requests are held.</summary>
     private static object AtLast(object request) => request switch
     {
@@ -92,9 +106,7 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
         JoinGroupRequest r => new JoinGroupResponse(0, KafkaError.NotCoordinator, -1, null, null, "", r.MemberId, []),
         SyncGroupRequest => new SyncGroupResponse(0, KafkaError.NotCoordinator, null, null, ReadOnlyMemory<byte>.Empty),
         LeaveGroupRequest => new LeaveGroupResponse(0, KafkaError.None, []),
-        OffsetCommitRequest r => new OffsetCommitResponse(
-            0, [.. r.Topics.Select(t => new PartitionErrors(
-                t.Name, [.. t.Partitions.Select(p => new PartitionError(p.Index, KafkaError.CoordinatorLoadInProgress))]))]),
+        OffsetCommitRequest r => NotCommitted(r, KafkaError.CoordinatorLoadInProgress),
         OffsetFetchRequest r => new OffsetFetchResponse(0, [], KafkaError.None, [.. r.Groups.Select(NoOffsets)]),
         OffsetDeleteRequest => new OffsetDeleteResponse(KafkaError.CoordinatorLoadInProgress, 0, []),
         DescribeGroupsRequest r => new DescribeGroupsResponse(

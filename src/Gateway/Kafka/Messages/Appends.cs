@@ -85,7 +85,7 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
         catch (ApiException e)
         {
             place?.Fail();
-            return new ProducedPartition(partition.Index, e.ToKafka(), ErrorMessage: e.Message);
+            return new ProducedPartition(partition.Index, e.ToPartitionError(), ErrorMessage: e.Message);
         }
         finally
         {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -14,7 +15,7 @@ namespace Baton.Gateway.Kafka.Messages;
 /// Reads for consumers. What leaders send is passed on as it is. A partition without a leader has nothing new, and no error: it would make
 /// kafkajs leave its group.
 /// </summary>
-internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
+internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers brokers)
 {
     /// <summary>Bytes of one node's answer: each is held in memory, and clients ask again.</summary>
     private const int MaxBytes = 6 * 1024 * 1024;
@@ -29,9 +30,15 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads)
             return new FetchResponse(0, KafkaError.FetchSessionIdNotFound, 0, []);
         }
 
-        var wanted = new List<Wanted>();
+        var (wanted, view) = (new List<Wanted>(), brokers.Last);
         foreach (var topic in request.Topics)
         {
+            if (view.LeaderId(topic.Name, hasWritten: false) != view.Self.NodeId)
+            {
+                wanted.AddRange(topic.Partitions.Select(p => new Wanted(p, null) { Error = KafkaError.NotLeaderOrFollower }));
+                continue;
+            }
+
             foreach (var partition in topic.Partitions)
             {
                 // A catalogue without a leader is waited for once.

@@ -50,7 +50,7 @@ internal sealed class RecordDeletions(TopicDirectory topics, LeaderCalls leaders
         }
         catch (ApiException e)
         {
-            return Refused(e.ToKafka());
+            return Refused(e.ToPartitionError());
         }
     }
 }

@@ -1,5 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -7,41 +10,38 @@ using Microsoft.Extensions.Options;
 namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>Says which topics there are, and creates those that a producer asks for before it writes.</summary>
-internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broker, IOptions<KafkaSettings> settings)
+internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, LeaderCalls leader, IOptions<KafkaSettings> settings)
 {
     /// <summary>Topics of one request that are looked up side by side: each takes a connection to a node.</summary>
     private const int AtOnce = 64;
 
-    private static readonly int[] OnlyBroker = [AdvertisedBroker.Id];
     private static readonly Dictionary<string, string> NoConfig = [];
 
-    public async Task<MetadataResponse> AnswerAsync(MetadataRequest request, short version, CancellationToken ct)
+    public async Task<MetadataResponse> AnswerAsync(MetadataRequest request, KafkaCall call)
     {
         // The first version has no null: there no names stand for all.
-        var asksForAll = request.Topics is null || (version == 0 && request.Topics.Count == 0);
+        var asksForAll = request.Topics is null || (call.Header.Version == 0 && request.Topics.Count == 0);
+        var (reading, ct) = (brokers.ReadAsync(call.Aborted), call.Aborted);
         var found = asksForAll ? [.. (await topics.AllAsync(ct)).Select(Described)] : await FindAsync(request, ct);
+        var (view, hasWritten) = (await reading, call.Client.HasWritten);
+        var operations = request.IncludeTopicOperations ? AllowedOperations.OfTopic : AllowedOperations.NotAsked;
         return new MetadataResponse(
             0,
-            [broker.Broker],
-            broker.ClusterId,
-            AdvertisedBroker.Id,
-            request.IncludeTopicOperations ? [.. found.Select(t => t with { Operations = AllowedOperations.OfTopic })] : found,
+            view.All,
+            view.Role.KafkaClusterId,
+            view.ControllerId(hasWritten),
+            [.. found.Select(t => t.LedBy(view.LeaderId(t.Name, hasWritten)) with { Operations = operations })],
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
     }
 
-    private static TopicMetadata Described(KnownTopic topic) => new(
-        KafkaError.None,
-        topic.Name,
-        false,
-        [.. topic.Partitions.Select(
-            (_, i) => new PartitionMetadata(KafkaError.None, i, AdvertisedBroker.Id, 0, OnlyBroker, OnlyBroker, []))]);
+    private static Found Described(KnownTopic topic) => new(topic.Name, KafkaError.None, topic.Partitions.Count);
 
-    private static TopicMetadata Missing(string name, KafkaError error) => new(error, name, false, []);
+    private static Found Missing(string name, KafkaError error) => new(name, error, 0);
 
-    private async Task<TopicMetadata[]> FindAsync(MetadataRequest request, CancellationToken ct)
+    private async Task<Found[]> FindAsync(MetadataRequest request, CancellationToken ct)
     {
         string[] names = [.. request.Topics!.Select(t => t.Name).Distinct(StringComparer.Ordinal)];
-        var found = new TopicMetadata[names.Length];
+        var found = new Found[names.Length];
         await Parallel.ForAsync(
             0,
             names.Length,
@@ -50,7 +50,7 @@ internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broke
         return found;
     }
 
-    private async Task<TopicMetadata> FindAsync(string name, bool mayCreate, CancellationToken ct)
+    private async Task<Found> FindAsync(string name, bool mayCreate, CancellationToken ct)
     {
         if (!KafkaNames.IsValid(name))
         {
@@ -70,7 +70,7 @@ internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broke
         }
     }
 
-    private async Task<TopicMetadata> CreateAsync(string name, CancellationToken ct)
+    private async Task<Found> CreateAsync(string name, CancellationToken ct)
     {
         try
         {
@@ -80,6 +80,22 @@ internal sealed class TopicAnswers(TopicDirectory topics, AdvertisedBroker broke
         {
             // Somebody was quicker; or it cannot be, and then it is not there.
             return await topics.LookUpAsync(name, ct) is { } known ? Described(known) : Missing(name, KafkaError.UnknownTopicOrPartition);
+        }
+        catch (ApiException e) when (e.Error.Primary is not null)
+        {
+            // A producer may never ask the primary by itself. It asks here again, and by then the topic has been mirrored.
+            await leader.PostAsync<WantedTopicRequest>(null, "/metadata/wanted-topics", new WantedTopicRequest(name), isAppend: false, ct);
+            return Missing(name, KafkaError.LeaderNotAvailable);
+        }
+    }
+
+    private sealed record Found(string Name, KafkaError Error, int Partitions)
+    {
+        public TopicMetadata LedBy(int broker)
+        {
+            int[] only = [broker];
+            var partitions = Enumerable.Range(0, Partitions).Select(i => new PartitionMetadata(KafkaError.None, i, broker, 0, only, only, []));
+            return new TopicMetadata(Error, Name, false, [.. partitions]);
         }
     }
 }

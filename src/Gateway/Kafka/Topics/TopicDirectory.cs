@@ -81,11 +81,12 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         return all;
     }
 
-    /// <summary>The id that Kafka's clients know a topic by: it is no other's, in any cluster.</summary>
+    /// <summary>The id that Kafka's clients know a topic by: the same on every cluster that mirrors it, and no other topic's.</summary>
     public Guid IdOf(KnownTopic topic)
     {
-        var id = SHA256.HashData(Encoding.UTF8.GetBytes(routes.ClusterId ?? "")).AsSpan(0, 2 * sizeof(long));
-        BinaryPrimitives.WriteInt64BigEndian(id[sizeof(long)..], topic.View.TopicId);
+        var id = SHA256.HashData(Encoding.UTF8.GetBytes(topic.View.Origin?.ClusterId ?? routes.ClusterId ?? ""))
+            .AsSpan(0, 2 * sizeof(long));
+        BinaryPrimitives.WriteInt64BigEndian(id[sizeof(long)..], topic.View.Origin?.TopicId ?? topic.View.TopicId);
         return new Guid(id, bigEndian: true);
     }
 

@@ -1,0 +1,31 @@
+using Baton.Core.Mirror;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Mirror;
+
+/// <summary>
+/// The brokers that a Kafka client is shown. Each cluster is one broker, and clusters that mirror each other are one Kafka cluster, so a
+/// client that knows either finds the primary.
+/// <para>
+/// A secondary leads its partitions for a connection that only reads, and names the primary to one that has tried to write. It never
+/// coordinates groups. A superseded cluster names the primary for everything, since its logs may end with records that the primary lacks.
+/// </para>
+/// </summary>
+/// <param name="Role">The cluster's role.</param>
+/// <param name="Self">This cluster.</param>
+internal sealed record BrokerView(MirrorRoleView Role, Broker Self)
+{
+    /// <summary>The primary; this cluster where the primary's address is not configured.</summary>
+    public Broker Primary { get; } = Role.Brokers.Where(b => b.ClusterId == Role.Primary).Select(Of).FirstOrDefault() ?? Self;
+
+    /// <summary>All brokers.</summary>
+    public IReadOnlyList<Broker> All => [Self, .. Role.Brokers.Select(Of)];
+
+    /// <summary>The broker that changes topics, for a connection that has written or has not.</summary>
+    public int ControllerId(bool hasWritten) => hasWritten || Role.IsSuperseded ? Primary.NodeId : Self.NodeId;
+
+    /// <summary>The broker that leads the partitions of <paramref name="topic"/>, likewise.</summary>
+    public int LeaderId(string topic, bool hasWritten) => Role.Topics?.Matches(topic) == true ? ControllerId(hasWritten) : Self.NodeId;
+
+    private static Broker Of(MirrorBroker broker) => new(broker.BrokerId, broker.Address.Host, broker.Address.Port);
+}

@@ -1,0 +1,78 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Gateway.Routing;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Mirror;
+
+/// <summary>Keeps the <see cref="BrokerView"/>. It asks a node for the role only while clients ask, and for all of them together.</summary>
+internal sealed class Brokers(AdvertisedBroker self, LeaderCalls leader, RouteTable routes, TimeProvider time, ILogger<Brokers> log)
+{
+    /// <summary>Shorter than the clients' backoff between two tries.</summary>
+    private static readonly TimeSpan FreshFor = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>How old a view may be for a request that does not wait, and how long one waits that does and has an older view.</summary>
+    private static readonly TimeSpan UsableFor = TimeSpan.FromSeconds(1);
+
+    private readonly Lock _gate = new();
+    private volatile MirrorRoleView? _role;
+    private Task _reading = Task.CompletedTask;
+    private long? _readAt;
+
+    /// <summary>The view as last read. A newer one is read behind the caller's back.</summary>
+    public BrokerView Last
+    {
+        get
+        {
+            _ = Refresh(UsableFor);
+            return View();
+        }
+    }
+
+    /// <summary>The view as it is now, or as it was while no node responds.</summary>
+    public async Task<BrokerView> ReadAsync(CancellationToken ct)
+    {
+        await Refresh(FreshFor).WaitAsync(_role is null ? Timeout.InfiniteTimeSpan : UsableFor, time, ct)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        ct.ThrowIfCancellationRequested();
+        return View();
+    }
+
+    private BrokerView View()
+    {
+        var role = _role ?? Alone();
+        return new BrokerView(role, new Broker(role.BrokerId, self.Host, self.Port));
+    }
+
+    private MirrorRoleView Alone()
+    {
+        var id = routes.ClusterId ?? "baton";
+        return new MirrorRoleView(id, id, BrokerId: 1, id, []);
+    }
+
+    private Task Refresh(TimeSpan freshFor)
+    {
+        lock (_gate)
+        {
+            if (_reading.IsCompleted && (_readAt is not { } at || time.GetElapsedTime(at) >= freshFor))
+            {
+                (_readAt, _reading) = (time.GetTimestamp(), Task.Run(ReadRoleAsync));
+            }
+
+            return _reading;
+        }
+    }
+
+    // It ends within Gateway:HoldMs. A node of an earlier version has no such route, and mirrors nothing.
+    private async Task ReadRoleAsync()
+    {
+        try
+        {
+            _role = await leader.GetAsync<MirrorRoleView>(null, "/metadata/role", QueryString.Empty, CancellationToken.None) ?? Alone();
+        }
+        catch (ApiException e)
+        {
+            log.LogDebug("Failed to read the cluster's role, so Kafka clients are told the last one: {Reason}", e.Message);
+        }
+    }
+}
