@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.Globalization;
+using Baton.Cli.Clusters;
+using Baton.Cli.Operations;
+using Baton.Cli.Promotion;
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Settings;
+
+namespace Baton.Cli.Mirror;
+
+/// <summary><c>rpo</c>: shows or sets how far the secondaries may fall behind.</summary>
+internal static class RpoCommand
+{
+    private const string Off = "off";
+
+    private static readonly Argument<string?> Bound = new("bound")
+    {
+        Description = "0: acknowledge a write only when every secondary has it. Milliseconds: writes wait while a secondary is further "
+            + "behind. off: no bound, also when a secondary is gone. Without it, the bound is shown.",
+        Arity = ArgumentArity.ZeroOrOne,
+        Validators =
+        {
+            given =>
+            {
+                if (given.Tokens is [{ Value: not Off and var text }] && Parse(text) is null)
+                {
+                    given.AddError(SettingText.Line("bound", text, $"give 0 to {MirrorConfiguration.LargestMaxLagMs} (milliseconds), or off."));
+                }
+            },
+        },
+    };
+
+    public static Command Create() => ClusterCommand.Create(
+        "rpo",
+        "On a primary: bound what a forced promotion can lose. With a bound, writes stop while a secondary is away.",
+        RunAsync,
+        Bound,
+        ClusterCommand.Reason,
+        Confirmation.Yes);
+
+    /// <summary>A bound for people.</summary>
+    public static string InWords(long? maxLagMs) => maxLagMs switch
+    {
+        null => "no bound on lag: writes are acknowledged before a secondary has them",
+        0 => "RPO 0: a write is acknowledged only when every secondary has it",
+        _ => $"writes wait while a secondary is more than {maxLagMs} ms behind",
+    };
+
+    private static long? Parse(string? text) =>
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms <= MirrorConfiguration.LargestMaxLagMs ? ms : null;
+
+    private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
+    {
+        var view = await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
+        var bound = view.Configuration?.MaxLagMs;
+        if (asked.Parsed.GetValue(Bound) is { } text && Parse(text) != bound)
+        {
+            bound = Parse(text);
+            if (!await SetAsync(asked, view, bound, cancellationToken))
+            {
+                return ExitCode.Wrong;
+            }
+        }
+
+        asked.Print(new { maxLagMs = bound }, () => asked.Output.Line(Printable.Plain($"{view.ClusterId}: {InWords(bound)}.")));
+        return ExitCode.Clean;
+    }
+
+    private static async Task<bool> SetAsync(Asked asked, ReplicateConfigurationView view, long? bound, CancellationToken cancellationToken)
+    {
+        if (view is not { Role: ClusterRole.Primary, Configuration.Topics: not null })
+        {
+            throw new RefusedException(view.Role == ClusterRole.Secondary
+                ? $"{view.ClusterId} is a secondary: ask its primary, with --cluster."
+                : $"No secondary mirrors the topics of {view.ClusterId}. `baton attach` one first.");
+        }
+
+        // Leaving the mode is what an operator does in an emergency, and asks nothing.
+        if (bound is not null)
+        {
+            foreach (var secondary in ReplicateRoles.TargetsOf(view.Configuration, view.ClusterId))
+            {
+                if (await MirrorWait.UntilConnectedAsync(asked, secondary, cancellationToken) is { Problems: [var problem, ..] }
+                    && view.Configuration.MaxLagMs is null)
+                {
+                    throw new RefusedException(Printable.Plain($"Nothing was changed, since writes would stop at once. {problem}"));
+                }
+            }
+
+            var what = $"From now on {InWords(bound)}. While a secondary is away, writes stop until you run `baton rpo off`.";
+            if (!await Confirmation.AskAsync(asked, view.ClusterId, what, cancellationToken))
+            {
+                return false;
+            }
+        }
+
+        await ConfigurationChange.ApplyAsync(
+            asked, new UpdateReplicateConfigurationRequest(view.Configuration with { MaxLagMs = bound }), cancellationToken);
+
+        // Asking for the status has every node hear the new bound.
+        await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken);
+        return true;
+    }
+}

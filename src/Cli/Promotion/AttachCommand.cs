@@ -1,0 +1,229 @@
+using System.CommandLine;
+using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
+using Baton.Cli.Operations;
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+
+namespace Baton.Cli.Promotion;
+
+/// <summary><c>attach</c>: makes another cluster the secondary of this one.</summary>
+internal static class AttachCommand
+{
+    private static readonly TimeSpan DetachedWithin = TimeSpan.FromMinutes(1);
+
+    private static readonly Argument<string> Other = new("cluster") { Description = "The other cluster, by its name in `baton clusters`." };
+
+    private static readonly Option<string[]> Include = new("--include")
+    {
+        Description = "Mirror only topics that match this pattern, such as 'orders.*'. May be repeated. Default: those so far, or all.",
+    };
+
+    private static readonly Option<string[]> Exclude = new("--exclude")
+    {
+        Description = "Do not mirror topics that match this pattern. May be repeated.",
+    };
+
+    private static readonly Option<bool> PChannels = new("--pchannels")
+    {
+        Description = "List partitions in pchannels instead of mirroring topics, for clusters that are not upgraded yet.",
+    };
+
+    private static readonly Option<bool> Refill = new("--refill")
+    {
+        Description = "Convert a pair that lists partitions in pchannels to mirrored topics. The secondary's topics are copied anew.",
+    };
+
+    public static Command Create() => ClusterCommand.Create(
+        "attach",
+        "Have another cluster mirror this one's topics, offsets and channels as its secondary: a new one, or a former primary that is back.",
+        RunAsync,
+        Other,
+        Include,
+        Exclude,
+        PChannels,
+        Refill,
+        ClusterCommand.Reason,
+        Confirmation.Yes);
+
+    private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
+    {
+        using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
+        var mine = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
+        var theirs = await AttachedCluster.ReadAsync(other, cancellationToken);
+        CheckRoles(mine, theirs);
+        var topics = TopicsOf(asked, mine, theirs);
+        var what = topics is null ? ChannelsInWords(mine, theirs) : TopicsInWords(mine, theirs, topics);
+        if (!await Confirmation.AskAsync(asked, theirs.Id, what, cancellationToken))
+        {
+            return ExitCode.Wrong;
+        }
+
+        if (topics is not null)
+        {
+            (mine, theirs) = await PrepareAsync(asked, mine, theirs, cancellationToken);
+        }
+
+        // To the other one first: a former primary must have become a secondary before this one sends to it.
+        // One that follows already gets the configuration from here, and would wait for that.
+        var order = new UpdateReplicateConfigurationRequest(Configuration(mine, theirs, topics));
+        if (theirs.View.Role != ClusterRole.Secondary)
+        {
+            if (topics is not null)
+            {
+                // A node here that is too old must be found before the other cluster waits for this one.
+                await asked.Cluster.ConfigureAsync(order with { DryRun = true }, cancellationToken);
+            }
+
+            await ConfigurationChange.ApplyAsync(asked with { Cluster = other }, order, cancellationToken);
+        }
+
+        var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
+        var status = topics is null ? null : await MirrorWait.UntilConnectedAsync(asked, theirs.Id, cancellationToken);
+        asked.Print(answer, () =>
+        {
+            foreach (var note in status is null ? [] : Notes(mine, theirs, status))
+            {
+                asked.Output.Line(Printable.Plain(note));
+            }
+
+            asked.Output.Line(Printable.Plain($"{theirs.Id} follows {mine.Id}. `baton status` shows the lag."));
+        });
+        return ExitCode.Clean;
+    }
+
+    private static void CheckRoles(AttachedCluster mine, AttachedCluster theirs)
+    {
+        if (mine.View.Role == ClusterRole.Secondary)
+        {
+            throw new RefusedException($"{mine.Id} is a secondary itself: ask its primary, with --cluster.");
+        }
+
+        if (ReplicateRoles.SourceOf(theirs.View.Configuration, theirs.Id) is { } followed && followed != mine.Id)
+        {
+            throw new RefusedException(Printable.Plain(
+                $"{theirs.Id} follows {followed}. `baton detach` it there first. If {followed} is gone, `baton promote` {theirs.Id} first."));
+        }
+    }
+
+    /// <summary>The topics to mirror; null where partitions are listed in <c>pchannels</c>, as a pair of an earlier version goes on doing.</summary>
+    private static TopicFilter? TopicsOf(Asked asked, AttachedCluster mine, AttachedCluster theirs)
+    {
+        var (include, exclude) = (asked.Parsed.GetValue(Include) ?? [], asked.Parsed.GetValue(Exclude) ?? []);
+        var (hasPatterns, refill) = (include.Length + exclude.Length > 0, asked.Parsed.GetValue(Refill));
+        var isListed = mine.ListsPartitions && (mine.View.Role == ClusterRole.Primary || theirs.ListsPartitions);
+        if (asked.Parsed.GetValue(PChannels) || (isListed && !refill))
+        {
+            return hasPatterns || refill
+                ? throw new RefusedException("Partitions that are listed in pchannels take no patterns. Use --refill without --pchannels.")
+                : null;
+        }
+
+        var topics = hasPatterns
+            ? new TopicFilter(include.Length > 0 ? include : TopicFilter.All.Include, exclude)
+            : mine.View.Configuration?.Topics ?? theirs.View.Configuration?.Topics ?? TopicFilter.All;
+        return topics.Check() is { } wrong ? throw new RefusedException(Printable.Plain(wrong.Detail)) : topics;
+    }
+
+    private static string ChannelsInWords(AttachedCluster mine, AttachedCluster theirs)
+    {
+        var paired = Pair(mine, theirs, withPartitions: true);
+        var pairs = paired.Source.Zip(paired.Target, (from, to) => $"{from} to {to}");
+        return $"{theirs.Id} will take no writes but those of {mine.Id}: {InWords.Few([.. pairs])}.";
+    }
+
+    private static string TopicsInWords(AttachedCluster mine, AttachedCluster theirs, TopicFilter topics) =>
+        $"{theirs.Id} will mirror the topics of {mine.Id} ({topics}), its consumer groups and its other channels, and take no writes to them."
+        + (theirs.View.Role != ClusterRole.Secondary || theirs.ListsPartitions
+            ? $" What only {theirs.Id} has of those topics is set aside for `baton salvage`."
+            : "")
+        + (mine.View.Configuration?.MaxLagMs is null ? "" : $" Writes wait until {theirs.Id} has caught up, unless you run `baton rpo off` first.");
+
+    /// <summary>Ends a replication of listed partitions, and gives both clusters as many channels without a topic, at least one.</summary>
+    private static async Task<(AttachedCluster Mine, AttachedCluster Theirs)> PrepareAsync(
+        Asked asked, AttachedCluster mine, AttachedCluster theirs, CancellationToken cancellationToken)
+    {
+        if (mine.ListsPartitions && ReplicateRoles.TargetsOf(mine.View.Configuration, mine.Id).Any(t => t != theirs.Id))
+        {
+            throw new RefusedException($"Other secondaries of {mine.Id} list partitions in pchannels too: `baton detach` them first.");
+        }
+
+        mine = await StandAloneAsync(asked, mine, cancellationToken);
+        theirs = await StandAloneAsync(asked, theirs, cancellationToken);
+
+        // The configuration travels on these channels.
+        var count = Math.Max(1, Math.Max(mine.Plain.Count, theirs.Plain.Count));
+        return (await mine.WithPlainChannelsAsync(count, cancellationToken), await theirs.WithPlainChannelsAsync(count, cancellationToken));
+    }
+
+    // A secondary is told by its primary, which was asked first.
+    private static async Task<AttachedCluster> StandAloneAsync(Asked asked, AttachedCluster cluster, CancellationToken cancellationToken)
+    {
+        if (cluster is { ListsPartitions: true, View.Role: ClusterRole.Primary })
+        {
+            var alone = new UpdateReplicateConfigurationRequest(new ReplicateConfiguration([cluster.Known]));
+            await ConfigurationChange.ApplyAsync(asked with { Cluster = cluster.Api }, alone, cancellationToken);
+        }
+
+        var began = TimeProvider.System.GetTimestamp();
+        while (cluster is { ListsPartitions: true, View.Role: not ClusterRole.Standalone })
+        {
+            if (TimeProvider.System.GetElapsedTime(began) > DetachedWithin)
+            {
+                throw new RefusedException($"{cluster.Id} has not left the old replication yet. Run the same command again when it has.");
+            }
+
+            await Task.Delay(250, cancellationToken);
+            cluster = await AttachedCluster.ReadAsync(cluster.Api, cancellationToken);
+        }
+
+        return cluster;
+    }
+
+    private static PairedChannels Pair(AttachedCluster mine, AttachedCluster theirs, bool withPartitions)
+    {
+        var paired = ChannelPairing.Pair(mine.Side(withPartitions), theirs.Side(withPartitions));
+        return paired.Problem is { } problem ? throw new RefusedException(Printable.Plain(problem)) : paired;
+    }
+
+    private static ReplicateConfiguration Configuration(AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics)
+    {
+        var paired = Pair(mine, theirs, withPartitions: topics is null);
+        var others = (mine.View.Configuration?.Clusters ?? []).OfType<ReplicateCluster>().Where(c => c.ClusterId != mine.Id && c.ClusterId != theirs.Id);
+        ReplicateCluster[] clusters =
+            [mine.Entry(paired.Source, topics is not null), .. mine.Known is null ? [] : others, theirs.Entry(paired.Target, topics is not null)];
+        return new ReplicateConfiguration(clusters, new ReplicateTopology([.. clusters.Skip(1).Select(c => new ReplicateEdge(mine.Id, c.ClusterId))]))
+        {
+            Topics = topics,
+            MaxLagMs = topics is null ? null : mine.View.Configuration?.MaxLagMs,
+        };
+    }
+
+    private static IEnumerable<string> Notes(AttachedCluster mine, AttachedCluster theirs, MirrorStatus status)
+    {
+        yield return $"Mirroring {Lines.Count(status.TopicCount, "topic")} with {Lines.Count(status.PartitionCount, "partition")}"
+            + (status.ExcludedCount > 0 ? $"; {status.ExcludedCount} left out." : ".");
+        foreach (var problem in status.Problems)
+        {
+            yield return $"Not complete yet: {problem}";
+        }
+
+        if (new[] { mine, theirs }.Where(c => (c.Kafka ?? c.Known?.Kafka) is null).ToList() is [var without])
+        {
+            yield return $"Kafka clients are not sent to {without.Id}, since its gateway gave no Kafka address. "
+                + "Connect it with --gateway, and attach again.";
+        }
+
+        if (mine.Api.Cluster.Secrets.ClientSecret is { } secret && theirs.Api.Cluster.Secrets.ClientSecret is { } another && secret != another)
+        {
+            yield return "Clients that log in can follow only if both clusters have the same Cluster:ClientSecret, and these differ.";
+        }
+
+        if (mine.View.Configuration?.MaxLagMs is null && theirs.View.Configuration?.MaxLagMs is { } before)
+        {
+            yield return $"The bound on lag is off. `baton rpo {before}` sets it again.";
+        }
+    }
+}

@@ -1,0 +1,80 @@
+using System.Text.Json;
+using Baton.Cli.Clusters;
+using Baton.Core.Api;
+using Baton.Core.Replication;
+
+namespace Baton.Cli.Promotion;
+
+/// <summary>One of the two clusters of an <c>attach</c>, as it is now.</summary>
+/// <param name="Api">Its control plane.</param>
+/// <param name="View">Its configuration.</param>
+/// <param name="Channels">Its channels.</param>
+/// <param name="Kafka">The address that its gateway advertises to Kafka clients; null where it has none, or cannot be asked.</param>
+internal sealed record AttachedCluster(ClusterApi Api, ReplicateConfigurationView View, IReadOnlyList<ChannelView> Channels, string? Kafka)
+{
+    private static readonly TimeSpan GatewayTimeout = TimeSpan.FromSeconds(10);
+
+    /// <summary>Its id.</summary>
+    public string Id => View.ClusterId;
+
+    /// <summary>Its entry in its own configuration; null where that has none.</summary>
+    public ReplicateCluster? Known => View.Configuration?.Find(Id);
+
+    /// <summary>Its channels without a topic.</summary>
+    public IReadOnlyList<ChannelView> Plain => [.. Channels.Where(c => c.TopicId is null)];
+
+    /// <summary>Whether its configuration lists partitions in <c>pchannels</c>, as those of earlier versions do.</summary>
+    public bool ListsPartitions => Partitions.Overlaps((Known?.PChannels ?? []).OfType<string>());
+
+    private HashSet<string> Partitions => Channels.Where(c => c.TopicId is not null).Select(c => c.Name).ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Reads it.</summary>
+    public static async Task<AttachedCluster> ReadAsync(ClusterApi api, CancellationToken cancellationToken)
+    {
+        var view = await api.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
+        var topology = await api.GetAsync<TopologyView>("api/topology", cancellationToken);
+        return new AttachedCluster(api, view, topology.PChannels, await KafkaOfAsync(api, cancellationToken));
+    }
+
+    /// <summary>Its side of a pairing, with its partitions or without.</summary>
+    public PairingSide Side(bool withPartitions)
+    {
+        var partitions = Partitions;
+        var configuration = withPartitions || Known is not { } known
+            ? View.Configuration
+            : new ReplicateConfiguration([known with { PChannels = [.. known.PChannels!.Where(c => !partitions.Contains(c!))] }]);
+        return new PairingSide(Id, configuration, [.. (withPartitions ? Channels : Plain).Select(c => c.Name)], partitions);
+    }
+
+    /// <summary>Its entry for the new configuration.</summary>
+    public ReplicateCluster Entry(IReadOnlyList<string> pchannels, bool withKafka) =>
+        new(Id, Known?.Uri ?? $"{Api.Cluster.Profile.ControlPlane}".TrimEnd('/'), [.. pchannels], Api.Cluster.Secrets.ReplicationSecret)
+        {
+            Kafka = withKafka ? Kafka ?? Known?.Kafka : null,
+        };
+
+    /// <summary>Creates channels without a topic until it has <paramref name="count"/>, and returns it as it is then.</summary>
+    public async Task<AttachedCluster> WithPlainChannelsAsync(int count, CancellationToken cancellationToken)
+    {
+        var channels = Channels.ToList();
+        var free = Enumerable.Range(0, int.MaxValue).Select(i => $"{Id}-ch{i}").Except(Channels.Select(c => c.Name), StringComparer.Ordinal);
+        foreach (var name in free.Take(count - Plain.Count))
+        {
+            channels.Add(await Api.SendAsync<ChannelView>(HttpMethod.Put, $"api/channels/{name}", new CreateChannelRequest(), cancellationToken));
+        }
+
+        return this with { Channels = channels };
+    }
+
+    private static async Task<string?> KafkaOfAsync(ClusterApi api, CancellationToken cancellationToken)
+    {
+        using var health = api.Cluster.Profile.Gateway is { } gateway
+            ? await api.ProbeAsync(new Uri(gateway, "health"), GatewayTimeout, cancellationToken)
+            : null;
+        return health is { IsSuccessStatusCode: true, Content.Headers.ContentType.MediaType: "application/json" }
+            ? JsonSerializer.Deserialize<GatewayHealth>(await health.Content.ReadAsStringAsync(cancellationToken), BatonJson.Options)?.Kafka
+            : null;
+    }
+
+    private sealed record GatewayHealth(string? Kafka = null);
+}
