@@ -111,7 +111,7 @@ internal sealed record Problem(string What, string Fix)
                 var reason = stuck.Select(t => t.Progress!.Reason).FirstOrDefault(r => r is not null)?.TrimEnd('.');
                 yield return new(
                     $"Cluster {target.Key} gets nothing of {Lines.Count(stuck.Count, "channel")}: {reason ?? "nobody says why"}.",
-                    "docs/replication.md, Tasks, says what to do in each phase.");
+                    "docs/pchannels.md, Tasks, says what to do in each phase.");
             }
 
             if (target.Where(t => t.Progress?.Missing is { Count: > 0 }).Select(t => t.Channel).ToList() is { Count: > 0 } lacking)
