@@ -60,6 +60,7 @@ public sealed class ReleasedKafkaPairTests(ReleasedKafkaPair pair) : IClassFixtu
     [Theory]
     [InlineData("orders", 0)]
     [InlineData("orders", 1)]
+    [InlineData("audit", 0)] // Its log begins with a batch of several messages: cdb49c6 shipped nothing of it.
     public async Task The_secondary_gets_the_unshipped_records_and_new_ones_once_and_in_order(string topic, int index)
     {
         var partition = new TopicPartition(topic, index);
