@@ -18,7 +18,7 @@ public sealed record DeliveryBatch(IReadOnlyList<ReadMessage> Messages, long Thr
 /// <param name="throughLsn">What the batches before it have covered.</param>
 public sealed class DeliveryBatchBuilder(DeliveryLimits limits, long throughLsn)
 {
-    /// <summary>Names and numbers of a record in JSON: some 250 bytes where they are longest.</summary>
+    /// <summary>Names and numbers of a record in JSON: some 370 bytes where they are longest.</summary>
     private const int RecordBytes = 512;
 
     /// <summary>A character of a key may be written as an escape.</summary>
@@ -40,6 +40,12 @@ public sealed class DeliveryBatchBuilder(DeliveryLimits limits, long throughLsn)
         var bytes = BodyBytes(message);
         if (HasMessages && (_messages.Count >= limits.MaxRecords || _bytes + bytes > limits.MaxBodyBytes))
         {
+            // A target that has only a part of an append must not take a retry of it for a duplicate.
+            for (var i = _messages.Count - 1; i >= 0 && message.Producer is not null && _messages[i].Producer == message.Producer; i--)
+            {
+                _messages[i] = _messages[i] with { Producer = null };
+            }
+
             return false;
         }
 

@@ -102,6 +102,7 @@ public sealed class DeliveryOrder(DeliveryTerms terms, TargetHistory target, int
             record.BroadcastId == 0 ? null : record.BroadcastId)
         {
             Positions = record.Positions == 1 ? null : (int)record.Positions,
+            Producer = record is { Type: WalRecordType.Message, ProducerId: { } id } ? new(id, record.ProducerSequence) : null,
         };
     }
 

@@ -93,6 +93,11 @@ public sealed partial class ChannelMachine
             return ApiError.InvalidArgument($"positions must be 1 to {WalRecord.MaxPositions}, and only a kafkaBatch has them");
         }
 
+        if (record.Producer is { } stamp && (record.Type != WalRecordType.Message || !Names.IsValidId(stamp.Id) || !(stamp.Sequence >= 0)))
+        {
+            return ApiError.InvalidArgument("producer must have a valid id and a sequence of 0 or above, and only a message has one");
+        }
+
         if (record.VChannel is { } vchannel && !(VChannels.IsValid(vchannel) && string.Equals(VChannels.ChannelOf(vchannel), sourceChannel, StringComparison.Ordinal)))
         {
             return ApiError.InvalidArgument($"vchannel {vchannel} is not one of channel {sourceChannel}");
@@ -149,6 +154,8 @@ public sealed partial class ChannelMachine
             Source = position,
             Key = record.Key,
             Payload = record.Payload,
+            ProducerId = record.Producer?.Id,
+            ProducerSequence = record.Producer?.Sequence ?? 0,
         });
         return null;
     }
