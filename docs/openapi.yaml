@@ -601,6 +601,20 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/CdcTasksGivenUp'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /api/mirror:
+    get:
+      operationId: readMirror
+      summary: How far the topics are mirrored.
+      tags: [replication]
+      security: [functionKey: []]
+      parameters:
+        - {name: partitions, in: query, description: Lists every partition., schema: {type: boolean, default: false}}
+      responses:
+        '200':
+          description: The status. It is healthy only where `problems` is empty.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorStatus'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /api/salvage:
     get:
       operationId: readSalvage
@@ -763,6 +777,7 @@ paths:
           description: '`all` shows every record as it stands in the log.'
           schema: {type: string, enum: [committed, all], default: committed}
         - {name: local, in: query, description: 'Reads this node''s own copy.', schema: {type: boolean, default: false}}
+        - {name: salvage, in: query, description: Also shows void records and retired partitions., schema: {type: boolean, default: false}}
       responses:
         '200':
           description: 'Messages, and where to read on.'
@@ -986,6 +1001,36 @@ paths:
         '200':
           description: The copy.
           content: {application/json: {schema: {$ref: '#/components/schemas/MetadataStatus'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /metadata/role:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readRole
+      summary: The primary and the Kafka addresses of the others.
+      tags: [catalogue]
+      security: [clientSecret: []]
+      responses:
+        '200':
+          description: The role as one node knows it.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoleView'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /metadata/wanted-topics:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: wantTopic
+      summary: Asks a secondary to have its primary create a topic.
+      description: 409 on a cluster that is no secondary.
+      tags: [catalogue]
+      security: [clientSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/WantedTopicRequest'}}}
+      responses:
+        '200':
+          description: The primary has the topic. It is mirrored here soon.
+          content: {application/json: {schema: {$ref: '#/components/schemas/WantedTopicRequest'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   # Nodes and the gateway: looking at them.
@@ -1599,6 +1644,143 @@ paths:
         '200':
           description: Kafka's answer in its highest version here.
           content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/fetch:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorFetch
+      summary: A node of a secondary fetches all partitions that this node leads.
+      description: 503 where this cluster is not that secondary's primary in that epoch.
+      tags: [replication]
+      security: [replicationSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/MirrorFetchRequest'}}}
+      responses:
+        '200':
+          description: 'A length in four bytes, as much JSON, and batches in the format of the log.'
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/compare:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorCompare
+      summary: How far the logs of another cluster are the same as these.
+      tags: [replication]
+      security: [replicationSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/MirrorCompareRequest'}}}
+      responses:
+        '200':
+          description: One LSN for each partition.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorCompareResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/metadata:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorMetadata
+      summary: A secondary fetches topics and groups from the metadata leader.
+      tags: [replication]
+      security: [replicationSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/MirrorMetadataRequest'}}}
+      responses:
+        '200':
+          description: What has changed since `sinceLsn`.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PortableMetadata'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/topics:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorCreateTopic
+      summary: Creates a topic that a Kafka client has asked a secondary for.
+      tags: [replication]
+      security: [replicationSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/WantedTopicRequest'}}}
+      responses:
+        '200':
+          description: The topic exists.
+          content: {application/json: {schema: {$ref: '#/components/schemas/WantedTopicRequest'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/route:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: mirrorRoute
+      summary: The leaders of partitions by topic.
+      tags: [replication]
+      security: [replicationSecret: []]
+      parameters:
+        - {name: look, in: query, description: Reads the cluster's state anew., schema: {type: boolean, default: false}}
+      responses:
+        '200':
+          description: The route.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoute'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/role:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: mirrorRole
+      summary: Whether this cluster was promoted.
+      tags: [replication]
+      security: [replicationSecret: []]
+      responses:
+        '200':
+          description: The role as this node knows it.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoleView'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/status:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: mirrorStatus
+      summary: The metadata leader collects the status of all nodes.
+      tags: [replication]
+      security: [replicationSecret: []]
+      parameters:
+        - {name: version, in: query, description: The configuration version to wait for., schema: {type: integer, format: int64, minimum: 0}}
+        - {name: partitions, in: query, description: Lists every partition., schema: {type: boolean, default: false}}
+      responses:
+        '200':
+          description: The status.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorStatus'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/node:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: mirrorNodeStatus
+      summary: How far the channels that this node leads are mirrored.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      parameters:
+        - {name: version, in: query, description: The configuration version to wait for., schema: {type: integer, format: int64, minimum: 0}}
+      responses:
+        '200':
+          description: The status.
+          content: {application/json: {schema: {$ref: '#/components/schemas/NodeMirrorStatus'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /mirror/salvage:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: mirrorSalvage
+      summary: What only this cluster has of the partitions that this node leads.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      responses:
+        '200':
+          description: 'The records, by channel.'
+          content: {application/json: {schema: {$ref: '#/components/schemas/NodeSalvage'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /outage:

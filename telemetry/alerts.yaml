@@ -56,7 +56,7 @@ groups:
 
       - alert: BatonReplicationBehind
         # A minute: put here what a promotion may lose.
-        expr: max by (baton_cluster, target) (baton_cdc_lag_ms) > 60000
+        expr: max by (baton_cluster, target) (baton_cdc_lag_ms or baton_mirror_lag_ms) > 60000
         for: 5m
         labels:
           severity: critical
@@ -72,6 +72,15 @@ groups:
         annotations:
           summary: Cluster {{ $labels.baton_cluster }} does not replicate {{ $value }} of its channels ({{ $labels.phase }}).
           description: Run `baton status`. It gives the reason for each channel; `baton attach` makes a secondary that lost its place anew.
+
+      - alert: BatonMirroringStopped
+        expr: sum by (baton_cluster, peer) (baton_mirror_stopped_channels) > 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $value }} channels are not being mirrored between clusters {{ $labels.baton_cluster }} and {{ $labels.peer }}.'
+          description: Run `baton status`. It gives the reason, and the command that helps.
 
       - alert: BatonCatalogueWithoutLeader
         expr: sum by (baton_cluster) (baton_metadata_is_leader) != 1

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 
 namespace Baton.Testing;
 
@@ -83,6 +84,13 @@ internal static class TypeSchema
             _ when value == typeof(Uri) => new JsonObject { ["type"] = "string", ["format"] = "uri" },
             _ when value == typeof(byte[]) || value == typeof(ReadOnlyMemory<byte>) =>
                 new JsonObject { ["type"] = "string", ["contentEncoding"] = "base64" },
+            _ when value == typeof(Guid) => new JsonObject { ["type"] = "string", ["format"] = "uuid" },
+            _ when value == typeof(TopicFilter) => new JsonObject
+            {
+                ["oneOf"] = new JsonArray(
+                    new JsonObject { ["const"] = "all" },
+                    new JsonObject { ["type"] = "object", ["additionalProperties"] = OfMember(typeof(string[])) }),
+            },
             _ when value == typeof(JsonElement) => [],
             _ => throw new NotSupportedException($"{value} is in the API, and {nameof(TypeSchema)} does not know its kind."),
         };

@@ -82,14 +82,16 @@ internal sealed class SecondaryProgress(string channel, Func<long> lastDurableLs
         }
     }
 
+    /// <summary>Why the channel is not being mirrored to <paramref name="secondary"/>; null where it is.</summary>
+    public string? ProblemOf(string secondary) => Of(secondary) is { } ack && time.GetElapsedTime(ack.HeardAt) <= AwayAfter
+        ? ack.Problem
+        : $"it has not fetched in the last {AwayAfter.TotalSeconds} s";
+
     /// <summary>The link to <paramref name="secondary"/> of a log that begins and ends so.</summary>
     public ChannelLink LinkTo(string secondary, long version, long startLsn, long lastLsn)
     {
-        var ack = Of(secondary);
-        var problem = ack is null || time.GetElapsedTime(ack.HeardAt) > AwayAfter
-            ? $"it has not fetched in the last {AwayAfter.TotalSeconds} s"
-            : ack.Problem;
-        var isEqual = problem is null && ack!.Lsn >= lastLsn && ack.StartLsn == startLsn && ack.Version == version;
+        var (problem, ack) = (ProblemOf(secondary), Of(secondary));
+        var isEqual = problem is null && ack is not null && ack.Lsn >= lastLsn && ack.StartLsn == startLsn && ack.Version == version;
         return new ChannelLink(secondary, isEqual, (long)LagOf(secondary).TotalMilliseconds, problem);
     }
 

@@ -4,6 +4,7 @@ using Baton.Node.Access;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -37,8 +38,12 @@ internal static class StatusEndpoints
     {
         var (metrics, metadata) = (services.GetRequiredService<NodeMetrics>(), services.GetRequiredService<MetadataMetrics>());
         var (channels, replicas) = (services.GetRequiredService<ChannelTable>(), services.GetRequiredService<ReplicaTable>());
-        var membership = services.GetRequiredService<Membership>();
-        return text => metrics.PrintTo(text, channels, replicas, membership.Incarnation, metadata);
+        var (membership, role) = (services.GetRequiredService<Membership>(), services.GetRequiredService<MirrorRole>());
+        return text =>
+        {
+            metrics.PrintTo(text, channels, replicas, membership.Incarnation, metadata);
+            MirrorMetrics.PrintTo(text, channels.Held(), role);
+        };
     }
 
     private static IResult Health(IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster, Membership membership, ChannelTable channels) =>

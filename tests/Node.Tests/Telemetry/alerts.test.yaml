@@ -41,6 +41,10 @@ tests:
         values: 70000x40
       - series: baton_cdc_lag_ms{baton_cluster="b",instance="b1",channel="x",target="c"}
         values: 200x40
+      - series: baton_mirror_stopped_channels{baton_cluster="a",instance="a1",peer="c"}
+        values: 2x40
+      - series: baton_mirror_stopped_channels{baton_cluster="b",instance="b1",peer="c"}
+        values: 0x40
       - series: baton_cdc_tasks{baton_cluster="a",instance="a1",phase="historyGone"}
         values: 1x40
       - series: baton_cdc_tasks{baton_cluster="b",instance="b1",phase="shipping"}
@@ -66,5 +70,6 @@ tests:
           - { labels: '{alertname="BatonWritesRefused", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonReplicationBehind", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonReplicationStopped", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonMirroringStopped", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonCatalogueWithoutLeader", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonFailoverWaits", baton_cluster="a"}', value: 1 }
