@@ -2112,6 +2112,25 @@ components:
         snapshotVerified: {type: boolean, description: That snapshot was read and is whole.}
         record: {$ref: '#/components/schemas/ReplicaPositionResponse', description: 'The record that was asked for;
           absent where the log does not have it, or not any more.'}
+    ChannelLink:
+      type: object
+      required: [clusterId, isEqual, lagMs]
+      properties:
+        clusterId: {type: string}
+        isEqual: {type: boolean}
+        lagMs: {type: integer, format: int64}
+        problem: {type: string}
+    ChannelMirrorStatus:
+      type: object
+      required: [channel, term, mirroredLsn, openTransactions, links]
+      properties:
+        channel: {type: string}
+        term: {type: integer, format: int64}
+        mirroredLsn: {type: integer, format: int64}
+        openTransactions: {type: integer, format: int32}
+        links: {type: array, items: {$ref: '#/components/schemas/ChannelLink'}}
+        completeAt: {type: string, format: date-time}
+        knownMissing: {type: integer, format: int64}
     ChannelOfTopic:
       description: 'A channel, and the topic that must own it for it to be deleted.'
       type: object
@@ -2131,6 +2150,7 @@ components:
           while its answer is outstanding.'}
         salvage: {$ref: '#/components/schemas/SalvageList', description: 'The records; absent while nobody has
           looked.'}
+        topic: {type: string}
     ChannelStatus:
       description: A channel on a node.
       type: object
@@ -2353,6 +2373,20 @@ components:
         nodeId: {type: string}
         preconditions: {type: array, items: {$ref: '#/components/schemas/Precondition'}}
         drillId: {type: string}
+    DropRetiredTopic:
+      type: object
+      required: [type, topicId]
+      additionalProperties: false
+      properties:
+        type: {const: DropRetiredTopic}
+        topicId: {type: integer, format: int64}
+    EpochStart:
+      type: object
+      required: [epoch, previousLsn, lsn]
+      properties:
+        epoch: {type: integer, format: int64}
+        previousLsn: {type: integer, format: int64}
+        lsn: {type: integer, format: int64}
     FailoverMark:
       type: object
       required: [version, traceparent]
@@ -2388,6 +2422,7 @@ components:
         routeVersion: {type: integer, format: int64, description: 'The version of its route; -1 while it has none.'}
         channels: {type: integer, format: int32, description: How many channels that has.}
         held: {type: integer, format: int32, description: How many requests it holds.}
+        kafka: {type: string, description: 'The advertised address of its Kafka listener, as host:port.'}
     GroupMember:
       description: A member of a consumer group.
       type: object
@@ -2528,6 +2563,12 @@ components:
           does.'}
         watch: {$ref: '#/components/schemas/WatchRules', description: 'What the node goes by where it looks at others;
           the first release did not say.'}
+    KafkaAddress:
+      type: object
+      required: [host, port]
+      properties:
+        host: {type: string}
+        port: {type: integer, format: int32}
     KafkaHeader:
       type: object
       required: [name]
@@ -2581,6 +2622,13 @@ components:
         nodeId: {type: string}
         endpoint: {type: string, format: uri}
         term: {type: integer, format: int64}
+    LogEnd:
+      type: object
+      required: [lsn, timeTick, epochs]
+      properties:
+        lsn: {type: integer, format: int64}
+        timeTick: {type: integer, format: int64}
+        epochs: {type: array, items: {$ref: '#/components/schemas/EpochStart'}}
     LsnRange:
       description: A stretch of a log.
       type: object
@@ -2629,7 +2677,9 @@ components:
         '#/components/schemas/UpdateIsr'}, {$ref: '#/components/schemas/SetHighWatermark'}, {$ref:
         '#/components/schemas/CreateConsumerGroup'}, {$ref: '#/components/schemas/UpdateConsumerGroup'}, {$ref:
         '#/components/schemas/CommitOffset'}, {$ref: '#/components/schemas/DeleteConsumerGroup'}, {$ref:
-        '#/components/schemas/SetGroupMembership'}]
+        '#/components/schemas/SetGroupMembership'}, {$ref: '#/components/schemas/SetMirrorState'}, {$ref:
+        '#/components/schemas/MirrorTopic'}, {$ref: '#/components/schemas/RetireTopic'}, {$ref:
+        '#/components/schemas/DropRetiredTopic'}]
     MetadataCommandsRequest:
       type: object
       additionalProperties: false
@@ -2673,6 +2723,124 @@ components:
         recoveredMs: {type: integer, format: int64, description: 'What it took, at the last time, to make the copy from
           the log (ms); absent before the first.'}
         recoveredLsn: {type: integer, format: int64, description: The LSN that the copy had then.}
+    MirrorBroker:
+      type: object
+      required: [clusterId, brokerId, address]
+      properties:
+        clusterId: {type: string}
+        brokerId: {type: integer, format: int32}
+        address: {$ref: '#/components/schemas/KafkaAddress'}
+    MirrorCompareRequest:
+      type: object
+      required: [topics]
+      properties:
+        topics: {type: array, items: {$ref: '#/components/schemas/TopicPositions'}}
+    MirrorCompareResponse:
+      type: object
+      required: [commonLsns]
+      properties:
+        commonLsns: {type: array, items: {type: integer, format: int64}}
+    MirrorFetchRequest:
+      type: object
+      required: [clusterId, epoch, topics]
+      properties:
+        clusterId: {type: string}
+        epoch: {type: integer, format: int64}
+        topics: {type: array, items: {$ref: '#/components/schemas/TopicPositions'}}
+        waitMs: {type: integer, format: int32}
+    MirrorLink:
+      type: object
+      required: [clusterId, isConnected, isEqual, partitionsBehind]
+      properties:
+        clusterId: {type: string}
+        isConnected: {type: boolean}
+        isEqual: {type: boolean}
+        lagMs: {type: integer, format: int64}
+        partitionsBehind: {type: integer, format: int32}
+    MirrorMetadataRequest:
+      type: object
+      required: [clusterId, topics, sinceLsn]
+      properties:
+        clusterId: {type: string}
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        sinceLsn: {type: integer, format: int64}
+        waitMs: {type: integer, format: int32}
+    MirrorPeer:
+      type: object
+      required: [clusterId, uri]
+      properties:
+        clusterId: {type: string}
+        uri: {type: string}
+        token: {type: string}
+        kafka: {type: string}
+    MirrorRoleView:
+      type: object
+      required: [clusterId, kafkaClusterId, brokerId, primary, brokers]
+      properties:
+        clusterId: {type: string}
+        kafkaClusterId: {type: string}
+        brokerId: {type: integer, format: int32}
+        primary: {type: string}
+        brokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        isSuperseded: {type: boolean}
+        promotedFrom: {type: string}
+    MirrorRoute:
+      type: object
+      required: [nodes, metadataLeader, topics]
+      properties:
+        nodes: {type: array, items: {type: string, format: uri}}
+        metadataLeader: {type: integer, format: int32}
+        topics: {type: object, additionalProperties: {type: array, items: {type: integer, format: int32}}}
+    MirrorStanding:
+      type: object
+      required: [peers]
+      properties:
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        source: {type: string}
+        peers: {type: array, items: {$ref: '#/components/schemas/MirrorPeer'}}
+        maxLagMs: {type: integer, format: int64}
+        primarySince: {type: integer, format: int64}
+        tookOver: {type: boolean}
+        promotedFrom: {type: string}
+        handingOverTo: {type: string}
+        handoverId: {type: string}
+        isRedacted: {type: boolean}
+    MirrorState:
+      type: object
+      required: [lineage, kafkaClusterId, slots, topics]
+      properties:
+        lineage: {type: string, format: uuid}
+        kafkaClusterId: {type: string}
+        slots: {type: array, items: {type: string}}
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        epoch: {type: integer, format: int64}
+        highestEpoch: {type: integer, format: int64}
+        baseEpoch: {type: integer, format: int64}
+        source: {type: string}
+        version: {type: integer, format: int64}
+    MirrorStatus:
+      type: object
+      required: [epoch, takesWrites, topicCount, partitionCount, excludedCount, links, problems]
+      properties:
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        epoch: {type: integer, format: int64}
+        takesWrites: {type: boolean}
+        topicCount: {type: integer, format: int32}
+        partitionCount: {type: integer, format: int32}
+        excludedCount: {type: integer, format: int32}
+        links: {type: array, items: {$ref: '#/components/schemas/MirrorLink'}}
+        problems: {type: array, items: {type: string}}
+        maxLagMs: {type: integer, format: int64}
+        supersededBy: {type: string}
+        partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
+    MirrorTopic:
+      type: object
+      required: [type, topic]
+      additionalProperties: false
+      properties:
+        type: {const: MirrorTopic}
+        topic: {$ref: '#/components/schemas/PortableTopic'}
     MissingRecords:
       description: 'Records of a channel that another cluster will never have: they had been deleted before they could
         be sent.'
@@ -2729,6 +2897,18 @@ components:
         channelsLed: {type: integer, format: int32, description: How many channels it leads.}
         instance: {type: string, description: 'The id that its process drew at its start: whoever calls knows by it
           which of two processes with one node id has answered.'}
+    NodeMirrorStatus:
+      type: object
+      required: [version, channels]
+      properties:
+        version: {type: integer, format: int64}
+        channels: {type: array, items: {$ref: '#/components/schemas/ChannelMirrorStatus'}}
+    NodeSalvage:
+      type: object
+      required: [checked, channels]
+      properties:
+        checked: {type: array, items: {type: string}}
+        channels: {type: array, items: {$ref: '#/components/schemas/ChannelSalvage'}}
     NodeStatus:
       description: A node.
       type: object
@@ -2827,6 +3007,24 @@ components:
       additionalProperties: false
       properties:
         ms: {type: integer, format: int32}
+    PartitionMirror:
+      type: object
+      required: [topic, partition, knownMissing, openTransactions]
+      properties:
+        topic: {type: string}
+        partition: {type: integer, format: int32}
+        nextOffset: {type: integer, format: int64}
+        completeAt: {type: string, format: date-time}
+        knownMissing: {type: integer, format: int64}
+        openTransactions: {type: integer, format: int32}
+    PartitionPosition:
+      type: object
+      required: [partition, end, durableLsn, startLsn]
+      properties:
+        partition: {type: integer, format: int32}
+        end: {$ref: '#/components/schemas/LogEnd'}
+        durableLsn: {type: integer, format: int64}
+        startLsn: {type: integer, format: int64}
     PartitionView:
       description: A partition of a topic.
       type: object
@@ -2854,6 +3052,45 @@ components:
         by: {type: string}
         reason: {type: string}
         heldBack: {type: array, items: {$ref: '#/components/schemas/HeldBackView'}}
+    PortableGroup:
+      type: object
+      required: [groupId, offsets]
+      properties:
+        groupId: {type: string}
+        protocol: {type: string}
+        name: {type: string}
+        membership: {$ref: '#/components/schemas/GroupMembership'}
+        offsets: {type: array, items: {$ref: '#/components/schemas/PortableOffset'}}
+    PortableMetadata:
+      type: object
+      required: [lsn, state, isComplete, topics, groups, deletedTopics, deletedGroups]
+      properties:
+        lsn: {type: integer, format: int64}
+        state: {$ref: '#/components/schemas/MirrorState'}
+        isComplete: {type: boolean}
+        topics: {type: array, items: {$ref: '#/components/schemas/PortableTopic'}}
+        groups: {type: array, items: {$ref: '#/components/schemas/PortableGroup'}}
+        deletedTopics: {type: array, items: {type: string}}
+        deletedGroups: {type: array, items: {type: string}}
+    PortableOffset:
+      type: object
+      required: [topic, partition, offset]
+      properties:
+        topic: {type: string}
+        partition: {type: integer, format: int32}
+        offset: {type: integer, format: int64}
+        note: {type: string}
+    PortableTopic:
+      type: object
+      required: [name, origin, generation, baseEpoch, partitions, replicationFactor, config]
+      properties:
+        name: {type: string}
+        origin: {$ref: '#/components/schemas/TopicOrigin'}
+        generation: {type: integer, format: int64}
+        baseEpoch: {type: integer, format: int64}
+        partitions: {type: integer, format: int32}
+        replicationFactor: {type: integer, format: int32}
+        config: {type: object, additionalProperties: {type: string}}
     Precondition:
       type: object
       required: [what, passed, detail]
@@ -2887,6 +3124,7 @@ components:
           source: where the channel left it by force.'}
         heldBy: {type: string, format: uri, description: 'With Conflict to a join: the address of the other process that
           has the node''s id.'}
+        primary: {type: string}
     ProducerStamp:
       description: 'A producer''s id and the sequence of its write: the same again appends nothing and gives the same
         answer.'
@@ -2916,6 +3154,7 @@ components:
         elapsedMs: {type: integer, format: int64, description: From the request to the end.}
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: The steps with their
           times.}
+        topics: {$ref: '#/components/schemas/TopicLoss'}
     QueueView:
       type: object
       required: [name, waiting, scheduled, deadLetters]
@@ -2934,7 +3173,7 @@ components:
         lsn: {type: integer, format: int64, description: 'Its LSN; a message of a committed transaction keeps its own.'}
         timeTick: {type: integer, format: int64}
         type: {type: string, enum: [message, txnBegin, txnBody, txnCommit, txnRollback, broadcast, alterReplicateConfig,
-          timeTick, kafkaBatch]}
+          timeTick, kafkaBatch, gap]}
         vchannel: {type: string}
         key: {type: string}
         payload: {type: string, contentEncoding: base64, description: Content (base64 in JSON).}
@@ -2945,6 +3184,7 @@ components:
         source: {$ref: '#/components/schemas/SourcePosition', description: Where it was replicated from.}
         positions: {type: integer, format: int32}
         kafka: {$ref: '#/components/schemas/KafkaProperties'}
+        producer: {$ref: '#/components/schemas/ProducerStamp'}
     ReadResponse:
       description: A read.
       type: object
@@ -3237,6 +3477,7 @@ components:
         pchannels: {type: array, items: {type: string}, description: Its physical channels. Position i corresponds to
           position i of every other cluster.}
         token: {type: string, description: 'Opaque credential for its endpoint; may be empty.'}
+        kafka: {type: string}
     ReplicateConfiguration:
       description: Which clusters there are and who replicates to whom.
       type: object
@@ -3246,6 +3487,8 @@ components:
           any order.'}
         topology: {$ref: '#/components/schemas/ReplicateTopology', description: 'The edges; none means no
           replication.'}
+        topics: {$ref: '#/components/schemas/TopicFilter'}
+        maxLagMs: {type: integer, format: int64}
     ReplicateConfigurationView:
       type: object
       required: [clusterId, role, version, forceUpdated]
@@ -3308,6 +3551,7 @@ components:
           named yet takes no writes.'}
         superseded: {$ref: '#/components/schemas/Supersession', description: 'Another cluster was promoted in this
           one''s place.'}
+        mirror: {$ref: '#/components/schemas/MirrorStanding'}
     ReplicateTopology:
       description: The edges of a configuration.
       type: object
@@ -3322,6 +3566,15 @@ components:
         domain: {type: string, enum: [collection, database, privilege, cluster]}
         key: {type: string}
         shared: {type: boolean, description: Others may hold it shared at the same time.}
+    RetireTopic:
+      type: object
+      required: [type, name, topicId]
+      additionalProperties: false
+      properties:
+        type: {const: RetireTopic}
+        name: {type: string}
+        topicId: {type: integer, format: int64}
+        mirrorVersion: {type: integer, format: int64}
     RouteEntry:
       description: 'Where a channel''s leader is.'
       type: object
@@ -3406,6 +3659,13 @@ components:
         partition: {type: integer, format: int32, description: 'The partition, from 0.'}
         highWatermark: {type: integer, format: int64, description: 'Last LSN that can be read; 0 for none.'}
         topicId: {type: integer, format: int64, description: 'Only if this is the topic''s id.'}
+    SetMirrorState:
+      type: object
+      required: [type, state]
+      additionalProperties: false
+      properties:
+        type: {const: SetMirrorState}
+        state: {$ref: '#/components/schemas/MirrorState'}
     SetPartitionLeader:
       description: Who leads a partition.
       type: object
@@ -3463,6 +3723,7 @@ components:
         superseded: {$ref: '#/components/schemas/Supersession', description: 'Which cluster was promoted in this
           one''s place; absent where none was.'}
         pause: {$ref: '#/components/schemas/PauseView'}
+        mirror: {$ref: '#/components/schemas/MirrorStatus'}
     Supersession:
       description: What a former primary knows of the promotion that replaced it.
       type: object
@@ -3575,6 +3836,36 @@ components:
         version: {type: integer, format: int64, description: The version of the state that has them.}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelView'}, description: 'All that were asked
           for, in that order, whether this request created them or one before.'}
+    TopicFilter:
+      description: 'Topics by their Kafka names. In a pattern, `*` stands for any characters and `?` for one.'
+      oneOf:
+        - {const: all}
+        - type: object
+          additionalProperties: false
+          properties:
+            include: {type: array, items: {type: string}, default: ['*']}
+            exclude: {type: array, items: {type: string}}
+    TopicLoss:
+      type: object
+      required: [partitions]
+      properties:
+        partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
+        maxLagMs: {type: integer, format: int64}
+        problem: {type: string}
+    TopicOrigin:
+      type: object
+      required: [clusterId, topicId, createdAt]
+      properties:
+        clusterId: {type: string}
+        topicId: {type: integer, format: int64}
+        createdAt: {type: string, format: date-time}
+    TopicPositions:
+      type: object
+      required: [name, origin, partitions]
+      properties:
+        name: {type: string}
+        origin: {$ref: '#/components/schemas/TopicOrigin'}
+        partitions: {type: array, items: {$ref: '#/components/schemas/PartitionPosition'}}
     TopicView:
       description: A topic.
       type: object
@@ -3588,6 +3879,7 @@ components:
         config: {type: object, additionalProperties: {type: string}}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionView'}, description: 'All partitions,
           in order.'}
+        origin: {$ref: '#/components/schemas/TopicOrigin'}
     TopologyView:
       type: object
       required: [clusterId, version, role, nodes, channels]
@@ -3673,6 +3965,11 @@ components:
       properties:
         allow: {type: boolean}
         reason: {type: string}
+    WantedTopicRequest:
+      type: object
+      required: [name]
+      properties:
+        name: {type: string}
     WatchRules:
       description: 'What a node goes by that looks at the others: settings of the control plane.'
       type: object

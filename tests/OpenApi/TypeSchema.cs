@@ -85,12 +85,7 @@ internal static class TypeSchema
             _ when value == typeof(byte[]) || value == typeof(ReadOnlyMemory<byte>) =>
                 new JsonObject { ["type"] = "string", ["contentEncoding"] = "base64" },
             _ when value == typeof(Guid) => new JsonObject { ["type"] = "string", ["format"] = "uuid" },
-            _ when value == typeof(TopicFilter) => new JsonObject
-            {
-                ["oneOf"] = new JsonArray(
-                    new JsonObject { ["const"] = "all" },
-                    new JsonObject { ["type"] = "object", ["additionalProperties"] = OfMember(typeof(string[])) }),
-            },
+            _ when value == typeof(TopicFilter) => new JsonObject { ["$ref"] = Prefix + value.Name },
             _ when value == typeof(JsonElement) => [],
             _ => throw new NotSupportedException($"{value} is in the API, and {nameof(TypeSchema)} does not know its kind."),
         };

@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
 using Baton.Core.Drill;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -87,6 +88,9 @@ internal sealed partial class NodeDouble : IAsyncDisposable
     /// <summary>Answers a call in the node's stead; null lets it through.</summary>
     public Func<NodeCall, Task<ApiError?>> Intercept { get; set; } = _ => Task.FromResult<ApiError?>(null);
 
+    /// <summary>The cluster's mirror status. Without it, this is a node of a version that cannot mirror.</summary>
+    public Func<Task<MirrorStatus>>? Mirror { get; set; }
+
     /// <summary>Calls of <paramref name="verb"/>.</summary>
     public IReadOnlyList<NodeCall> Of(string verb) => [.. Calls.Where(c => c.Verb == verb)];
 
@@ -147,6 +151,13 @@ internal sealed partial class NodeDouble : IAsyncDisposable
                     logs.OpenTransactions.GetValueOrDefault(channel, []),
                     0)
                 : new ApiError(ApiErrorCode.NotLeader, "not open here"));
+        });
+        app.MapGet("/mirror/{what}", async context =>
+        {
+            var status = node.Mirror is null ? null : await node.Mirror();
+            await node.AnswerAsync(context, new NodeCall(nodeId, "mirror", string.Empty), () => status is null
+                ? new ApiError(ApiErrorCode.NotFound, "no such path")
+                : context.Request.Path == "/mirror/role" ? new MirrorRoleView("b", "b", 1, "b", []) : status);
         });
         node.MapRecovery(logs);
         await app.StartAsync();
