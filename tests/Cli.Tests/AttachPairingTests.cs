@@ -1,20 +1,19 @@
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Replication;
 
 namespace Baton.Cli.Tests;
 
-/// <summary>Which channels <c>attach</c> pairs. A name that ends in * here is a topic's partition.</summary>
+/// <summary>Which channels <c>attach --pchannels</c> pairs. A name that ends in * here is a topic's partition.</summary>
 public sealed class AttachPairingTests
 {
     [Fact]
     public async Task Partitions_pair_with_themselves_wherever_the_other_channels_sort()
     {
         await using var pair = await ScriptedPair.StartAsync();
-        Show(pair.A, "a", "a-ch0", "accounts-0*", "accounts-1*", "audit-0*");
-        Show(pair.B, "b", "b-ch0", "accounts-0*", "accounts-1*", "audit-0*");
+        ScriptedPair.Show(pair.A, "a", null, "a-ch0", "accounts-0*", "accounts-1*", "audit-0*");
+        ScriptedPair.Show(pair.B, "b", null, "b-ch0", "accounts-0*", "accounts-1*", "audit-0*");
 
-        var run = await pair.Operator.RunAsync("attach", "b", "--cluster", "a", "--yes");
+        var run = await pair.Operator.RunAsync("attach", "b", "--cluster", "a", "--pchannels", "--yes");
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
         var sent = JsonSerializer.Deserialize<UpdateReplicateConfigurationRequest>(Assert.Single(pair.A.Orders).Body, BatonJson.Options)!;
@@ -28,22 +27,14 @@ public sealed class AttachPairingTests
     public async Task A_missing_partition_is_named_with_its_topic_and_nobody_is_told_to_create_a_channel()
     {
         await using var pair = await ScriptedPair.StartAsync();
-        Show(pair.A, "a", "a-ch0", "side-0*");
-        Show(pair.B, "b", "b-ch0");
+        ScriptedPair.Show(pair.A, "a", null, "a-ch0", "side-0*");
+        ScriptedPair.Show(pair.B, "b", null, "b-ch0");
 
-        var run = await pair.Operator.RunAsync("attach", "b", "--cluster", "a", "--yes");
+        var run = await pair.Operator.RunAsync("attach", "b", "--cluster", "a", "--pchannels", "--yes");
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("side (1 partition)", run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("baton create", run.Error, StringComparison.Ordinal);
         Assert.Empty(pair.A.Orders.Concat(pair.B.Orders));
-    }
-
-    private static void Show(ScriptedControlPlane plane, string clusterId, params string[] channels)
-    {
-        var views = channels.Select(
-            c => new ChannelView(c.TrimEnd('*'), "n1", 1, [], ChannelAvailability.Online, c.EndsWith('*') ? 7 : null));
-        plane.Show(new TopologyView(clusterId, 1, ClusterRole.Standalone, [], [.. views]));
-        ScriptedPair.Configure(plane, clusterId, configuration: null);
     }
 }

@@ -7,6 +7,9 @@ namespace Baton.Cli.Tests;
 internal sealed record BatonRun(int ExitCode, string Output, string Error)
 {
     public string[] Lines => Output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>The lines with one space between a table's cells.</summary>
+    public string[] Rows => [.. Lines.Select(l => string.Join(' ', l.Split(' ', StringSplitOptions.RemoveEmptyEntries)))];
 }
 
 /// <summary>Runs the real program as a process, against one account. No run may print the account's key, whatever it does.</summary>

@@ -24,6 +24,9 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
     /// <summary>The answer by path; 404 without one.</summary>
     public ConcurrentDictionary<string, Func<IResult>> Answers { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Is asked first, for responses that depend on the request. Null leaves it to <see cref="Answers"/>.</summary>
+    public Func<HttpRequest, IResult?>? Handler { get; set; }
+
     /// <summary>What was ordered: verb and path, who, why, and the body.</summary>
     public ConcurrentQueue<(string Order, string By, string Reason, string Body)> Orders { get; } = new();
 
@@ -51,7 +54,8 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
                     await body.ReadToEndAsync()));
             }
 
-            return server.Answers.TryGetValue(http.Request.Path, out var answer) ? answer() : Results.NotFound();
+            return server.Handler?.Invoke(http.Request)
+                ?? (server.Answers.TryGetValue(http.Request.Path, out var answer) ? answer() : Results.NotFound());
         });
         await app.StartAsync();
         return server;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 
 namespace Baton.Cli.Tests;
@@ -25,14 +26,15 @@ internal sealed class ScriptedPair : IAsyncDisposable
 
     public Operator Operator { get; }
 
-    public static async Task<ScriptedPair> StartAsync()
+    /// <param name="selfAsGateway">Each control plane is connected as its own gateway too.</param>
+    public static async Task<ScriptedPair> StartAsync(bool selfAsGateway = false)
     {
         var pair = new ScriptedPair(
             await ScriptedControlPlane.StartAsync(), await ScriptedControlPlane.StartAsync(), await ScriptedControlPlane.StartAsync());
         var clusters = new
         {
-            a = new { controlPlane = pair.A.Address, gateway = pair.GatewayOfA.Address },
-            b = new { controlPlane = pair.B.Address },
+            a = new { controlPlane = pair.A.Address, gateway = (selfAsGateway ? pair.A : pair.GatewayOfA).Address },
+            b = new { controlPlane = pair.B.Address, gateway = selfAsGateway ? pair.B.Address : null },
         };
         Directory.CreateDirectory(Path.GetDirectoryName(pair.Operator.Configuration)!);
         await File.WriteAllTextAsync(pair.Operator.Configuration, JsonSerializer.Serialize(new { clusters }));
@@ -60,6 +62,25 @@ internal sealed class ScriptedPair : IAsyncDisposable
             [new("a", $"{primary}", ["a-ch0"]), new("b", $"{B.Address}", ["b-ch0"])], new ReplicateTopology([new("a", "b")]));
         Configure(B, "b", configuration, report);
     }
+
+    /// <summary>Shows a cluster with these channels. A name that ends in * is a topic's partition.</summary>
+    public static void Show(ScriptedControlPlane plane, string clusterId, ReplicateConfiguration? configuration, params string[] channels)
+    {
+        var views = channels.Select(
+            c => new ChannelView(c.TrimEnd('*'), "n1", 1, [], ChannelAvailability.Online, c.EndsWith('*') ? 7 : null));
+        var role = ReplicateRoles.RoleOf(configuration, clusterId);
+        plane.Show(new TopologyView(clusterId, 1, role, [new NodeView("n1", plane.Address, 1, false, null, 1, null)], [.. views]));
+        plane.Answer("/api/health", new { clusterId, role });
+        Configure(plane, clusterId, configuration);
+    }
+
+    /// <summary>The configuration in which b follows a, with one channel each and these partitions in pchannels.</summary>
+    public ReplicateConfiguration Attached(TopicFilter? topics, params string[] partitions) => new(
+        [new("a", $"{A.Address}", ["a-ch0", .. partitions]), new("b", $"{B.Address}", ["b-ch0", .. partitions])],
+        new ReplicateTopology([new("a", "b")]))
+    {
+        Topics = topics,
+    };
 
     public async ValueTask DisposeAsync()
     {

@@ -27,7 +27,8 @@ internal static class RpoCommand
             {
                 if (given.Tokens is [{ Value: not Off and var text }] && Parse(text) is null)
                 {
-                    given.AddError(SettingText.Line("bound", text, $"give 0 to {MirrorConfiguration.LargestMaxLagMs} (milliseconds), or off."));
+                    given.AddError(
+                        SettingText.Line("bound", text, $"give 0 to {MirrorConfiguration.LargestMaxLagMs} (milliseconds), or off."));
                 }
             },
         },
@@ -50,7 +51,9 @@ internal static class RpoCommand
     };
 
     private static long? Parse(string? text) =>
-        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms <= MirrorConfiguration.LargestMaxLagMs ? ms : null;
+        long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms <= MirrorConfiguration.LargestMaxLagMs
+            ? ms
+            : null;
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {

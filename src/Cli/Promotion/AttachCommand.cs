@@ -38,7 +38,8 @@ internal static class AttachCommand
 
     public static Command Create() => ClusterCommand.Create(
         "attach",
-        "Have another cluster mirror this one's topics, offsets and channels as its secondary: a new one, or a former primary that is back.",
+        "Have another cluster mirror this one's topics, offsets and channels as its secondary: "
+            + "a new one, or a former primary that is back.",
         RunAsync,
         Other,
         Include,
@@ -104,11 +105,12 @@ internal static class AttachCommand
         if (ReplicateRoles.SourceOf(theirs.View.Configuration, theirs.Id) is { } followed && followed != mine.Id)
         {
             throw new RefusedException(Printable.Plain(
-                $"{theirs.Id} follows {followed}. `baton detach` it there first. If {followed} is gone, `baton promote` {theirs.Id} first."));
+                $"{theirs.Id} follows {followed}. `baton detach` it there first. "
+                + $"If {followed} is gone, `baton promote` {theirs.Id} first."));
         }
     }
 
-    /// <summary>The topics to mirror; null where partitions are listed in <c>pchannels</c>, as a pair of an earlier version goes on doing.</summary>
+    /// <summary>The topics to mirror; null where partitions are listed in <c>pchannels</c>, as in earlier versions.</summary>
     private static TopicFilter? TopicsOf(Asked asked, AttachedCluster mine, AttachedCluster theirs)
     {
         var (include, exclude) = (asked.Parsed.GetValue(Include) ?? [], asked.Parsed.GetValue(Exclude) ?? []);
@@ -135,11 +137,14 @@ internal static class AttachCommand
     }
 
     private static string TopicsInWords(AttachedCluster mine, AttachedCluster theirs, TopicFilter topics) =>
-        $"{theirs.Id} will mirror the topics of {mine.Id} ({topics}), its consumer groups and its other channels, and take no writes to them."
+        $"{theirs.Id} will mirror the topics of {mine.Id} ({topics}), its consumer groups and its other channels, "
+        + "and take no writes to them."
         + (theirs.View.Role != ClusterRole.Secondary || theirs.ListsPartitions
             ? $" What only {theirs.Id} has of those topics is set aside for `baton salvage`."
             : "")
-        + (mine.View.Configuration?.MaxLagMs is null ? "" : $" Writes wait until {theirs.Id} has caught up, unless you run `baton rpo off` first.");
+        + (mine.View.Configuration?.MaxLagMs is null
+            ? ""
+            : $" Writes wait until {theirs.Id} has caught up, unless you run `baton rpo off` first.");
 
     /// <summary>Ends a replication of listed partitions, and gives both clusters as many channels without a topic, at least one.</summary>
     private static async Task<(AttachedCluster Mine, AttachedCluster Theirs)> PrepareAsync(
@@ -191,10 +196,16 @@ internal static class AttachCommand
     private static ReplicateConfiguration Configuration(AttachedCluster mine, AttachedCluster theirs, TopicFilter? topics)
     {
         var paired = Pair(mine, theirs, withPartitions: topics is null);
-        var others = (mine.View.Configuration?.Clusters ?? []).OfType<ReplicateCluster>().Where(c => c.ClusterId != mine.Id && c.ClusterId != theirs.Id);
+        var others = (mine.View.Configuration?.Clusters ?? []).OfType<ReplicateCluster>()
+            .Where(c => c.ClusterId != mine.Id && c.ClusterId != theirs.Id);
         ReplicateCluster[] clusters =
-            [mine.Entry(paired.Source, topics is not null), .. mine.Known is null ? [] : others, theirs.Entry(paired.Target, topics is not null)];
-        return new ReplicateConfiguration(clusters, new ReplicateTopology([.. clusters.Skip(1).Select(c => new ReplicateEdge(mine.Id, c.ClusterId))]))
+        [
+            mine.Entry(paired.Source, topics is not null),
+            .. mine.Known is null ? [] : others,
+            theirs.Entry(paired.Target, topics is not null),
+        ];
+        var topology = new ReplicateTopology([.. clusters.Skip(1).Select(c => new ReplicateEdge(mine.Id, c.ClusterId))]);
+        return new ReplicateConfiguration(clusters, topology)
         {
             Topics = topics,
             MaxLagMs = topics is null ? null : mine.View.Configuration?.MaxLagMs,
@@ -216,7 +227,8 @@ internal static class AttachCommand
                 + "Connect it with --gateway, and attach again.";
         }
 
-        if (mine.Api.Cluster.Secrets.ClientSecret is { } secret && theirs.Api.Cluster.Secrets.ClientSecret is { } another && secret != another)
+        if (mine.Api.Cluster.Secrets.ClientSecret is { } secret
+            && theirs.Api.Cluster.Secrets.ClientSecret is { } another && secret != another)
         {
             yield return "Clients that log in can follow only if both clusters have the same Cluster:ClientSecret, and these differ.";
         }

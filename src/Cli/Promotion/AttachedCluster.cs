@@ -57,10 +57,12 @@ internal sealed record AttachedCluster(ClusterApi Api, ReplicateConfigurationVie
     public async Task<AttachedCluster> WithPlainChannelsAsync(int count, CancellationToken cancellationToken)
     {
         var channels = Channels.ToList();
-        var free = Enumerable.Range(0, int.MaxValue).Select(i => $"{Id}-ch{i}").Except(Channels.Select(c => c.Name), StringComparer.Ordinal);
+        var free = Enumerable.Range(0, int.MaxValue).Select(i => $"{Id}-ch{i}")
+            .Except(Channels.Select(c => c.Name), StringComparer.Ordinal);
         foreach (var name in free.Take(count - Plain.Count))
         {
-            channels.Add(await Api.SendAsync<ChannelView>(HttpMethod.Put, $"api/channels/{name}", new CreateChannelRequest(), cancellationToken));
+            channels.Add(
+                await Api.SendAsync<ChannelView>(HttpMethod.Put, $"api/channels/{name}", new CreateChannelRequest(), cancellationToken));
         }
 
         return this with { Channels = channels };
