@@ -1,9 +1,11 @@
+using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Wal;
+using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cli.Tests;
 
-/// <summary>Where <c>salvage --records</c> reads.</summary>
+/// <summary>What <c>salvage</c> lists, and where <c>--records</c> reads.</summary>
 public sealed class SalvageRecordsTests
 {
     [Theory]
@@ -27,5 +29,49 @@ public sealed class SalvageRecordsTests
         Assert.Equal((1, ""), (run.ExitCode, run.Error));
         Assert.Contains("\"payload\":\"AQ==\"", run.Output, StringComparison.Ordinal);
         Assert.Equal((hasGateway, !hasGateway), (node.Keys.IsEmpty, pair.GatewayOfA.Keys.IsEmpty));
+    }
+
+    [Fact]
+    public async Task A_partition_is_read_with_its_void_tail_and_a_message_belongs_where_it_was_committed()
+    {
+        await using var pair = await ScriptedPair.StartAsync();
+        var partition = new ChannelSalvage("orders-0", "b", 4, new SalvageList(99, 2, [new(5, 7, 2)])) { Topic = "orders" };
+        pair.A.Answer("/api/salvage", new SalvageView(null, [partition]));
+        pair.GatewayOfA.Handler = request => request.QueryString.Value switch
+        {
+            "?from=5&max=1000&salvage=true" => Page(6, Message(3, commitLsn: 5)),
+            "?from=6&max=1000&salvage=true" => Page(50, Message(7), Message(6, commitLsn: 40), Message(41)),
+            _ => null,
+        };
+
+        var listed = await pair.Operator.RunAsync("salvage", "--cluster", "a");
+        var run = await pair.Operator.RunAsync("salvage", "--cluster", "a", "--records");
+
+        Assert.Contains("orders orders-0 b 2 4-6", listed.Rows, StringComparer.Ordinal);
+        Assert.Equal((1, ""), (run.ExitCode, run.Error));
+        Assert.Equal([2, 6], run.Lines.Select(l => JsonSerializer.Deserialize<JsonElement>(l).GetProperty("offset").GetInt32()));
+
+        static ReadMessage Message(long lsn, long? commitLsn = null) =>
+            new(lsn, lsn, WalRecordType.Message, null, null, [1], CommitLsn: commitLsn);
+
+        static IResult Page(long next, params ReadMessage[] messages) =>
+            Results.Json(new ReadResponse(messages, next, 99), BatonJson.Options);
+    }
+
+    [Fact]
+    public async Task A_partition_that_is_not_counted_yet_is_never_taken_for_nothing()
+    {
+        await using var pair = await ScriptedPair.StartAsync();
+        pair.A.Answer("/api/salvage", new SalvageView(null, [new("orders-0", "b", null, null) { Topic = "orders" }]));
+        pair.B.Answer("/api/salvage", new SalvageView(null, []));
+
+        var listed = await pair.Operator.RunAsync("salvage", "--cluster", "a");
+        var records = await pair.Operator.RunAsync("salvage", "--cluster", "a", "--records");
+        var nothing = await pair.Operator.RunAsync("salvage", "--cluster", "b");
+
+        Assert.Equal((1, 1, 0), (listed.ExitCode, records.ExitCode, nothing.ExitCode));
+        Assert.StartsWith("Not known yet for orders-0", listed.Lines[^1], StringComparison.Ordinal);
+        Assert.StartsWith("The output is incomplete. Not known yet for orders-0", records.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Nothing to salvage", nothing.Output, StringComparison.Ordinal);
     }
 }

@@ -18,29 +18,24 @@ internal static class PossibleLoss
     public static void Print(Output output, PromotionReport expected, string source, DateTimeOffset now)
     {
         output.Console.MarkupLine("[bold]What may be lost[/]");
-        output.Line(Unknown(expected, source) ?? (expected.LastReplicated.Min(l => l.At) is { } since
-            ? Printable.Plain($"Writes that {source} acknowledged after {InWords.Time(since)}, {Ago(since, now)}. Less where it was idle:")
-            : Printable.Plain($"Not known: no record of {source} is known to have come.")));
-        var table = Lines.Columns("CHANNEL", "LAST RECORD THAT CAME");
-        var furthest = expected.LastReplicated.OrderBy(l => l.At ?? DateTimeOffset.MinValue).Take(MostRows);
-        foreach (var channel in furthest.OrderBy(l => l.Channel, StringComparer.Ordinal))
+        if (expected.Topics is { } topics)
         {
-            table.AddRow(
-                Printable.Cell(channel.Channel),
-                channel switch
-                {
-                    { Problem: { } problem } => $"[yellow]not known: {Printable.Cell(problem)}[/]",
-                    { At: { } at } => $"{InWords.Time(at)}, {Ago(at, now)}",
-                    _ => "none",
-                });
+            if (PartitionLoss.Bound(topics, source) is { } bound)
+            {
+                output.Line(Printable.Plain($"The promotion loses {bound}"));
+            }
+            else if (PartitionLoss.CompleteAt(topics) is { } since)
+            {
+                output.Line(Printable.Plain(
+                    $"Writes to topics that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}."));
+            }
+
+            PartitionLoss.Print(output, topics, source, now);
+            output.Line(PartitionLoss.Exact(source));
+            output.Console.MarkupLine("[bold]Channels without a topic[/]");
         }
 
-        output.Console.Write(table);
-        if (expected.LastReplicated.Count > MostRows)
-        {
-            output.Line($"and {expected.LastReplicated.Count - MostRows} channels that are nearer; --json lists all");
-        }
-
+        PrintChannels(output, expected, source, now);
         if (expected.TransactionsRolledBack > 0)
         {
             output.Line($"{Lines.Count(expected.TransactionsRolledBack, "open transaction")} will be rolled back.");
@@ -59,5 +54,44 @@ internal static class PossibleLoss
                 + $"Everything that {source} wrote there may be missing.")
             : null;
 
-    private static string Ago(DateTimeOffset then, DateTimeOffset now) => $"{Lines.Span((now - then).TotalMilliseconds)} ago";
+    /// <summary>The loss of a finished promotion in one line, over topics and channels.</summary>
+    public static string Summary(PromotionReport report, string source) => Printable.Plain(
+        PartitionLoss.Bound(report.Topics, source) is { } bound ? $"Missing is {bound}"
+        : report.EstimatedLossWindowMs is { } window && Unknown(report, source) is null
+            ? $"Missing may be what {source} acknowledged in the last {Lines.Span(window)} before the order."
+            : $"Missing is an unknown amount of what {source} acknowledged.");
+
+    private static void PrintChannels(Output output, PromotionReport expected, string source, DateTimeOffset now)
+    {
+        // Under a bound on lag an old last record means an idle channel, not a loss.
+        if ((Unknown(expected, source) ?? (expected.Topics?.MaxLagMs is null ? Window(expected, source, now) : null)) is { } headline)
+        {
+            output.Line(headline);
+        }
+
+        var table = Lines.Columns("CHANNEL", "LAST RECORD THAT CAME");
+        var furthest = expected.LastReplicated.OrderBy(l => l.At ?? DateTimeOffset.MinValue).Take(MostRows);
+        foreach (var channel in furthest.OrderBy(l => l.Channel, StringComparer.Ordinal))
+        {
+            table.AddRow(
+                Printable.Cell(channel.Channel),
+                channel switch
+                {
+                    { Problem: { } problem } => $"[yellow]not known: {Printable.Cell(problem)}[/]",
+                    { At: { } at } => $"{InWords.Time(at)}, {Lines.Ago(at, now)}",
+                    _ => "none",
+                });
+        }
+
+        output.Console.Write(table);
+        if (expected.LastReplicated.Count > MostRows)
+        {
+            output.Line($"and {expected.LastReplicated.Count - MostRows} channels that are nearer; --json lists all");
+        }
+    }
+
+    private static string Window(PromotionReport expected, string source, DateTimeOffset now) => Printable.Plain(
+        expected.LastReplicated.Min(l => l.At) is { } since
+            ? $"Writes that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}. Less where it was idle:"
+            : $"Not known: no record of {source} is known to have come.");
 }

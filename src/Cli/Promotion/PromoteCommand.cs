@@ -146,17 +146,19 @@ internal static class PromoteCommand
         output.Console.MarkupLine($"[green]{Printable.Cell(answer.Meta.ClusterId)} takes writes.[/]");
         if (answer.Promotion is { } report)
         {
-            output.Line($"{Lines.Count(report.Channels, "channel")} in {Lines.Span(report.ElapsedMs)}; "
+            var partitions = report.Topics is { Problem: null } known ? $"{Lines.Count(known.Partitions.Count, "partition")} and " : "";
+            output.Line($"{partitions}{Lines.Count(report.Channels, "channel")} in {Lines.Span(report.ElapsedMs)}; "
                 + $"{Lines.Count(report.TransactionsRolledBack, "transaction")} rolled back; "
                 + $"{Lines.Count(report.BroadcastsSupplemented, "broadcast")} completed.");
+            output.Line(PossibleLoss.Summary(report, source));
+            if (report.Topics is { } topics)
+            {
+                PartitionLoss.Print(output, topics, source, asked.Cluster.Now);
+            }
+
             if (PossibleLoss.Unknown(report, source) is { } unknown)
             {
                 output.Line(unknown);
-            }
-            else if (report.EstimatedLossWindowMs is { } window)
-            {
-                output.Line(
-                    Printable.Plain($"Missing may be what {source} acknowledged in the last {Lines.Span(window)} before the order."));
             }
 
             if (report.BroadcastsIncomplete.Count > 0)
@@ -172,7 +174,10 @@ internal static class PromoteCommand
             }
         }
 
-        output.Line(Printable.Plain(
-            $"Point writers at {answer.Meta.ClusterId}. When {source} is back, `baton salvage` there lists what is missing here."));
+        var id = answer.Meta.ClusterId;
+        output.Line(PartitionLoss.Exact(source));
+        output.Line(Printable.Plain(answer.Promotion?.Topics is null
+            ? $"Point writers at {id}."
+            : $"Kafka clients that have {id} in bootstrap.servers follow by themselves. Point other writers at {id}."));
     }
 }

@@ -133,7 +133,8 @@ internal static class SwitchoverCommand
                 $"{to} has not said in {Lines.Span(Arrival.TotalMilliseconds)} that it is the primary. `baton status` on both says why."));
         }
 
-        var end = $"{to} takes writes, and {view.ClusterId} follows it. Point writers at {to}.";
+        var end = $"{to} takes writes, and {view.ClusterId} follows it. "
+            + (configuration.Topics is null ? $"Point writers at {to}." : $"Kafka clients follow by themselves; point others at {to}.");
         asked.Print(answer, () => asked.Output.Line(Printable.Plain(end)));
         return ExitCode.Clean;
     }

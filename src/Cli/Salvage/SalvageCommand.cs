@@ -1,6 +1,4 @@
 using System.CommandLine;
-using System.Globalization;
-using System.Text.Json;
 using Baton.Cli.Clusters;
 using Baton.Cli.Text;
 using Baton.Core.Api;
@@ -8,11 +6,9 @@ using Spectre.Console;
 
 namespace Baton.Cli.Salvage;
 
-/// <summary><c>salvage</c>: what only this cluster has since another was promoted in its place.</summary>
+/// <summary><c>salvage</c>: what only this cluster has since another was promoted in its place, or since it became a secondary.</summary>
 internal static class SalvageCommand
 {
-    private const int Page = 1_000;
-
     private static readonly Option<bool> Records = new("--records")
     {
         Description = "Print the records themselves, one JSON object a line, with payloads in base64.",
@@ -20,7 +16,8 @@ internal static class SalvageCommand
 
     public static Command Create() => ClusterCommand.Create(
         "salvage",
-        "On a former primary: list the acknowledged records that the promoted cluster lacks. Exit code: 0 none, 1 there are some.",
+        "On a former primary: list the acknowledged records that the promoted cluster lacks, and those of retired topics. "
+            + "Exit code: 0 none, 1 there are some.",
         RunAsync,
         Records);
 
@@ -29,7 +26,11 @@ internal static class SalvageCommand
         var view = await asked.Cluster.GetAsync<SalvageView>("api/salvage", cancellationToken);
         if (asked.Parsed.GetValue(Records))
         {
-            await PrintRecordsAsync(asked, view, cancellationToken);
+            await SalvageRecords.PrintAsync(asked, view, cancellationToken);
+            if (Uncounted(view) is { } warning)
+            {
+                await ExitCode.SayAsync($"The output is incomplete. {warning}");
+            }
         }
         else
         {
@@ -41,14 +42,53 @@ internal static class SalvageCommand
 
     private static void Print(Output output, SalvageView view)
     {
-        if (view.Channels.Count == 0)
+        Table[] tables = [Partitions(view.Channels.Where(c => c.Topic is not null)), Channels(view.Channels.Where(c => c.Topic is null))];
+        foreach (var table in tables.Where(t => t.Rows.Count > 0))
         {
-            output.Line("No other cluster was promoted in this one's place.");
-            return;
+            output.Console.Write(table);
         }
 
+        if (Uncounted(view) is { } warning)
+        {
+            output.Line(warning);
+        }
+
+        if (view.Channels.Any(c => c.Salvage is { Count: > 0 }))
+        {
+            output.Line("--records prints them.");
+        }
+        else if (view.Channels.All(c => c.Salvage is not null))
+        {
+            output.Line("Nothing to salvage: this cluster knows of no record that a promoted cluster lacks.");
+        }
+    }
+
+    private static string? Uncounted(SalvageView view) =>
+        view.Channels.Where(c => c.Salvage is null).Select(c => c.Channel).ToList() is { Count: > 0 } channels
+            ? Printable.Plain($"Not known yet for {InWords.Few(channels)}. Run it again: each channel needs a leader here, and a response "
+                + "from the other cluster.")
+            : null;
+
+    private static Table Partitions(IEnumerable<ChannelSalvage> partitions)
+    {
+        var table = Lines.Columns("TOPIC", "CHANNEL", "LACKS IT", "MESSAGES", "OFFSETS");
+        foreach (var partition in partitions)
+        {
+            table.AddRow(
+                Printable.Cell(partition.Topic!),
+                Printable.Cell(partition.Channel),
+                partition.TargetCluster.Length > 0 ? Printable.Cell(partition.TargetCluster) : "-",
+                partition.Salvage is { } salvage ? Lines.Number(salvage.Count) : "?",
+                Ranges(partition, Offsets.Of));
+        }
+
+        return table;
+    }
+
+    private static Table Channels(IEnumerable<ChannelSalvage> channels)
+    {
         var table = Lines.Columns("CHANNEL", "LACKS IT", "TAKEN TO", "LOOKED TO", "RECORDS", "LSNS");
-        foreach (var channel in view.Channels)
+        foreach (var channel in channels)
         {
             table.AddRow(
                 Printable.Cell(channel.Channel),
@@ -56,53 +96,15 @@ internal static class SalvageCommand
                 channel.TakenLsn is { } taken ? Lines.Number(taken) : "?",
                 channel.Salvage is { } looked ? Lines.Number(looked.ThroughLsn) : "not yet",
                 channel.Salvage is { } salvage ? Lines.Number(salvage.Count) : "?",
-                InWords.Few([.. (channel.Salvage?.Ranges ?? []).Select(
-                    r => Lines.Number(r.FirstLsn) + (r.FirstLsn == r.LastLsn ? "" : $"-{Lines.Number(r.LastLsn)}"))]));
+                Ranges(channel, lsn => lsn));
         }
 
-        output.Console.Write(table);
-        if (view.Channels.Any(c => c.Salvage is { Count: > 0 }))
-        {
-            output.Line("--records prints them.");
-        }
+        return table;
     }
 
-    private static async Task PrintRecordsAsync(Asked asked, SalvageView view, CancellationToken cancellationToken)
-    {
-        // Nodes may be reachable only inside the cluster's network. They are called only where the profile has no gateway.
-        var gateway = asked.Cluster.Cluster.Profile.Gateway;
-        var route = gateway is null ? await asked.Cluster.GetAsync<RouteView>("api/route", cancellationToken) : null;
-        foreach (var channel in view.Channels.Where(c => c.Salvage is { Count: > 0 }))
-        {
-            var server = gateway ?? route!.Channels.GetValueOrDefault(channel.Channel)?.Endpoint
-                ?? throw new CannotLookException($"Channel {Printable.Plain(channel.Channel)} has no leader.", "Start a node.");
-            foreach (var range in channel.Salvage!.Ranges)
-            {
-                await PrintAsync(asked, server, channel.Channel, range, cancellationToken);
-            }
-        }
-    }
-
-    // A transaction's messages come where it was committed, which may be far behind the range that they stand in.
-    private static async Task PrintAsync(Asked asked, Uri server, string channel, SalvageRange range, CancellationToken cancellationToken)
-    {
-        var (from, left) = (range.FirstLsn, range.Count);
-        while (left > 0)
-        {
-            var path = string.Create(CultureInfo.InvariantCulture, $"channels/{channel}/messages?from={from}&max={Page}");
-            var read = await asked.Cluster.NodeAsync<ReadResponse>(server, path, cancellationToken);
-            foreach (var message in read.Messages.Where(m => m.Lsn >= range.FirstLsn && m.Lsn <= range.LastLsn))
-            {
-                asked.Output.Line(JsonSerializer.Serialize(new { channel, message }, BatonJson.Options));
-                left--;
-            }
-
-            if (read.NextLsn > read.LastLsn || read.NextLsn == from)
-            {
-                return;
-            }
-
-            from = read.NextLsn;
-        }
-    }
+    private static string Ranges(ChannelSalvage channel, Func<long, long> shown) => InWords.Few(
+    [
+        .. (channel.Salvage?.Ranges ?? []).Select(
+            r => Lines.Number(shown(r.FirstLsn)) + (r.FirstLsn == r.LastLsn ? "" : $"-{Lines.Number(shown(r.LastLsn))}")),
+    ]);
 }

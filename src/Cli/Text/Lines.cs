@@ -31,6 +31,9 @@ internal static class Lines
         _ => string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 86_400_000:0} d"),
     };
 
+    /// <summary>The time since a moment: 4.2 s ago.</summary>
+    public static string Ago(DateTimeOffset then, DateTimeOffset now) => $"{Span((now - then).TotalMilliseconds)} ago";
+
     /// <summary>A number alone.</summary>
     public static string Number(long value) => value.ToString(CultureInfo.InvariantCulture);
 

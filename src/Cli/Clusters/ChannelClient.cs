@@ -1,0 +1,32 @@
+using Baton.Cli.Text;
+using Baton.Core.Api;
+
+namespace Baton.Cli.Clusters;
+
+/// <summary>
+/// Reads the channels of one cluster. Nodes may be reachable only inside the cluster's network, so they are called only where the profile
+/// has no gateway.
+/// </summary>
+internal sealed class ChannelClient(ClusterApi cluster)
+{
+    private RouteView? _route;
+
+    /// <summary><c>GET /channels/{channel}/{path}</c>.</summary>
+    public async Task<T> GetAsync<T>(string channel, FormattableString path, CancellationToken cancellationToken) =>
+        await cluster.NodeAsync<T>(
+            cluster.Cluster.Profile.Gateway ?? await LeaderAsync(channel, cancellationToken),
+            $"channels/{Uri.EscapeDataString(channel)}/{FormattableString.Invariant(path)}",
+            cancellationToken);
+
+    private async Task<Uri> LeaderAsync(string channel, CancellationToken cancellationToken)
+    {
+        if (_route?.Channels.GetValueOrDefault(channel)?.Endpoint is { } known)
+        {
+            return known;
+        }
+
+        var route = _route = await cluster.GetAsync<RouteView>("api/route", cancellationToken);
+        return route.Channels.GetValueOrDefault(channel)?.Endpoint
+            ?? throw new CannotLookException($"Channel {Printable.Plain(channel)} has no leader.", "Start a node.");
+    }
+}

@@ -1,0 +1,75 @@
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Spectre.Console;
+
+namespace Baton.Cli.Promotion;
+
+/// <summary>Prints what a forced promotion costs the mirrored partitions, before it and after it.</summary>
+internal static class PartitionLoss
+{
+    private const int MostRows = 12;
+
+    /// <summary>Prints the partitions, the worst first, and what is not known.</summary>
+    /// <param name="output">Where to.</param>
+    /// <param name="loss">The part of the report that is about topics.</param>
+    /// <param name="source">The cluster that is left.</param>
+    /// <param name="now">The control plane's time.</param>
+    public static void Print(Output output, TopicLoss loss, string source, DateTimeOffset now)
+    {
+        var table = Lines.Columns("TOPIC", "PARTITION", "FIRST OFFSET NOT RECEIVED", "COMPLETE AS OF", "KNOWN MISSING");
+        var worstFirst = loss.Partitions
+            .OrderBy(p => !IsUnknown(p))
+            .ThenByDescending(p => p.KnownMissing)
+            .ThenBy(p => p.CompleteAt)
+            .ThenBy(p => p.Topic, StringComparer.Ordinal)
+            .ThenBy(p => p.Partition);
+        foreach (var partition in worstFirst.Take(MostRows))
+        {
+            table.AddRow(
+                Printable.Cell(partition.Topic),
+                Lines.Number(partition.Partition),
+                partition.NextOffset is { } next ? Lines.Number(next) : "[yellow]unknown[/]",
+                partition.CompleteAt is { } at ? $"{InWords.Time(at)}, {Lines.Ago(at, now)}" : "[yellow]unknown[/]",
+                partition.KnownMissing > 0 ? $"[red]at least {Lines.Number(partition.KnownMissing)}[/]" : "-");
+        }
+
+        if (table.Rows.Count > 0)
+        {
+            output.Console.Write(table);
+        }
+
+        if (loss.Partitions.Count > MostRows)
+        {
+            output.Line($"and {Lines.Count(loss.Partitions.Count - MostRows, "more partition")}, none of them worse; --json lists all");
+        }
+
+        if (Unknown(loss, source) is { } unknown)
+        {
+            output.Line(Printable.Plain(unknown));
+        }
+    }
+
+    /// <summary>The moment up to which every partition has everything; null where one cannot tell, or there is none.</summary>
+    public static DateTimeOffset? CompleteAt(TopicLoss loss) =>
+        loss.Problem is not null || loss.Partitions.Any(IsUnknown) ? null : loss.Partitions.Min(p => p.CompleteAt);
+
+    /// <summary>What the primary's bound on lag says of the loss; null where it had none.</summary>
+    public static string? Bound(TopicLoss? loss, string source) => loss?.MaxLagMs is not { } bound ? null
+        : (bound == 0
+            ? $"no write that {source} acknowledged under RPO 0"
+            : $"at most {Lines.Span(bound)} of the writes that {source} acknowledged under its bound on lag")
+        + $", unless that mode was left after {source} was last heard.";
+
+    /// <summary>Where the exact loss is to be had.</summary>
+    public static string Exact(string source) =>
+        Printable.Plain($"The exact loss is unknown until {source} is back and `baton salvage` lists it there.");
+
+    private static bool IsUnknown(PartitionMirror partition) => partition.NextOffset is null || partition.CompleteAt is null;
+
+    private static string? Unknown(TopicLoss loss, string source) =>
+        loss.Problem is { } problem ? $"The loss of the topics is unknown. {problem}"
+        : loss.Partitions.Where(IsUnknown).Select(p => $"{p.Topic}-{p.Partition}").ToList() is { Count: > 0 } unknown
+            ? $"The loss is unknown for {InWords.Few(unknown)}: no leader here can tell when it last had everything of {source}."
+            : null;
+}

@@ -1,0 +1,71 @@
+using System.Text.Json;
+using Baton.Cli.Clusters;
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Wal;
+
+namespace Baton.Cli.Salvage;
+
+/// <summary><c>salvage --records</c>: prints the records of the listed ranges, one JSON object a line.</summary>
+internal static class SalvageRecords
+{
+    private const int Page = 1_000;
+
+    public static async Task PrintAsync(Asked asked, SalvageView view, CancellationToken cancellationToken)
+    {
+        var client = new ChannelClient(asked.Cluster);
+        foreach (var channel in view.Channels)
+        {
+            foreach (var range in channel.Salvage?.Ranges ?? [])
+            {
+                await (channel.Topic is null
+                    ? OfChannelAsync(asked.Output, client, channel.Channel, range, cancellationToken)
+                    : OfPartitionAsync(asked.Output, client, channel, range, cancellationToken));
+            }
+        }
+    }
+
+    // A transaction's messages come where it was committed, which may be far behind the range that they stand in.
+    private static async Task OfChannelAsync(Output output, ChannelClient client, string channel, SalvageRange range, CancellationToken ct)
+    {
+        var (from, left) = (range.FirstLsn, range.Count);
+        while (left > 0)
+        {
+            var read = await client.GetAsync<ReadResponse>(channel, $"messages?from={from}&max={Page}", ct);
+            foreach (var message in read.Messages.Where(m => Holds(range, m.Lsn)))
+            {
+                output.Line(JsonSerializer.Serialize(new { channel, message }, BatonJson.Options));
+                left--;
+            }
+
+            if (read.NextLsn > read.LastLsn || read.NextLsn == from)
+            {
+                return;
+            }
+
+            from = read.NextLsn;
+        }
+    }
+
+    // The other cluster may have a transaction's messages and lack its commit, so a message belongs where it became visible.
+    private static async Task OfPartitionAsync(
+        Output output, ChannelClient client, ChannelSalvage partition, SalvageRange range, CancellationToken ct)
+    {
+        var (channel, topic, from) = (partition.Channel, partition.Topic, range.FirstLsn);
+        while (from <= range.LastLsn)
+        {
+            var read = await client.GetAsync<ReadResponse>(channel, $"messages?from={from}&max={Page}&salvage=true", ct);
+            var messages = read.Messages.Where(m => m.Type != WalRecordType.AlterReplicateConfig && Holds(range, m.CommitLsn ?? m.Lsn));
+            foreach (var message in messages)
+            {
+                output.Line(JsonSerializer.Serialize(new { topic, channel, offset = Offsets.Of(message.Lsn), message }, BatonJson.Options));
+            }
+
+            from = read.NextLsn > from ? read.NextLsn : throw new CannotLookException(
+                Printable.Plain($"Channel {channel} has no record at LSN {from}, although its salvage goes to LSN {range.LastLsn}."),
+                "The output is incomplete. Run it again.");
+        }
+    }
+
+    private static bool Holds(SalvageRange range, long lsn) => lsn >= range.FirstLsn && lsn <= range.LastLsn;
+}

@@ -1,0 +1,62 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+
+namespace Baton.Cli.Tests;
+
+/// <summary>What <c>promote</c> says of mirrored partitions, before the promotion and after it.</summary>
+public sealed class PartitionLossTests
+{
+    private static readonly DateTimeOffset Then = DateTimeOffset.UtcNow.AddMinutes(-1);
+
+    [Fact]
+    public async Task The_worst_of_many_partitions_come_first_and_json_has_all()
+    {
+        PartitionMirror[] partitions =
+        [
+            .. Enumerable.Range(0, 1_000).Select(p => new PartitionMirror("clicks", p, 10, Then, 0, 0)),
+            new("orders", 1, 42, Then, 3, 0),
+            new("orders", 2, null, null, 0, 0),
+        ];
+        await using var pair = await StartAsync(new TopicLoss(partitions, null));
+
+        var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--dry-run");
+        var json = await pair.Operator.RunAsync("promote", "--cluster", "b", "--dry-run", "--json");
+
+        var rows = run.Rows.SkipWhile(r => !r.StartsWith("TOPIC", StringComparison.Ordinal)).Skip(1).ToList();
+        Assert.Equal("orders 2 unknown unknown -", rows[0]);
+        Assert.Matches("^orders 1 42 .* at least 3$", rows[1]);
+        Assert.StartsWith("and 990 more partitions", rows[12], StringComparison.Ordinal);
+        Assert.StartsWith("The loss is unknown for orders-2", rows[13], StringComparison.Ordinal);
+        Assert.DoesNotContain("Writes to topics", run.Output, StringComparison.Ordinal);
+        using var plan = JsonDocument.Parse(json.Output);
+        Assert.Equal(1_002, plan.RootElement.GetProperty("expected").GetProperty("topics").GetProperty("partitions").GetArrayLength());
+    }
+
+    [Theory]
+    [InlineData(null, null, "Missing may be what a acknowledged in the last 60 s")]
+    [InlineData(0L, null, "Missing is no write that a acknowledged under RPO 0, unless that mode was left after a was last heard.")]
+    [InlineData(5_000L, null, "Missing is at most 5 s of the writes")]
+    [InlineData(null, "The metadata has no leader.", "Missing is an unknown amount")]
+    public async Task One_line_sums_up_the_loss_and_salvage_is_named_for_the_exact_one(long? maxLagMs, string? problem, string summary)
+    {
+        PartitionMirror[] partitions = problem is null ? [new("orders", 0, 42, Then, 0, 0)] : [];
+        await using var pair = await StartAsync(new TopicLoss(partitions, maxLagMs, problem));
+
+        var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--yes");
+
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+        var result = run.Rows.SkipWhile(r => r != "b takes writes.").ToList();
+        Assert.StartsWith(summary, Assert.Single(result, r => r.StartsWith("Missing", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains(result, r => r.Contains(problem ?? "orders 0 42", StringComparison.Ordinal));
+        Assert.Contains("The exact loss is unknown until a is back and `baton salvage` lists it there.", result, StringComparer.Ordinal);
+    }
+
+    private static async Task<ScriptedPair> StartAsync(TopicLoss loss)
+    {
+        var pair = await ScriptedPair.StartAsync();
+        var report = new PromotionReport(1, 0, 0, [], [new("b-ch0", 5, Then)], 1_000, 1, []);
+        pair.FollowA(pair.A.Address, loss.AddTo(report, Then.AddMinutes(1)));
+        return pair;
+    }
+}
