@@ -86,9 +86,14 @@ internal static class DoctorCommand
             yield return failed;
         }
 
+        foreach (var link in sight.Mirror is { Problems: [] } mirror ? mirror.Links : [])
+        {
+            yield return new("mirroring", Verdict.Ok, MirrorTable.Summary(sight, sight.Mirror!, link));
+        }
+
         foreach (var problem in sight.Problems)
         {
-            yield return new("cluster", Verdict.Wrong, problem.What, problem.Fix);
+            yield return new("cluster", Verdict.Wrong, problem.What, problem.Fix.Length > 0 ? problem.Fix : null);
         }
     }
 

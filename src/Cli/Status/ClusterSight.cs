@@ -2,7 +2,9 @@ using Baton.Cli.Clusters;
 using Baton.Cli.Operations;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 using Baton.Core.Operations;
+using Baton.Core.Replication;
 
 namespace Baton.Cli.Status;
 
@@ -23,6 +25,9 @@ internal sealed record ClusterSight(
     IReadOnlyList<Operation> Operations,
     IReadOnlyList<Problem> Problems)
 {
+    /// <summary>How far its topics are mirrored; null where the configuration names none.</summary>
+    public MirrorStatus? Mirror { get; init; }
+
     /// <summary>Looks at everything at once.</summary>
     public static async Task<ClusterSight> LookAsync(ClusterApi cluster, CancellationToken cancellationToken)
     {
@@ -31,12 +36,36 @@ internal sealed record ClusterSight(
         var tasks = cluster.GetAsync<CdcTasksView>("api/cdc-tasks", cancellationToken);
         var operations = OperationCommand.RunningAsync(cluster, cancellationToken);
         await Task.WhenAll(configuration, topology, tasks, operations);
+        var mirror = MirrorAsync(cluster, await configuration, cancellationToken);
         var source = await OtherCluster.SourceAsync(cluster, await configuration, cancellationToken);
         IReadOnlyList<CdcTaskView> replication = [.. (await tasks).Tasks.Where(t => t.State != CdcTaskState.Ended)];
-        var sight = new ClusterSight(cluster.Now, await configuration, await topology, replication, source, await operations, []);
+        var sight = new ClusterSight(cluster.Now, await configuration, await topology, replication, source, await operations, [])
+        {
+            Mirror = await mirror,
+        };
         return sight with { Problems = Problem.In(sight) };
     }
 
     /// <summary>How many copies of a channel could lead it now.</summary>
     public static int Ready(ChannelView channel) => channel.Replicas.Count(r => r.State == ReplicaProgress.InSync);
+
+    // A control plane of an earlier version lacks the route, and cannot have topics in its configuration.
+    private static async Task<MirrorStatus?> MirrorAsync(ClusterApi cluster, ReplicateConfigurationView view, CancellationToken ct)
+    {
+        if (view.Configuration?.Topics is not { } topics)
+        {
+            return null;
+        }
+
+        try
+        {
+            // A secondary that lists its partitions does not ask the primary what it has not sent.
+            return await cluster.GetAsync<MirrorStatus>(view.Role == ClusterRole.Primary ? "api/mirror?partitions=true" : "api/mirror", ct);
+        }
+        catch (CannotLookException e)
+        {
+            var problem = $"Mirroring could not be checked. {e.Message} {e.Advice}";
+            return new MirrorStatus(topics, 0, TakesWrites: false, 0, 0, 0, [], [problem]);
+        }
+    }
 }

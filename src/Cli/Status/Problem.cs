@@ -1,11 +1,12 @@
 using Baton.Cli.Text;
 using Baton.Core.Api;
+using Baton.Core.Status;
 
 namespace Baton.Cli.Status;
 
 /// <summary>Something that is not as it should be.</summary>
 /// <param name="What">What it is.</param>
-/// <param name="Fix">What to do.</param>
+/// <param name="Fix">What to do; empty where <paramref name="What"/> says it.</param>
 internal sealed record Problem(string What, string Fix)
 {
     /// <summary>Longer than any heartbeat timeout that makes sense: the state must have noticed.</summary>
@@ -19,7 +20,8 @@ internal sealed record Problem(string What, string Fix)
         .. OfRole(sight),
         .. OfNodes(sight),
         .. OfReplicas(sight.Topology),
-        .. OfReplication(sight.Replication),
+        .. OfMirroring(sight),
+        .. OfReplication(sight),
     ];
 
     private static IEnumerable<Problem> OfPause(ClusterSight sight)
@@ -101,12 +103,22 @@ internal sealed record Problem(string What, string Fix)
         }
     }
 
-    private static IEnumerable<Problem> OfReplication(IReadOnlyList<CdcTaskView> tasks)
+    private static IEnumerable<Problem> OfMirroring(ClusterSight sight)
     {
-        foreach (var target in tasks.Where(t => t.State == CdcTaskState.Running).GroupBy(t => t.TargetCluster, StringComparer.Ordinal))
+        var channels = sight.Topology.PChannels.Select(c => (c.Name, c.TopicId is not null));
+        var unreplicated = Unreplicated.In(sight.Configuration.Configuration, sight.Configuration.ClusterId, channels);
+        return (sight.Mirror?.Problems ?? []).Select(p => new Problem(p, "")).Concat(unreplicated.Select(u => new Problem(u.What, u.Fix)));
+    }
+
+    private static IEnumerable<Problem> OfReplication(ClusterSight sight)
+    {
+        var running = sight.Replication.Where(t => t.State == CdcTaskState.Running);
+        foreach (var target in running.GroupBy(t => t.TargetCluster, StringComparer.Ordinal))
         {
+            // The problems of an interrupted mirror name the channels without a topic too.
+            var isReported = sight.Mirror?.Links.Any(l => l.ClusterId == target.Key && !l.IsConnected) == true;
             var stuck = target.Where(t => t.Progress is { Phase: not CdcPhase.Shipping }).ToList();
-            if (stuck.Count > 0)
+            if (stuck.Count > 0 && !isReported)
             {
                 var reason = stuck.Select(t => t.Progress!.Reason).FirstOrDefault(r => r is not null)?.TrimEnd('.');
                 yield return new(

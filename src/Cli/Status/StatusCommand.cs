@@ -76,6 +76,7 @@ internal static class StatusCommand
         console.WriteLine();
         Print(console, Nodes(sight, most), sight.Topology.Nodes.Count - most);
         Print(console, Channels(sight, most), sight.Topology.Channels.Count - most);
+        MirrorTable.Print(console, sight);
         var drained = sight.Topology.Nodes.Where(n => n is { Draining: true, Failed: false }).Select(n => n.NodeId).ToList();
         if (drained.Count > 0)
         {
@@ -96,7 +97,7 @@ internal static class StatusCommand
 
         foreach (var problem in sight.Problems)
         {
-            console.MarkupLine($"[red]![/] {Printable.Cell(problem.What)} {Printable.Cell(problem.Fix)}");
+            console.MarkupLine($"[red]![/] {Printable.Cell($"{problem.What} {problem.Fix}".TrimEnd())}");
         }
 
         if (sight.Problems.Count == 0)
@@ -151,11 +152,14 @@ internal static class StatusCommand
     private static Table Channels(ClusterSight sight, int most)
     {
         var tasks = sight.Replication.ToLookup(t => t.Channel, StringComparer.Ordinal);
-        var sends = sight.Replication.Count > 0;
+        var partitions = (sight.Mirror?.Partitions ?? []).ToLookup(p => p.Channel, StringComparer.Ordinal);
+        var mirror = sight.Configuration.Role == ClusterRole.Primary ? sight.Mirror : null;
+        var sends = sight.Replication.Count > 0 || mirror is not null;
         var table = sends ? Lines.Columns("CHANNEL", "LEADER", "TERM", "COPIES IN SYNC", "LAG")
             : Lines.Columns("CHANNEL", "LEADER", "TERM", "COPIES IN SYNC");
         var worstFirst = sight.Topology.Channels
             .OrderBy(c => c.Status == ChannelAvailability.Online && ClusterSight.Ready(c) == c.Replicas.Count)
+            .ThenBy(c => !partitions[c.Name].Any(p => p.Secondaries?.All(s => s.Problem is null) != true))
             .ThenBy(c => MetadataChannel.Is(c.Name))
             .ThenBy(c => c.Name, StringComparer.Ordinal);
         foreach (var channel in worstFirst.Take(most))
@@ -169,7 +173,10 @@ internal static class StatusCommand
                 Lines.Number(channel.Term),
                 channel.Replicas.Count == 0 ? "-" : inSync < channel.Replicas.Count ? $"[yellow]{copies}[/]" : copies,
             ];
-            table.AddRow(sends ? [.. cells, Lag(tasks[channel.Name])] : cells);
+            var lag = mirror is not null && channel.TopicId is not null ? MirrorTable.Lag(mirror, partitions[channel.Name].FirstOrDefault())
+                : tasks.Contains(channel.Name) || MetadataChannel.Is(channel.Name) ? Lag(tasks[channel.Name])
+                : "not replicated";
+            table.AddRow(sends ? [.. cells, lag] : cells);
         }
 
         return table;

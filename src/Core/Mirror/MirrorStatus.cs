@@ -28,6 +28,12 @@ public sealed record MirrorStatus(
     /// <summary>The cluster that was promoted in this one's place.</summary>
     public string? SupersededBy { get; init; }
 
+    /// <summary>
+    /// On a primary: channels without a topic that no leader replicates, such as those that the configuration does not list. A secondary
+    /// learns of them only here.
+    /// </summary>
+    public IReadOnlyList<string>? UnsentChannels { get; init; }
+
     /// <summary>Every mirrored partition; only where asked for.</summary>
     public IReadOnlyList<PartitionMirror>? Partitions { get; init; }
 }
@@ -51,7 +57,14 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
 /// <param name="KnownMissing">Offsets that the primary is known to have had beyond these: a lower bound of the loss.</param>
 /// <param name="OpenTransactions">Transactions that a promotion rolls back, or has.</param>
 public sealed record PartitionMirror(
-    string Topic, int Partition, long? NextOffset, DateTimeOffset? CompleteAt, long KnownMissing, int OpenTransactions);
+    string Topic, int Partition, long? NextOffset, DateTimeOffset? CompleteAt, long KnownMissing, int OpenTransactions)
+{
+    /// <summary>Its channel; only on a primary with secondaries.</summary>
+    public string? Channel { get; init; }
+
+    /// <summary>How far each secondary has it; only on a primary, and where the partition's leader responded.</summary>
+    public IReadOnlyList<ChannelLink>? Secondaries { get; init; }
+}
 
 /// <summary><c>GET /mirror/node</c>: what one node knows of the channels that it leads.</summary>
 /// <param name="Version">The configuration version that it had heard before it looked.</param>

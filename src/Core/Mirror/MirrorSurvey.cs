@@ -23,6 +23,8 @@ public sealed class MirrorSurvey(
         where cluster.Channels.TryGetValue(channel.Channel, out var led) && (led.Leader, led.Term) == (node.Key, channel.Term)
         select channel).ToDictionary(c => c.Channel, StringComparer.Ordinal);
 
+    private bool HasSecondaries => standing.Mirror?.Secondaries.Count > 0;
+
     /// <summary>The status.</summary>
     /// <param name="withPartitions">Whether it lists every partition.</param>
     public MirrorStatus Status(bool withPartitions)
@@ -50,6 +52,7 @@ public sealed class MirrorSurvey(
         {
             MaxLagMs = mirror.MaxLagMs,
             SupersededBy = standing.Superseded?.By,
+            UnsentChannels = HasSecondaries && Unsent() is { Count: > 0 } unsent ? unsent : null,
             Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
         };
     }
@@ -82,12 +85,19 @@ public sealed class MirrorSurvey(
         return new MirrorLink(peer, isConnected, isConnected && behind.Count == 0, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)));
     }
 
+    private List<string> Unsent() =>
+        [.. cluster.PChannels.Where(c => c.Value.TopicId is null && !_said.ContainsKey(c.Key)).Select(c => c.Key)];
+
     private ChannelLink? LinkOf(string channel, string peer) => _said.GetValueOrDefault(channel)?.Links.FirstOrDefault(l => l.ClusterId == peer);
 
     private PartitionMirror Of(TopicState topic, int partition)
     {
         var said = _said.GetValueOrDefault(topic.ChannelOf(partition));
         return new PartitionMirror(
-            KafkaNames.Of(topic.Name, topic.Config), partition, said?.MirroredLsn, said?.CompleteAt, said?.KnownMissing ?? 0, said?.OpenTransactions ?? 0);
+            KafkaNames.Of(topic.Name, topic.Config), partition, said?.MirroredLsn, said?.CompleteAt, said?.KnownMissing ?? 0, said?.OpenTransactions ?? 0)
+        {
+            Channel = HasSecondaries ? topic.ChannelOf(partition) : null,
+            Secondaries = HasSecondaries ? said?.Links : null,
+        };
     }
 }

@@ -41,6 +41,9 @@ public sealed record StatusView(
     /// <summary>How far its topics are mirrored; absent where none are.</summary>
     public Mirror.MirrorStatus? Mirror { get; init; }
 
+    /// <summary>What the configuration leaves unprotected; absent where it leaves nothing.</summary>
+    public IReadOnlyList<Unreplicated>? Unreplicated { get; init; }
+
     /// <summary>Holds failovers back; absent where none does.</summary>
     public PauseView? Pause { get; init; }
 }

@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Replication;
 using Baton.Edge.StatusPage;
+using Baton.Functions.Mirror;
 using Baton.Functions.Requests;
 using Baton.Storage.Status;
 
@@ -8,7 +10,7 @@ namespace Baton.Functions.Status;
 /// <summary>
 /// The status page of the control plane, and what it shows. It keeps the app awake: a gateway has the same without that.
 /// </summary>
-internal sealed class StatusRead(StatusReader reader)
+internal sealed class StatusRead(StatusReader reader, MirrorNodes nodes)
 {
     /// <summary><c>GET /api/status</c>: the page.</summary>
     [Function("StatusPage")]
@@ -28,6 +30,8 @@ internal sealed class StatusRead(StatusReader reader)
         CancellationToken cancellationToken)
     {
         request.HttpContext.Response.Headers.CacheControl = "no-store";
-        return Results.Json(await reader.ReadAsync(cancellationToken), BatonJson.Options);
+        var status = await reader.ReadAsync(cancellationToken);
+        var mirror = status.Role == ClusterRole.Standalone ? null : await nodes.StatusAsync(withPartitions: false, cancellationToken);
+        return Results.Json(status with { Mirror = mirror?.Topics is null ? null : mirror }, BatonJson.Options);
     }
 }

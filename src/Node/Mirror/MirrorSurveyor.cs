@@ -152,10 +152,13 @@ internal sealed class MirrorSurveyor(
         {
             var leader = await peers.MetadataLeaderAsync(primary, limit.Token);
             var theirs = await peers.CallAsync<MirrorStatus>(primary, leader, "mirror/status", null, PeerClusters.LongTimeout, limit.Token);
+            string[] unsent = theirs.UnsentChannels is { } names
+                ? [$"Not replicated: {InWords.Few(names)}. `baton status` there says why."]
+                : [];
             return status with
             {
                 Links = [.. theirs.Links.Where(l => l.ClusterId == role.ClusterId).Select(l => l with { ClusterId = primary.ClusterId })],
-                Problems = [.. theirs.Problems.Select(p => $"Cluster {primary.ClusterId} reports: {p}")],
+                Problems = [.. theirs.Problems.Concat(unsent).Select(p => $"Cluster {primary.ClusterId} reports: {p}")],
             };
         }
         catch (Exception e) when (e is PeerException or OperationCanceledException && !ct.IsCancellationRequested)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Core.Status;
@@ -95,6 +96,11 @@ public sealed class StatusPageTests
                 BatonJson.Options).EnumerateArray().ToList())
         {
             Source = "z",
+            Mirror = new MirrorStatus(TopicFilter.All, 0, true, 3, 1_200, 1, [new("b", false, false, null, 7)], [$"Not mirrored: {Markup}"])
+            {
+                MaxLagMs = 0,
+            },
+            Unreplicated = [new("Not replicated: extra.", "Run `baton attach b --cluster a`.")],
             Superseded = new Supersession("b", 1, now, RefusesWrites: true),
             Pause = new PauseView(
                 now.AddHours(-1),

@@ -7,32 +7,70 @@ const PHASES = {
   refused: 'takes nothing',
   historyGone: 'lacks what was deleted here',
   superseded: 'was promoted in this cluster’s place',
+  incomplete: 'does not get everything',
+  source: 'is the primary of this cluster',
+  interrupted: 'is the primary, and not everything arrives',
 };
+const UNHEARD = 'has not been heard of yet';
 
 /** So many answers make the line of a lag. */
 const KEPT = 120;
 
 const lags = new Map();
 
+/** Everything that is not being mirrored or replicated, in sentences. */
+export function mirrorProblems({ mirror, unreplicated = [], targets }) {
+  // The problems of an interrupted mirror name the channels without a topic too.
+  const reported = id => mirror?.links.some(l => l.clusterId === id && !l.isConnected);
+  return [
+    ...mirror?.problems ?? [],
+    ...unreplicated.map(u => `${u.what} ${u.fix}`),
+    ...targets.filter(t => t.phase !== 'shipping' && t.phase !== 'superseded' && !reported(t.clusterId))
+      .map(t => `Cluster ${t.clusterId} ${PHASES[t.phase] ?? UNHEARD}.`),
+    ...targets.filter(t => t.lacking > 0).map(t => `Cluster ${t.clusterId} lacks records that were deleted before they could be sent.`),
+  ].map(text => text.replace(/`([^`]*)`/g, '“$1”'));
+}
+
 /** Shows how a cluster replicates. */
-export function showClusters({ source, targets }) {
-  for (const { clusterId, lagMs } of targets) {
+export function showClusters({ source, targets, mirror, unreplicated }) {
+  const linkOf = id => mirror?.links.find(l => l.clusterId === id);
+  const others = source && linkOf(source) ? [{ clusterId: source, phase: 'source' }, ...targets] : targets;
+  const rows = others.map(other => {
+    const link = linkOf(other.clusterId);
+    const known = [other.lagMs, link?.isConnected ? link.lagMs : undefined].filter(ms => ms !== undefined);
+    const isWhole = !mirror || link?.isConnected;
+    const phase = other.phase === 'source' ? (isWhole ? 'source' : 'interrupted')
+      : other.phase === 'shipping' && (!isWhole || unreplicated) ? 'incomplete'
+      : other.phase;
+    return { ...other, phase, lagMs: isWhole && known.length > 0 ? Math.max(...known) : undefined, behind: link?.partitionsBehind };
+  });
+  for (const { clusterId, lagMs } of rows) {
     lags.set(clusterId, [...lags.get(clusterId) ?? [], lagMs ?? 0].slice(-KEPT));
   }
 
-  draw('targets', { source, targets, lags: targets.map(t => lags.get(t.clusterId)) }, () => [
-    source && element('p', {}, `This cluster follows ${source}. How far it is, the page of ${source} shows.`),
-    targets.length > 0 && element('ul', { class: 'targets' }, targets.map(target)),
+  draw('targets', { source, rows, mirror, lags: rows.map(t => lags.get(t.clusterId)) }, () => [
+    source && !linkOf(source) && element('p', {}, `This cluster follows ${source}. How far it is, the page of ${source} shows.`),
+    rows.length > 0 && element('ul', { class: 'targets' }, rows.map(target)),
+    mirror?.links.length > 0 && element('p', { class: 'mirrored' }, mirrored(mirror)),
     !source && targets.length === 0 && element('p', {}, 'This cluster replicates with no other.'),
   ]);
 }
 
-function target({ clusterId, phase, lagMs, channel, reason, lacking }) {
+function mirrored({ topicCount, partitionCount, excludedCount, maxLagMs }) {
+  const rpo = maxLagMs === undefined ? 'RPO unbounded: a write is acknowledged before a secondary has it.'
+    : maxLagMs === 0 ? 'RPO 0: a write is acknowledged only when every secondary has it.'
+    : `RPO ${duration(maxLagMs)}: writes wait while a secondary is further behind.`;
+  const excluded = excludedCount > 0 ? `; the patterns leave out ${count(excludedCount, 'topic')}` : '';
+  return `Mirroring ${count(topicCount, 'topic')} with ${count(partitionCount, 'partition')}${excluded}. ${rpo}`;
+}
+
+function target({ clusterId, phase, lagMs, channel, reason, lacking, behind }) {
   return element('li', {},
     element('span', { class: 'to' }, clusterId),
-    element('span', { class: `phase ${phase ?? 'unknown'}` }, PHASES[phase] ?? 'has not been heard of yet'),
+    element('span', { class: `phase ${phase ?? 'unknown'}` }, PHASES[phase] ?? UNHEARD),
     lagMs !== undefined && line(lags.get(clusterId)),
     lagMs !== undefined && element('span', { class: 'lag' }, `${duration(lagMs)} behind`),
+    lagMs === undefined && behind > 0 && element('p', {}, `${count(behind, 'partition')} behind.`),
     reason && element('p', {}, `${channel}: ${reason}`),
     lacking > 0 && element('p', {}, `${count(lacking, 'channel')} had records deleted before they could be sent.`));
 }

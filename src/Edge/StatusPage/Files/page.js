@@ -1,6 +1,6 @@
 // Asks for the cluster's status as long as somebody looks, and shows it.
 import { count, countUp, draw, element, setClock } from './elements.js';
-import { showClusters, showOperations } from './clusters.js';
+import { mirrorProblems, showClusters, showOperations } from './clusters.js';
 import { showTimeline } from './timeline.js';
 import { showTopology } from './topology.js';
 
@@ -135,7 +135,9 @@ function show(status) {
   }
 }
 
-function showVerdict({ clusterId, nodes, channelCount, offlineCount, channels, superseded, pause }) {
+function showVerdict(status) {
+  const { clusterId, nodes, channelCount, offlineCount, channels, superseded, pause } = status;
+  const unmirrored = mirrorProblems(status);
   const failed = nodes.filter(n => n.state === 'failed').map(n => n.nodeId);
   const behind = channels.flatMap(c => c.replicas).filter(r => r.state !== 'inSync' && !failed.includes(r.nodeId)).length;
   const them = failed.length === 1 ? 'it' : 'them';
@@ -147,11 +149,13 @@ function showVerdict({ clusterId, nodes, channelCount, offlineCount, channels, s
   ].filter(Boolean);
   const [grade, title] = channelCount === 0 ? ['quiet', 'There are no channels yet']
     : offlineCount > 0 ? ['bad', `${offlineCount} of ${count(channelCount, 'channel')} without a leader`]
+    : unmirrored.length > 0 ? ['bad', 'Not everything is being mirrored']
     : [rest.length > 0 ? 'part' : 'good', 'Every channel has a leader'];
-  draw('verdict', { grade, title, rest, pause }, () => [
+  draw('verdict', { grade, title, rest, pause, unmirrored }, () => [
     pause && element('p', { class: 'problem' }, paused(pause)),
     element('h1', { class: grade }, title),
     element('p', {}, rest.join(' ') || `${count(channelCount, 'channel')} on ${count(nodes.length, 'node')}, every copy in sync.`),
+    ...unmirrored.map(text => element('p', { class: 'problem' }, text)),
   ]);
   document.title = `${title} · ${clusterId} · Baton`;
 }

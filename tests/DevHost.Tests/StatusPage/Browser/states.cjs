@@ -21,6 +21,8 @@ run(async (page, { url, secret }, complaints) => {
   await checkEverywhere(page);
   assert.equal(await page.locator('main img, main script').count(), 0);
   assert.ok(await page.getByText('<img src=x>').count() > 0);
+  assert.match(await page.locator('#verdict').innerText(), /Not mirrored: <img src=x>\s+Not replicated: extra\. Run “baton attach/);
+  assert.match(await page.locator('#targets').innerText(), /b\s+does not get everything[^]*3 topics with 1,200 partitions[^]*RPO 0/);
 
   // By keyboard: the channels, which may have to be scrolled, come behind the way out.
   const order = [];

@@ -1,0 +1,65 @@
+using Baton.Cli.Text;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Spectre.Console;
+
+namespace Baton.Cli.Status;
+
+/// <summary>The part of <c>status</c> that shows mirrored topics: one row for each other cluster.</summary>
+internal static class MirrorTable
+{
+    public static void Print(IAnsiConsole console, ClusterSight sight)
+    {
+        if (sight.Mirror is not { Links.Count: > 0 } mirror)
+        {
+            return;
+        }
+
+        var table = Lines.Columns("MIRRORING", "TOPICS", "PARTITIONS", "BEHIND", "LAG", "RPO");
+        foreach (var link in mirror.Links)
+        {
+            table.AddRow(
+                Printable.Cell(Direction(sight, link)),
+                Lines.Number(mirror.TopicCount),
+                Lines.Number(mirror.PartitionCount),
+                Lines.Number(link.PartitionsBehind),
+                link is { IsConnected: true, LagMs: { } lag } ? Lines.Span(lag) : "[red]interrupted[/]",
+                Rpo(mirror));
+        }
+
+        console.Write(table);
+        if (mirror.ExcludedCount > 0)
+        {
+            console.MarkupLine(
+                Printable.Cell($"Left out by the patterns ({mirror.Topics}): {Lines.Count(mirror.ExcludedCount, "topic")}."));
+        }
+
+        console.WriteLine();
+    }
+
+    /// <summary>A link in a sentence.</summary>
+    public static string Summary(ClusterSight sight, MirrorStatus mirror, MirrorLink link) =>
+        $"{Lines.Count(mirror.TopicCount, "topic")} with {Lines.Count(mirror.PartitionCount, "partition")} {Direction(sight, link)}, "
+        + $"{Lines.Span(link.LagMs ?? 0)} behind, RPO {Rpo(mirror)}";
+
+    /// <summary>A primary's cell in the lag column for a partition.</summary>
+    /// <param name="mirror">The status with all partitions.</param>
+    /// <param name="partition">The channel's entry there; null where it has none.</param>
+    public static string Lag(MirrorStatus mirror, PartitionMirror? partition) => partition switch
+    {
+        null when mirror.Partitions is not null => "not mirrored",
+        { Secondaries: [_, ..] links } => string.Join(
+            ", ", links.Select(l => $"{Printable.Cell(l.ClusterId)} {(l.Problem is null ? Lines.Span(l.LagMs) : "[red]interrupted[/]")}")),
+        _ => "?",
+    };
+
+    private static string Direction(ClusterSight sight, MirrorLink link) =>
+        $"{(sight.Configuration.Role == ClusterRole.Secondary ? "from" : "to")} {link.ClusterId}";
+
+    private static string Rpo(MirrorStatus mirror) => mirror.MaxLagMs switch
+    {
+        null => "unbounded",
+        0 => "0",
+        { } bound => Lines.Span(bound),
+    };
+}
