@@ -13,6 +13,7 @@ using Baton.Cli.Recovery;
 using Baton.Cli.Salvage;
 using Baton.Cli.Status;
 using Baton.Cli.Timeline;
+using Baton.Cli.Verify;
 using Baton.Cli.Wal;
 using Baton.DevHost.Commands;
 
@@ -30,6 +31,7 @@ root.Subcommands.Add(SwitchoverCommand.Create());
 root.Subcommands.Add(AttachCommand.Create());
 root.Subcommands.Add(DetachCommand.Create());
 root.Subcommands.Add(RpoCommand.Create());
+root.Subcommands.Add(VerifyClustersCommand.Create());
 root.Subcommands.Add(FailoverCommand.Create());
 root.Subcommands.Add(PauseCommands.Pause());
 root.Subcommands.Add(PauseCommands.Resume());

@@ -31,7 +31,7 @@ internal static class CatalogueCommands
             return ExitCode.Clean;
         }
 
-        var topics = await AllAsync(asked.Cluster, "topics", a => a.Topics, cancellationToken);
+        var topics = await MetadataClient.AllAsync(asked.Cluster, "topics", a => a.Topics, cancellationToken);
         asked.Print(topics, () =>
         {
             var table = Lines.Columns("TOPIC", "PARTITIONS", "COPIES", "WITHOUT LEADER");
@@ -76,13 +76,13 @@ internal static class CatalogueCommands
     {
         if (asked.Parsed.GetValue(Group) is { } id)
         {
-            var answer = await AskAsync(asked.Cluster, $"groups/{Uri.EscapeDataString(id)}", cancellationToken);
+            var answer = await MetadataClient.AskAsync(asked.Cluster, $"groups/{Uri.EscapeDataString(id)}", cancellationToken);
             var group = answer.Group ?? throw new RefusedException($"there is no group '{Printable.Plain(id)}'.");
             asked.Print(group, () => Print(asked.Output, group));
             return ExitCode.Clean;
         }
 
-        var groups = await AllAsync(asked.Cluster, "groups", a => a.Groups, cancellationToken);
+        var groups = await MetadataClient.AllAsync(asked.Cluster, "groups", a => a.Groups, cancellationToken);
         asked.Print(groups, () =>
         {
             var table = Lines.Columns("GROUP", "STATE", "MEMBERS", "GENERATION", "LEADER");
@@ -124,46 +124,5 @@ internal static class CatalogueCommands
     }
 
     private static async Task<TopicView?> TopicAsync(ClusterApi cluster, string name, CancellationToken cancellationToken) =>
-        (await AskAsync(cluster, $"topics/{Uri.EscapeDataString(name)}", cancellationToken)).Topic;
-
-    private static async Task<IReadOnlyList<T>> AllAsync<T>(
-        ClusterApi cluster, string kind, Func<MetadataAnswer, IReadOnlyList<T>?> page, CancellationToken cancellationToken)
-    {
-        var all = new List<T>();
-        string? after = null;
-        do
-        {
-            var answer = await AskAsync(
-                cluster, $"{kind}?max=1000{(after is null ? "" : $"&after={Uri.EscapeDataString(after)}")}", cancellationToken);
-            all.AddRange(page(answer) ?? []);
-            after = answer.Next;
-        }
-        while (after is not null);
-
-        return all;
-    }
-
-    // Any node has a copy. The gateway finds one by itself; without it, the nodes are asked until one answers.
-    private static async Task<MetadataAnswer> AskAsync(ClusterApi cluster, string path, CancellationToken cancellationToken)
-    {
-        if (cluster.Cluster.Profile.Gateway is { } gateway)
-        {
-            return await cluster.NodeAsync<MetadataAnswer>(gateway, $"metadata/{path}", cancellationToken);
-        }
-
-        var nodes = (await cluster.GetAsync<TopologyView>("api/topology", cancellationToken)).Nodes.Where(n => !n.Failed).ToList();
-        for (var i = 0; i < nodes.Count; i++)
-        {
-            try
-            {
-                return await cluster.NodeAsync<MetadataAnswer>(nodes[i].Endpoint, $"metadata/{path}", cancellationToken);
-            }
-            catch (NoAnswerException) when (i + 1 < nodes.Count)
-            {
-                // The next one may.
-            }
-        }
-
-        throw new CannotLookException("No node lives that could be asked.", "Start one.");
-    }
+        (await MetadataClient.AskAsync(cluster, $"topics/{Uri.EscapeDataString(name)}", cancellationToken)).Topic;
 }

@@ -214,7 +214,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
                 "Connect the cluster with that address, if it is yours."),
             ({ } problem, 408 or 429 or >= 500) => new NoAnswerException($"{who} cannot answer now: {problem.Detail}", "Try again."),
             (null, 408 or 429 or >= 500) => new NoAnswerException($"{who} answers HTTP {status}.", "Try again; its log says why."),
-            ({ } problem, _) => new RefusedException(problem.Detail),
+            ({ } problem, _) => new RefusedException(problem.Detail) { Code = problem.Code },
             _ => new CannotLookException(
                 $"{who} answers HTTP {status}, and not as Baton does.", "Check the address, and whether both have the same version."),
         };
@@ -249,4 +249,8 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
 internal sealed class NoAnswerException(string problem, string advice) : CannotLookException(problem, advice);
 
 /// <summary>The cluster has understood, and says no.</summary>
-internal sealed class RefusedException(string detail) : Exception(detail);
+internal sealed class RefusedException(string detail) : Exception(detail)
+{
+    /// <summary>The API's error code; null where the command itself refuses.</summary>
+    public string? Code { get; init; }
+}

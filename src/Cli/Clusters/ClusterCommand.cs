@@ -23,7 +23,17 @@ internal static class ClusterCommand
     /// <param name="description">What it does, for its help.</param>
     /// <param name="run">Does it, and returns the exit code.</param>
     /// <param name="inputs">Its arguments and options, beside <c>--cluster</c> and <c>--json</c>.</param>
-    public static Command Create(string name, string description, Func<Asked, CancellationToken, Task<int>> run, params Symbol[] inputs)
+    public static Command Create(
+        string name, string description, Func<Asked, CancellationToken, Task<int>> run, params Symbol[] inputs) =>
+        Create(name, description, NamedCluster.Of, run, inputs);
+
+    /// <summary>Makes a command whose arguments may name its cluster.</summary>
+    public static Command Create(
+        string name,
+        string description,
+        Func<ParseResult, NamedCluster> clusterOf,
+        Func<Asked, CancellationToken, Task<int>> run,
+        params Symbol[] inputs)
     {
         var command = new Command(name, description);
         foreach (var input in inputs)
@@ -42,7 +52,7 @@ internal static class ClusterCommand
         command.Options.Add(Json);
         command.SetAction((parsed, cancellationToken) => ExitCode.OfAsync(async () =>
         {
-            using var cluster = new ClusterApi(NamedCluster.Of(parsed)) { Reason = parsed.GetValue(Reason) };
+            using var cluster = new ClusterApi(clusterOf(parsed)) { Reason = parsed.GetValue(Reason) };
             return await Output.ToAsync(
                 output =>
                 {

@@ -11,6 +11,9 @@ internal static class ForwardEndpoints
     {
         routes.MapPost("/channels/{channel}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel, isAppend: true));
         routes.MapGet("/channels/{channel}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
+        routes.MapGet(
+            "/channels/{channel}/checksum",
+            (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
         routes.MapPost("/channels/{channel}/transactions/{id}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel, isAppend: true));
 
         // Beginning again leaves a transaction that nobody knows of, and that expires; ending again is answered as the first time.

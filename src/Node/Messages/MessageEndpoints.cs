@@ -19,6 +19,16 @@ internal static class MessageEndpoints
         routes.MapGet("/channels/{channel}/messages", ReadAsync)
             .Takes(Caller.Client)
             .TakesQuery("from", "max", "waitMs", "isolation", "local", "salvage");
+        routes.MapGet("/channels/{channel}/checksum", ChecksumAsync).Takes(Caller.Client).TakesQuery("from", "through");
+    }
+
+    private static Task<IResult> ChecksumAsync(string channel, HttpContext context, ChannelTable channels, Drain drain)
+    {
+        ChannelNames.Check(channel);
+        var from = QueryNumber.Read(context.Request.Query, "from", 1, 0, long.MaxValue);
+        var through = QueryNumber.Read(context.Request.Query, "through", long.MaxValue, 0, long.MaxValue);
+        return drain.AnswerAsync(
+            context, async ct => Results.Json(await channels.Led(channel).ChecksumAsync(from, through, ct), BatonJson.Options));
     }
 
     private static async Task<IResult> AppendAsync(string channel, HttpRequest request, ChannelTable channels, PartitionForwarder partitions, Drain drain)

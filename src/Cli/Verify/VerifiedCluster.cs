@@ -1,0 +1,62 @@
+using Baton.Cli.Catalogue;
+using Baton.Cli.Clusters;
+using Baton.Core.Api;
+
+namespace Baton.Cli.Verify;
+
+/// <summary>The reads that <c>verify</c> makes of one cluster. They may run in parallel.</summary>
+/// <param name="api">The cluster.</param>
+/// <param name="view">Its configuration.</param>
+internal sealed class VerifiedCluster(ClusterApi api, ReplicateConfigurationView view)
+{
+    private readonly ChannelClient _channels = new(api);
+
+    /// <summary>What the operator calls it. Two deployments may have the same id.</summary>
+    public string Name => api.Cluster.Name.Length > 0 ? api.Cluster.Name : view.ClusterId;
+
+    /// <summary>Its id.</summary>
+    public string Id => view.ClusterId;
+
+    /// <summary>Its configuration.</summary>
+    public ReplicateConfigurationView View => view;
+
+    /// <summary>Reads its configuration.</summary>
+    public static async Task<VerifiedCluster> ReadAsync(ClusterApi api, CancellationToken ct) =>
+        new(api, await api.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", ct));
+
+    /// <summary>Its channels without a topic.</summary>
+    public async Task<IEnumerable<string>> PlainChannelsAsync(CancellationToken ct) =>
+        (await api.GetAsync<TopologyView>("api/topology", ct)).PChannels.Where(c => c.TopicId is null).Select(c => c.Name);
+
+    /// <summary>Its topics by name.</summary>
+    public async Task<Dictionary<string, TopicView>> TopicsAsync(CancellationToken ct) =>
+        (await MetadataClient.AllAsync(api, "topics", a => a.Topics, ct)).ToDictionary(t => t.Name, StringComparer.Ordinal);
+
+    /// <summary>The ids of its groups.</summary>
+    public async Task<IEnumerable<string>> GroupIdsAsync(CancellationToken ct) =>
+        (await MetadataClient.AllAsync(api, "groups", a => a.Groups, ct)).Select(g => g.GroupId);
+
+    /// <summary>A group with its offsets; null where it has none of that id.</summary>
+    public async Task<GroupView?> GroupAsync(string id, CancellationToken ct) =>
+        (await UnlessMissingAsync(MetadataClient.AskAsync(api, $"groups/{Uri.EscapeDataString(id)}", ct)))?.Group;
+
+    /// <summary>Where a channel begins and ends; null where it has no such channel.</summary>
+    public Task<ChannelChecksum?> BoundsAsync(string channel, CancellationToken ct) => ChecksumAsync(channel, 1, 0, ct);
+
+    /// <summary>The checksum of the first chunk of a range; null where it has no such channel.</summary>
+    public Task<ChannelChecksum?> ChecksumAsync(string channel, long fromLsn, long throughLsn, CancellationToken ct) =>
+        UnlessMissingAsync(_channels.GetAsync<ChannelChecksum>(channel, $"checksum?from={fromLsn}&through={throughLsn}", ct));
+
+    private static async Task<T?> UnlessMissingAsync<T>(Task<T> read)
+        where T : class
+    {
+        try
+        {
+            return await read;
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.NotFound))
+        {
+            return null;
+        }
+    }
+}

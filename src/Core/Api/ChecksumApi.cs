@@ -1,0 +1,13 @@
+namespace Baton.Core.Api;
+
+/// <summary>
+/// <c>GET /channels/{channel}/checksum?from=&amp;through=</c>: a checksum of one bounded chunk of the log. Mirrored partitions have the
+/// same one for the same LSNs. A record counts where its last LSN lies; gaps and void tails do not count.
+/// </summary>
+/// <param name="StartLsn">Where the channel begins for readers. Nothing before it is covered.</param>
+/// <param name="LastLsn">Its last durable LSN.</param>
+/// <param name="ThroughLsn">The last LSN that is covered: less than was asked for where the chunk is full or the log ends.</param>
+/// <param name="Records">How many records are covered. A Kafka batch is one.</param>
+/// <param name="Checksum">SHA-256 of those records and their LSNs, in hex.</param>
+/// <param name="FirstLsn">The first LSN of the first of them; null where there is none.</param>
+public sealed record ChannelChecksum(long StartLsn, long LastLsn, long ThroughLsn, int Records, string Checksum, long? FirstLsn = null);
