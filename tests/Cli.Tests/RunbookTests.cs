@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Baton.Core.Api;
+using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.DevHost.Clusters;
@@ -11,17 +12,30 @@ using Clusters = Baton.DevHost.Chaos.TwoClusters;
 namespace Baton.Cli.Tests;
 
 /// <summary>The worst night: cluster a is killed whole, and an operator does what <c>docs/runbook.md</c> says, word for word.</summary>
-[Collection(TwoClustersGroup.Name)]
-public sealed class RunbookTests(TwoClusters clusters, ITestOutputHelper output)
+[Collection(nameof(RunbookTests))]
+[CollectionDefinition(nameof(RunbookTests), DisableParallelization = true)]
+public sealed class RunbookTests(ITestOutputHelper output) : IAsyncLifetime
 {
-    /// <summary>The steps before which the region goes, comes back, and is no primary any more.</summary>
-    private const int Lost = 1, Back = 7, Attached = 9;
+    /// <summary>The steps before which the region goes, clients write to b, the region comes back, and is no primary any more.</summary>
+    private const int Lost = 1, Promoted = 5, Back = 7, Attached = 9;
+
+    private const string Topic = "orders", Group = "billing";
+
+    /// <summary>Its own, since they have gateways, and keep a topic.</summary>
+    private readonly TwoClusters _clusters = new() { HasGateways = true };
+
+    public Task InitializeAsync() => _clusters.InitializeAsync();
+
+    public Task DisposeAsync() => _clusters.DisposeAsync();
 
     [LongFact]
     public async Task Its_ten_steps_print_what_the_page_shows_and_leave_both_clusters_at_work()
     {
         var commands = RunbookCommand.Read(await DocsPage.ReadAsync("runbook.md"));
         Assert.Equal(Enumerable.Range(0, 11), commands.Select(c => c.Step).Distinct());
+        await CommandAsync(_clusters.A, new CreateTopic(Topic, 2, 1), new CreateConsumerGroup(Group), new CommitOffset(Group, Topic, 0, 2));
+        await ProduceAsync(_clusters.A, 0, 10, 11);
+        await ProduceAsync(_clusters.A, 1, 12);
         var step = 0;
         foreach (var command in commands)
         {
@@ -30,9 +44,10 @@ public sealed class RunbookTests(TwoClusters clusters, ITestOutputHelper output)
                 step = command.Step;
                 await (step switch
                 {
-                    Lost => LoseAsync(),
-                    Attached => AssertDocumentedAsync(),
-                    Back => Clusters.StartAgainAsync(clusters.A, clusters.A.NodeCount, CancellationToken.None),
+                    Lost => _clusters.A.KillEverythingAsync(),
+                    Promoted => ProduceAsync(_clusters.B, 0, 13),
+                    Back => BringBackAsync(),
+                    Attached => AssertDivergedAsync(),
                     _ => Task.CompletedTask,
                 });
             }
@@ -40,40 +55,63 @@ public sealed class RunbookTests(TwoClusters clusters, ITestOutputHelper output)
             await RunAsync(command);
         }
 
-        Assert.Equal((ClusterRole.Primary, ClusterRole.Secondary), await clusters.RolesAsync());
-        await ClusterClient.UntilAsync(
-            "b has what only a had",
-            async () => (await MessagesAsync(clusters.B)).SequenceEqual(await MessagesAsync(clusters.A)),
-            Clusters.Patience,
-            CancellationToken.None);
-        Assert.Equal(0, (await clusters.Operator.RunAsync("detach", "--cluster", "a", "--yes")).ExitCode);
+        Assert.Equal((ClusterRole.Primary, ClusterRole.Secondary), await _clusters.RolesAsync());
+        Assert.Equal(("0A 0B 0D", "0A 0B 0D"), (await MessagesAsync(_clusters.A), await MessagesAsync(_clusters.B)));
+        Assert.Equal(0, (await _clusters.Operator.RunAsync("detach", "--cluster", "a", "--yes")).ExitCode);
         await ClusterClient.UntilAsync(
             "each stands alone",
-            async () => await clusters.RolesAsync() == (ClusterRole.Standalone, ClusterRole.Standalone),
+            async () => await _clusters.RolesAsync() == (ClusterRole.Standalone, ClusterRole.Standalone),
             Clusters.Patience,
             CancellationToken.None);
     }
 
-    private static async Task<IReadOnlyList<string>> MessagesAsync(LocalCluster cluster) =>
-        [.. (await cluster.Client.ReadAllAsync(cluster.Channels[0], Isolation.Committed, CancellationToken.None))
-            .Where(m => m.Type == WalRecordType.Message).Select(m => Convert.ToHexString(m.Payload))];
+    private static async Task<string> MessagesAsync(LocalCluster cluster) => string.Join(
+        ' ',
+        (await cluster.Client.ReadAllAsync($"{Topic}-0", Isolation.Committed, CancellationToken.None))
+            .Where(m => m.Type == WalRecordType.Message).Select(m => Convert.ToHexString(m.Payload)));
 
-    /// <summary>Its last two writes do not reach b, whose node is down in that moment.</summary>
-    private async Task LoseAsync()
+    private static Task CommandAsync(LocalCluster cluster, params MetadataCommand[] commands) =>
+        PostAsync<MetadataCommandsResponse>(cluster, "metadata/commands", new MetadataCommandsRequest(commands));
+
+    private static Task ProduceAsync(LocalCluster cluster, int partition, params byte[] values) => PostAsync<AppendResponse>(
+        cluster, $"channels/{Topic}-{partition}/messages", new AppendRequest([.. values.Select(v => new MessageBody([v]))]));
+
+    private static async Task PostAsync<T>(LocalCluster cluster, string path, object body)
+        where T : class
     {
-        await clusters.B.KillNodeAsync(0);
-        var messages = new AppendRequest([new MessageBody([1]), new MessageBody([2])]);
-        Assert.Equal(200, (await clusters.A.Client.AppendAsync(clusters.A.Channels[0], messages, CancellationToken.None)).Status);
-        await clusters.A.KillEverythingAsync();
-        await clusters.B.StartNodeAsync(0, CancellationToken.None);
-        await clusters.B.Client.WaitUntilServingAsync(clusters.B.Channels, Clusters.Patience, CancellationToken.None);
+        using var json = ClusterClient.Json(body);
+        var response = await cluster.Client.NodeAsync<T>(cluster.Gateway, HttpMethod.Post, path, json, false, CancellationToken.None);
+        Assert.Equal(200, response.Status);
+    }
+
+    private static async Task StartAgainAsync(LocalCluster cluster)
+    {
+        await Clusters.StartAgainAsync(cluster, cluster.NodeCount, CancellationToken.None);
+        await cluster.StartGatewayAsync(CancellationToken.None);
+    }
+
+    /// <summary>Cluster a takes two more writes before it can reach b. That leaves a tail as a lag does, but every time.</summary>
+    private async Task BringBackAsync()
+    {
+        await _clusters.B.KillEverythingAsync();
+        await StartAgainAsync(_clusters.A);
+        await ProduceAsync(_clusters.A, 0, 1, 2);
+        await StartAgainAsync(_clusters.B);
+    }
+
+    private async Task AssertDivergedAsync()
+    {
+        var verify = await _clusters.Operator.RunAsync("verify", "a", "b");
+        Assert.Equal(1, verify.ExitCode);
+        Assert.Contains("orders 0 records differ within offsets 2 to 3", verify.Rows, StringComparer.Ordinal);
+        await AssertDocumentedAsync();
     }
 
     /// <summary>What a former primary answers is in the API's document too.</summary>
     private async Task AssertDocumentedAsync()
     {
         using var plane = new ApiAnswers(
-            await ApiDocument.ReadAsync(), ApiDocument.ControlPlane, clusters.A.ControlPlane, clusters.A.Secrets);
+            await ApiDocument.ReadAsync(), ApiDocument.ControlPlane, _clusters.A.ControlPlane, _clusters.A.Secrets);
         foreach (var path in new[] { "replicate-configuration", "cdc-tasks", "salvage", "topology", "status/cluster", "timeline" })
         {
             await plane.AskAsync(200, HttpMethod.Get, $"/api/{path}");
@@ -83,12 +121,12 @@ public sealed class RunbookTests(TwoClusters clusters, ITestOutputHelper output)
     // What changes nothing is typed again until it shows what the page does, as one does at night.
     private async Task RunAsync(RunbookCommand command)
     {
-        var looks = command.Command.Split(' ')[1] is "status" or "timeline" or "salvage";
+        var looks = command.Command.Split(' ')[1] is "status" or "timeline" or "salvage" or "verify";
         var began = Stopwatch.GetTimestamp();
         string printed;
         do
         {
-            printed = await clusters.Operator.TypeAsync(command.Command, command.Answer);
+            printed = await _clusters.Operator.TypeAsync(command.Command, command.Answer);
         }
         while (!command.Fits(printed) && looks && Stopwatch.GetElapsedTime(began) < Clusters.Patience);
 

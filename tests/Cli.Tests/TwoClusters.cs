@@ -16,6 +16,9 @@ public sealed class TwoClusters : IAsyncLifetime
 
     public LocalCluster B { get; private set; } = null!;
 
+    /// <summary>Whether they have gateways, which the operator knows.</summary>
+    public bool HasGateways { get; init; }
+
     internal Operator Operator { get; private set; } = null!;
 
     public string SecretsFile(LocalCluster cluster) => new DataFolder(_folder).SecretsFile(cluster.ClusterId);
@@ -33,14 +36,15 @@ public sealed class TwoClusters : IAsyncLifetime
         }
 
         _machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);
-        var a = _machine.StartClusterAsync("a", o => o with { Gateway = false, ReplicationFactor = 2 }, CancellationToken.None);
-        var b = _machine.StartClusterAsync("b", o => o with { Gateway = false, Nodes = 1 }, CancellationToken.None);
+        var a = _machine.StartClusterAsync("a", o => o with { Gateway = HasGateways, ReplicationFactor = 2 }, CancellationToken.None);
+        var b = _machine.StartClusterAsync("b", o => o with { Gateway = HasGateways, Nodes = 1 }, CancellationToken.None);
         (A, B) = (await a, await b);
         Operator = new Operator(_folder,
             [.. new[] { A.Secrets, B.Secrets }.SelectMany(s => new[] { s.FunctionKey, s.AdminKey, s.ClientSecret, s.ReplicationSecret })]);
         foreach (var cluster in new[] { B, A })
         {
-            var run = await Operator.RunAsync("connect", SecretsFile(cluster), "--url", $"{cluster.ControlPlane}");
+            string[] gateway = HasGateways ? ["--gateway", $"{cluster.Gateway}"] : [];
+            var run = await Operator.RunAsync(["connect", SecretsFile(cluster), "--url", $"{cluster.ControlPlane}", .. gateway]);
             Assert.Equal((0, string.Empty), (run.ExitCode, run.Error));
         }
     }
