@@ -1108,6 +1108,24 @@ paths:
         '200': {description: The metrics., content: {text/plain: {}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /channels/{channel}/checksum:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readChannelChecksum
+      summary: A checksum of one chunk of a channel, for `baton verify`.
+      description: 'A chunk ends at 8 MiB or 100,000 records: go on behind `throughLsn`. `through=0` reads no record.'
+      tags: [messages]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/channel'}
+        - {name: from, in: query, description: The first LSN., schema: {type: integer, format: int64, minimum: 0, default: 1}}
+        - {name: through, in: query, description: 'The last LSN. Default: the end.', schema: {type: integer, format: int64, minimum: 0}}
+      responses:
+        '200':
+          description: The checksum.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ChannelChecksum'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /channels/{channel}/status:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -2099,6 +2117,17 @@ components:
       properties:
         channel: {type: string}
         term: {type: integer, format: int64}
+    ChannelChecksum:
+      description: A record counts where its last LSN lies. Gaps and void tails do not count.
+      type: object
+      required: [startLsn, lastLsn, throughLsn, records, checksum]
+      properties:
+        startLsn: {type: integer, format: int64, description: Where the channel begins for readers.}
+        lastLsn: {type: integer, format: int64, description: Its last durable LSN.}
+        throughLsn: {type: integer, format: int64, description: The last LSN that is covered.}
+        records: {type: integer, format: int32, description: How many records are covered. A Kafka batch is one.}
+        checksum: {type: string, description: 'SHA-256 of those records and their LSNs, in hex.'}
+        firstLsn: {type: integer, format: int64, description: 'The first LSN of the first record; absent without one.'}
     ChannelHistoryResponse:
       type: object
       required: [term, firstLsn, headLsn, committedLsn, snapshotLsn, snapshotVerified]
@@ -2833,6 +2862,8 @@ components:
         problems: {type: array, items: {type: string}}
         maxLagMs: {type: integer, format: int64}
         supersededBy: {type: string}
+        unsentChannels: {type: array, items: {type: string}, description: 'On a primary: channels without a topic that
+          no leader replicates.'}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
     MirrorTopic:
       type: object
@@ -3017,6 +3048,8 @@ components:
         completeAt: {type: string, format: date-time}
         knownMissing: {type: integer, format: int64}
         openTransactions: {type: integer, format: int32}
+        channel: {type: string, description: Only on a primary with secondaries.}
+        secondaries: {type: array, items: {$ref: '#/components/schemas/ChannelLink'}, description: Only on a primary.}
     PartitionPosition:
       type: object
       required: [partition, end, durableLsn, startLsn]
@@ -3724,6 +3757,8 @@ components:
           one''s place; absent where none was.'}
         pause: {$ref: '#/components/schemas/PauseView'}
         mirror: {$ref: '#/components/schemas/MirrorStatus'}
+        unreplicated: {type: array, items: {$ref: '#/components/schemas/Unreplicated'}, description: 'What the
+          configuration leaves unprotected; absent where it leaves nothing.'}
     Supersession:
       description: What a former primary knows of the promotion that replaced it.
       type: object
@@ -3890,6 +3925,12 @@ components:
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeView'}}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelView'}}
         pause: {$ref: '#/components/schemas/PauseView'}
+    Unreplicated:
+      type: object
+      required: [what, fix]
+      properties:
+        what: {type: string, description: What is not protected.}
+        fix: {type: string, description: The command that protects it.}
     UpdateConsumerGroup:
       description: 'Changes a consumer group; what is left out stays.'
       type: object
