@@ -65,8 +65,9 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
     private bool CanContinue(TopicState topic) =>
         _topics.TryGetValue(topic.Name, out var theirs) && theirs.Origin == topic.OriginIn(clusterId) && topic.PartitionCount <= theirs.Partitions;
 
-    // Within one epoch nothing is lost between the clusters: what the primary lacks was deleted there.
-    private bool WasFollowing(TopicState topic) => own.Mirror is { } mirror
+    // Within one epoch a copy has nothing of its own: what the primary lacks was deleted there. A cluster that was primary itself may have
+    // more than its source, which can still be in that epoch if it has not heard of its own promotion yet.
+    private bool WasFollowing(TopicState topic) => own.Mirror is { IsCopy: true } mirror
         && (mirror.Lineage, mirror.Epoch) == (primary.State.Lineage, primary.State.Epoch)
         && mirror.Topics.Matches(topic);
 
