@@ -3,6 +3,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 
 namespace Baton.Core.Tests.Metadata;
 
@@ -44,6 +45,26 @@ public sealed class MetadataCodecTests
                     "m",
                     [new KeptMember("m", null, "c", "/h", 10_000, 60_000, [new KeptProtocol("range", [1])], [2])]))
         },
+        {
+            """{"v":1,"type":"SetMirrorState","state":{"lineage":"00000000-0000-0000-0000-000000000000","kafkaClusterId":"a","slots":"""
+                + """["a","b"],"topics":"all","epoch":8,"highestEpoch":9,"baseEpoch":1,"source":"a","version":3}}""",
+            new SetMirrorState(new MirrorState(Guid.Empty, "a", ["a", "b"], TopicFilter.All)
+            {
+                Epoch = 8,
+                HighestEpoch = 9,
+                BaseEpoch = 1,
+                Source = "a",
+                Version = 3,
+            })
+        },
+        {
+            """{"v":1,"type":"MirrorTopic","topic":{"name":"orders","origin":{"clusterId":"a","topicId":7,"createdAt":"1970-01-01T00"""
+                + """:00:00+00:00"},"generation":2,"baseEpoch":1,"partitions":4,"replicationFactor":3,"config":{"a":"b"}}}""",
+            new MirrorTopic(new PortableTopic(
+                "orders", new TopicOrigin("a", 7, DateTimeOffset.UnixEpoch), 2, 1, 4, 3, new Dictionary<string, string> { ["a"] = "b" }))
+        },
+        { """{"v":1,"type":"RetireTopic","name":"orders","topicId":7,"mirrorVersion":3}""", new RetireTopic("orders", 7, 3) },
+        { """{"v":1,"type":"DropRetiredTopic","topicId":7}""", new DropRetiredTopic(7) },
     };
 
     [Theory]
@@ -132,8 +153,8 @@ public sealed class MetadataCodecTests
     [Fact]
     public void What_follows_from_the_state_of_the_cluster_is_internal() => Assert.Equal(
         [
-            "AssignPartition", "RegisterNode", "RemoveNode", "SetGroupMembership", "SetHighWatermark", "SetPartitionLeader", "UpdateIsr",
-            "UpdateNodeStatus",
+            "AssignPartition", "DropRetiredTopic", "MirrorTopic", "RegisterNode", "RemoveNode", "RetireTopic",
+            "SetGroupMembership", "SetHighWatermark", "SetMirrorState", "SetPartitionLeader", "UpdateIsr", "UpdateNodeStatus",
         ],
         Golden.Select(g => (MetadataCommand)g[1]).Where(c => c.IsInternal).Select(c => c.GetType().Name).Distinct().Order(StringComparer.Ordinal));
 }
