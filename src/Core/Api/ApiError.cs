@@ -101,7 +101,9 @@ public sealed record ApiError(ApiErrorCode Code, string Detail)
     /// <summary>With <see cref="ApiErrorCode.Conflict"/> to a join: the address of the other process that has the node's id.</summary>
     public Uri? HeldBy { get; init; }
 
-    /// <summary>With <see cref="ApiErrorCode.ReplicateViolation"/> for a mirrored topic or a group: the cluster that takes the write.</summary>
+    /// <summary>
+    /// With <see cref="ApiErrorCode.ReplicateViolation"/> for a mirrored topic or a group: the cluster that takes the write.
+    /// </summary>
     public string? Primary { get; init; }
 
     /// <summary>A 400 with <paramref name="detail"/>.</summary>

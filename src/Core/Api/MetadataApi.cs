@@ -69,7 +69,12 @@ public sealed record MetadataStatus(string NodeId, string Role, long Lsn, long T
 /// <param name="Config">Its settings.</param>
 /// <param name="Partitions">All partitions, in order.</param>
 public sealed record TopicView(
-    string Name, long TopicId, DateTimeOffset CreatedAt, int ReplicationFactor, IReadOnlyDictionary<string, string> Config, IReadOnlyList<PartitionView> Partitions)
+    string Name,
+    long TopicId,
+    DateTimeOffset CreatedAt,
+    int ReplicationFactor,
+    IReadOnlyDictionary<string, string> Config,
+    IReadOnlyList<PartitionView> Partitions)
 {
     /// <summary>Where it was created, if it is a mirrored copy.</summary>
     public TopicOrigin? Origin { get; init; }

@@ -17,7 +17,9 @@ public sealed partial class ChannelMachine
     /// <summary>The epoch of the last record.</summary>
     public long Epoch => _epochs.Count == 0 ? 0 : _epochs[^1].Epoch;
 
-    /// <summary>Tails that a promoted cluster never had, in order. One at most for each forced promotion. Replaced, never changed.</summary>
+    /// <summary>
+    /// Tails that a promoted cluster never had, in order. One at most for each forced promotion. Replaced, never changed.
+    /// </summary>
     public IReadOnlyList<LsnRange> Voids { get; private set; } = [];
 
     private long EpochStartLsn => _epochs.Count == 0 ? 0 : _epochs[^1].Lsn;
@@ -38,7 +40,9 @@ public sealed partial class ChannelMachine
         return Append(new WriteAnswer(LastLsn + 1, lsn, LastTimeTick), [gap.ToRecord(LastLsn, lsn, LastTimeTick)]);
     }
 
-    /// <summary>Prepares a batch of a <see cref="Shipment"/>. One that does not follow the log's end is refused, so a repeat changes nothing.</summary>
+    /// <summary>
+    /// Prepares a batch of a <see cref="Shipment"/>. One that does not follow the log's end is refused, so a repeat changes nothing.
+    /// </summary>
     public Prepared<WriteAnswer> PrepareMirrored(WalBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);

@@ -10,7 +10,8 @@ public sealed partial record MetadataState
     public MirrorState? Mirror { get; internal init; }
 
     /// <summary>The retired topics, by id.</summary>
-    public ImmutableSortedDictionary<long, RetiredTopic> Retired { get; internal init; } = ImmutableSortedDictionary<long, RetiredTopic>.Empty;
+    public ImmutableSortedDictionary<long, RetiredTopic> Retired { get; internal init; } =
+        ImmutableSortedDictionary<long, RetiredTopic>.Empty;
 
     private MetadataState Mirrored(long lsn, DateTimeOffset at, PortableTopic copy)
     {

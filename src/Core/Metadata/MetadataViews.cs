@@ -64,7 +64,8 @@ public static class MetadataViews
     public static TopicView Of(TopicState topic)
     {
         ArgumentNullException.ThrowIfNull(topic);
-        return new TopicView(topic.Name, topic.TopicId, topic.CreatedAt, topic.ReplicationFactor, topic.Config, [.. Enumerable.Range(0, topic.PartitionCount).Select(p => Of(topic, p))])
+        var partitions = Enumerable.Range(0, topic.PartitionCount).Select(p => Of(topic, p));
+        return new TopicView(topic.Name, topic.TopicId, topic.CreatedAt, topic.ReplicationFactor, topic.Config, [.. partitions])
         {
             Origin = topic.Origin,
         };

@@ -8,7 +8,9 @@ namespace Baton.Core.Metadata;
 public sealed record SetMirrorState([property: JsonRequired] MirrorState State) : MetadataCommand;
 
 /// <summary>Creates the copy of a primary's topic. An existing topic of the name becomes the copy, and keeps its channels.</summary>
-/// <param name="Topic">The topic as the primary has it. The copy gets its generation, and so its channel names, where those are free.</param>
+/// <param name="Topic">
+/// The topic as the primary has it. The copy gets its generation, and so its channel names, where those are free.
+/// </param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record MirrorTopic([property: JsonRequired] PortableTopic Topic) : MetadataCommand;
 

@@ -14,7 +14,8 @@ internal sealed record MirrorSection(MirrorState? State, IReadOnlyList<MirrorSec
     {
         Topic[] topics =
         [
-            .. state.Topics.Values.Where(t => t.Origin is not null || t.BaseEpoch != 0).Select(t => new Topic(t.Name, t.Origin, t.BaseEpoch)),
+            .. state.Topics.Values.Where(t => t.Origin is not null || t.BaseEpoch != 0)
+                .Select(t => new Topic(t.Name, t.Origin, t.BaseEpoch)),
         ];
         return state.Mirror is null && state.Retired.IsEmpty && topics.Length == 0
             ? null

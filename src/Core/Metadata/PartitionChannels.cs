@@ -76,7 +76,8 @@ public static class PartitionChannels
     {
         ArgumentNullException.ThrowIfNull(state);
         return !state.Retired.IsEmpty && OwnerOf(channel) is var (name, partition, generation)
-            && state.Retired.Values.FirstOrDefault(t => t.Name == name && t.Generation == generation && partition < t.Partitions) is { } topic
+            && state.Retired.Values.FirstOrDefault(
+                t => t.Name == name && t.Generation == generation && partition < t.Partitions) is { } topic
             ? (topic, partition)
             : null;
     }

@@ -14,7 +14,9 @@ public sealed record EpochStart(long Epoch, long PreviousLsn, long Lsn);
 /// The payload of a <see cref="WalRecordType.Gap"/>. A promoted cluster writes one before its first record, so that no LSN of the lost tail
 /// is used again. A secondary also gets one in place of records that its source has deleted.
 /// </summary>
-/// <param name="KeptLsn">The last LSN before the gap that counts. Records between it and the gap are void: hidden, and never mirrored.</param>
+/// <param name="KeptLsn">
+/// The last LSN before the gap that counts. Records between it and the gap are void: hidden, and never mirrored.
+/// </param>
 /// <param name="Epochs">All epochs of the log from here on, oldest first. Epoch 0 is not listed.</param>
 public sealed record LogGap(long KeptLsn, IReadOnlyList<EpochStart> Epochs)
 {

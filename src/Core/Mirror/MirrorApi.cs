@@ -55,7 +55,9 @@ public enum MirrorOutcome
     Diverged,
 }
 
-/// <summary><c>POST /mirror/metadata</c>: the metadata leader of a secondary asks that of the primary for <see cref="PortableMetadata"/>.</summary>
+/// <summary>
+/// <c>POST /mirror/metadata</c>: the metadata leader of a secondary asks that of the primary for <see cref="PortableMetadata"/>.
+/// </summary>
 /// <param name="ClusterId">The secondary.</param>
 /// <param name="Topics">Its filter, which must be the primary's.</param>
 /// <param name="SinceLsn">The <see cref="PortableMetadata.Lsn"/> that it has made durable; 0 asks for everything.</param>
@@ -91,7 +93,8 @@ public sealed record MirrorRoute(IReadOnlyList<Uri> Nodes, int MetadataLeader, I
 /// <param name="BrokerId">The cluster's broker id.</param>
 /// <param name="Primary">The cluster that takes writes.</param>
 /// <param name="Brokers">The other clusters that have a Kafka address.</param>
-public sealed record MirrorRoleView(string ClusterId, string KafkaClusterId, int BrokerId, string Primary, IReadOnlyList<MirrorBroker> Brokers)
+public sealed record MirrorRoleView(
+    string ClusterId, string KafkaClusterId, int BrokerId, string Primary, IReadOnlyList<MirrorBroker> Brokers)
 {
     /// <summary>The mirrored topics; null where none are.</summary>
     public TopicFilter? Topics { get; init; }

@@ -35,7 +35,8 @@ public static class MirrorConfiguration
         return [.. state.PChannels.Where(c => c.Value.TopicId is null || ListsPartition(c.Key)).Select(c => c.Key)];
 
         // A cluster that stands alone sends its partitions nowhere, so it need not list them.
-        bool ListsPartition(string channel) => configuration?.Topics is null && (configuration?.Edges.Count > 0 || listed.Contains(channel));
+        bool ListsPartition(string channel) =>
+            configuration?.Topics is null && (configuration?.Edges.Count > 0 || listed.Contains(channel));
     }
 
     /// <summary>Null where the fields for mirroring are well formed, and may follow <paramref name="current"/>.</summary>
@@ -45,7 +46,8 @@ public static class MirrorConfiguration
         var clusters = (incoming.Clusters ?? []).OfType<ReplicateCluster>().ToList();
         if (clusters.Find(c => c.Kafka is not null && KafkaAddress.Parse(c.Kafka) is null) is { } unreachable)
         {
-            return ApiError.InvalidArgument($"cluster {unreachable.ClusterId}: kafka is '{Names.Shown(unreachable.Kafka)}': give host:port");
+            return ApiError.InvalidArgument(
+                $"cluster {unreachable.ClusterId}: kafka is '{Names.Shown(unreachable.Kafka)}': give host:port");
         }
 
         if (incoming.Topics is not { } topics)
@@ -58,10 +60,12 @@ public static class MirrorConfiguration
             return ApiError.InvalidArgument($"maxLagMs is {incoming.MaxLagMs}: give 0 to {LargestMaxLagMs}, or leave it out");
         }
 
-        if (clusters.Count > MirrorState.MaxClusters || clusters.Exists(c => c.Uri?.Length > MaxTextLength || c.Token?.Length > MaxTextLength))
+        if (clusters.Count > MirrorState.MaxClusters
+            || clusters.Exists(c => c.Uri?.Length > MaxTextLength || c.Token?.Length > MaxTextLength))
         {
             return ApiError.InvalidArgument(
-                $"topics are mirrored among at most {MirrorState.MaxClusters} clusters, with uri and token of at most {MaxTextLength} characters");
+                $"topics are mirrored among at most {MirrorState.MaxClusters} clusters, "
+                + $"with uri and token of at most {MaxTextLength} characters");
         }
 
         // A partition that is left with an edge in its own log would keep that role for ever.
@@ -71,7 +75,9 @@ public static class MirrorConfiguration
             : null);
     }
 
-    /// <summary>The secondary that takes over from <paramref name="clusterId"/> in this change; null where it is no switchover of topics.</summary>
+    /// <summary>
+    /// The secondary that takes over from <paramref name="clusterId"/> in this change; null where it is no switchover of topics.
+    /// </summary>
     public static string? SuccessorIn(ReplicateConfiguration? current, ReplicateConfiguration incoming, string clusterId) =>
         current?.Topics is not null
         && ReplicateRoles.SourceOf(incoming, clusterId) is { } successor

@@ -52,7 +52,8 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <param name="before">The configuration that was in force.</param>
     /// <param name="after">The next one, with its version.</param>
     /// <param name="clusterId">This cluster.</param>
-    public static MirrorStanding? After(MirrorStanding? standing, ReplicateConfiguration? before, ReplicateConfigurationMeta after, string clusterId)
+    public static MirrorStanding? After(
+        MirrorStanding? standing, ReplicateConfiguration? before, ReplicateConfigurationMeta after, string clusterId)
     {
         ArgumentNullException.ThrowIfNull(after);
         var configuration = after.Configuration;
@@ -89,9 +90,9 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <summary>Whether both say the same.</summary>
     public bool Equals(MirrorStanding? other) => other is not null
         && Peers.SequenceEqual(other.Peers)
-        && (Topics, Source, MaxLagMs, PrimarySince, TookOver) == (other.Topics, other.Source, other.MaxLagMs, other.PrimarySince, other.TookOver)
+        && (Topics, Source, MaxLagMs, PrimarySince) == (other.Topics, other.Source, other.MaxLagMs, other.PrimarySince)
         && (PromotedFrom, HandoverId, IsRedacted) == (other.PromotedFrom, other.HandoverId, other.IsRedacted)
-        && HandingOverTo == other.HandingOverTo;
+        && (HandingOverTo, TookOver) == (other.HandingOverTo, other.TookOver);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Source, PrimarySince);

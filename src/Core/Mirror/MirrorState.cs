@@ -29,7 +29,9 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>Rises whenever a cluster becomes primary without a switchover.</summary>
     public long Epoch { get; init; }
 
-    /// <summary>The highest epoch that this cluster has known. Above <see cref="Epoch"/> once it was attached to an older primary.</summary>
+    /// <summary>
+    /// The highest epoch that this cluster has known. Above <see cref="Epoch"/> once it was attached to an older primary.
+    /// </summary>
     public long HighestEpoch { get; init; }
 
     /// <summary>
@@ -83,7 +85,8 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
         this with { Source = source, Version = version, HighestEpoch = Math.Max(HighestEpoch, own?.HighestEpoch ?? 0) };
 
     /// <summary>The Kafka broker id of a cluster; null where it has no slot.</summary>
-    public int? BrokerIdOf(string clusterId) => Slots.Index().Where(s => s.Item == clusterId).Select(s => (int?)s.Index + 1).FirstOrDefault();
+    public int? BrokerIdOf(string clusterId) =>
+        Slots.Index().Where(s => s.Item == clusterId).Select(s => (int?)s.Index + 1).FirstOrDefault();
 
     /// <summary>Whether both say the same.</summary>
     public bool Equals(MirrorState? other) => other is not null

@@ -49,7 +49,9 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
 /// <summary>One mirrored partition. After a forced promotion it tells what the partition may have lost.</summary>
 /// <param name="Topic">The topic, as Kafka clients call it.</param>
 /// <param name="Partition">The partition.</param>
-/// <param name="NextOffset">The first offset that did not arrive from the primary; null where the partition's leader did not respond.</param>
+/// <param name="NextOffset">
+/// The first offset that did not arrive from the primary; null where the partition's leader did not respond.
+/// </param>
 /// <param name="CompleteAt">
 /// When the partition last had everything that the primary had. Whatever the primary acknowledged later may be missing; how much that is
 /// only the primary knows. Null where not even the time is known.
@@ -77,7 +79,8 @@ public sealed record NodeMirrorStatus(long Version, IReadOnlyList<ChannelMirrorS
 /// <param name="MirroredLsn">The last LSN before the cluster's present epoch, or the log's end where that has no gap yet.</param>
 /// <param name="OpenTransactions">As in <see cref="PartitionMirror"/>.</param>
 /// <param name="Links">What it knows of each other cluster.</param>
-public sealed record ChannelMirrorStatus(string Channel, long Term, long MirroredLsn, int OpenTransactions, IReadOnlyList<ChannelLink> Links)
+public sealed record ChannelMirrorStatus(
+    string Channel, long Term, long MirroredLsn, int OpenTransactions, IReadOnlyList<ChannelLink> Links)
 {
     /// <summary>As in <see cref="PartitionMirror"/>.</summary>
     public DateTimeOffset? CompleteAt { get; init; }

@@ -48,7 +48,14 @@ public sealed class MirrorSurvey(
 
         List<MirrorLink> links = [.. peers.Select(p => LinkTo(p.ClusterId, channels, everyNodeSaid: silent.Count == 0, problems))];
         return new MirrorStatus(
-            filter, metadata.Mirror?.Epoch ?? 0, refusal is null, topics.Count, partitions.Count, metadata.Topics.Count - topics.Count, links, problems)
+            filter,
+            metadata.Mirror?.Epoch ?? 0,
+            refusal is null,
+            topics.Count,
+            partitions.Count,
+            metadata.Topics.Count - topics.Count,
+            links,
+            problems)
         {
             MaxLagMs = mirror.MaxLagMs,
             SupersededBy = standing.Superseded?.By,
@@ -66,7 +73,8 @@ public sealed class MirrorSurvey(
         var broken = mirrored.Where(c => c.Link is not { Problem: null }).Concat(others.Where(c => c.Link?.Problem is not null)).ToList();
         foreach (var same in broken.GroupBy(c => c.Link?.Problem ?? "no leader has reported on it", StringComparer.Ordinal).Take(5))
         {
-            problems.Add($"Not being mirrored {direction}: {InWords.Few([.. same.Select(c => c.Channel)])}. Reason: {same.Key.TrimEnd('.')}.");
+            problems.Add(
+                $"Not being mirrored {direction}: {InWords.Few([.. same.Select(c => c.Channel)])}. Reason: {same.Key.TrimEnd('.')}.");
         }
 
         var lagMs = mirrored.Exists(c => c.Link is null) ? (long?)null : mirrored.Max(c => c.Link!.LagMs);
@@ -82,19 +90,26 @@ public sealed class MirrorSurvey(
 
         var isConnected = everyNodeSaid && broken.Count == 0;
         var behind = mirrored.Where(c => c.Link is not { IsEqual: true }).ToList();
-        return new MirrorLink(peer, isConnected, isConnected && behind.Count == 0, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)));
+        return new MirrorLink(
+            peer, isConnected, isConnected && behind.Count == 0, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)));
     }
 
     private List<string> Unsent() =>
         [.. cluster.PChannels.Where(c => c.Value.TopicId is null && !_said.ContainsKey(c.Key)).Select(c => c.Key)];
 
-    private ChannelLink? LinkOf(string channel, string peer) => _said.GetValueOrDefault(channel)?.Links.FirstOrDefault(l => l.ClusterId == peer);
+    private ChannelLink? LinkOf(string channel, string peer) =>
+        _said.GetValueOrDefault(channel)?.Links.FirstOrDefault(l => l.ClusterId == peer);
 
     private PartitionMirror Of(TopicState topic, int partition)
     {
         var said = _said.GetValueOrDefault(topic.ChannelOf(partition));
         return new PartitionMirror(
-            KafkaNames.Of(topic.Name, topic.Config), partition, said?.MirroredLsn, said?.CompleteAt, said?.KnownMissing ?? 0, said?.OpenTransactions ?? 0)
+            KafkaNames.Of(topic.Name, topic.Config),
+            partition,
+            said?.MirroredLsn,
+            said?.CompleteAt,
+            said?.KnownMissing ?? 0,
+            said?.OpenTransactions ?? 0)
         {
             Channel = HasSecondaries ? topic.ChannelOf(partition) : null,
             Secondaries = HasSecondaries ? said?.Links : null,

@@ -55,7 +55,8 @@ public sealed class Shipment(long targetLsn, long keptLsn, int maxBytes)
         Add(lsn, record switch
         {
             { Type: WalRecordType.Gap } => (LogGap.Of(record) with { KeptLsn = _keptLsn }).ToRecord(LastLsn, lsn, record.TimeTick),
-            { Type: WalRecordType.Broadcast or WalRecordType.AlterReplicateConfig } or { Source: not null } => record with { IsInert = true },
+            { Type: WalRecordType.Broadcast or WalRecordType.AlterReplicateConfig } or { Source: not null } =>
+                record with { IsInert = true },
             _ => record,
         });
         return true;

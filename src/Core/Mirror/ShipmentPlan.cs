@@ -9,7 +9,9 @@ public enum ShipmentStep
     /// <summary>The secondary has a tail, and the primary has not written the gap that voids it yet. It writes the gap first.</summary>
     BeginEpoch,
 
-    /// <summary>No append can make the secondary's log equal to the primary's. The secondary retires the topic and copies it anew.</summary>
+    /// <summary>
+    /// No append can make the secondary's log equal to the primary's. The secondary retires the topic and copies it anew.
+    /// </summary>
     Diverged,
 }
 
@@ -36,9 +38,11 @@ public sealed record ShipmentPlan(ShipmentStep Step, long KeptLsn, long FromLsn)
         // LSNs only rise, so a tail can be voided only where the primary has a gap that begins with it and reaches beyond it.
         if (source.Epochs.ElementAtOrDefault(source.SharedEpochs(target)) is { } next)
         {
-            return new ShipmentPlan(next.PreviousLsn == kept && next.Lsn > target.Lsn ? ShipmentStep.Send : ShipmentStep.Diverged, kept, next.Lsn);
+            return new ShipmentPlan(
+                next.PreviousLsn == kept && next.Lsn > target.Lsn ? ShipmentStep.Send : ShipmentStep.Diverged, kept, next.Lsn);
         }
 
-        return new ShipmentPlan(source.Lsn == kept && epoch > source.Epoch ? ShipmentStep.BeginEpoch : ShipmentStep.Diverged, kept, kept + 1);
+        return new ShipmentPlan(
+            source.Lsn == kept && epoch > source.Epoch ? ShipmentStep.BeginEpoch : ShipmentStep.Diverged, kept, kept + 1);
     }
 }

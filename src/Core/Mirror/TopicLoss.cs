@@ -2,9 +2,13 @@ using Baton.Core.Api;
 
 namespace Baton.Core.Mirror;
 
-/// <summary>What a forced promotion may cost the mirrored topics. Only the old primary knows the exact loss: <c>baton salvage</c>.</summary>
+/// <summary>
+/// What a forced promotion may cost the mirrored topics. Only the old primary knows the exact loss: <c>baton salvage</c>.
+/// </summary>
 /// <param name="Partitions">Each partition.</param>
-/// <param name="MaxLagMs">The bound on lag that the primary had, as far as this cluster has heard. With 0 no acknowledged write is lost.</param>
+/// <param name="MaxLagMs">
+/// The bound on lag that the primary had, as far as this cluster has heard. With 0 no acknowledged write is lost.
+/// </param>
 /// <param name="Problem">Why the partitions are not known, where they are not.</param>
 public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? MaxLagMs, string? Problem = null)
 {
@@ -13,12 +17,16 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
     {
         ArgumentNullException.ThrowIfNull(report);
         var isKnown = Problem is null && Partitions.All(p => p.CompleteAt is not null);
-        var windowMs = isKnown ? Partitions.Select(p => (long)(orderedAt - p.CompleteAt!.Value).TotalMilliseconds).Append(0).Max() : (long?)null;
+        var windowMs = isKnown
+            ? Partitions.Select(p => (long)(orderedAt - p.CompleteAt!.Value).TotalMilliseconds).Append(0).Max()
+            : (long?)null;
         return report with
         {
             Topics = this,
             TransactionsRolledBack = report.TransactionsRolledBack + Partitions.Sum(p => p.OpenTransactions),
-            EstimatedLossWindowMs = report.EstimatedLossWindowMs is { } channels && windowMs is { } topics ? Math.Max(channels, topics) : null,
+            EstimatedLossWindowMs = report.EstimatedLossWindowMs is { } channels && windowMs is { } topics
+                ? Math.Max(channels, topics)
+                : null,
         };
     }
 }

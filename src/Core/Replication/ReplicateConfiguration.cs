@@ -38,7 +38,9 @@ public sealed record ReplicateCluster(
     [property: JsonPropertyName("pchannels")] IReadOnlyList<string?>? PChannels,
     string? Token = null)
 {
-    /// <summary>The <c>host:port</c> of its Kafka listener, to which the other clusters send Kafka clients. It may change at any time.</summary>
+    /// <summary>
+    /// The <c>host:port</c> of its Kafka listener, to which the other clusters send Kafka clients. It may change at any time.
+    /// </summary>
     public string? Kafka { get; init; }
 }
 

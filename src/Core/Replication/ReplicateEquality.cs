@@ -69,7 +69,8 @@ public static class ReplicateEquality
             json.WriteNumberValue(maxLagMs);
         }
 
-        foreach (var cluster in (configuration?.Clusters ?? []).Where(c => c?.Kafka is not null).OrderBy(c => c!.ClusterId, StringComparer.Ordinal))
+        var withKafka = (configuration?.Clusters ?? []).Where(c => c?.Kafka is not null);
+        foreach (var cluster in withKafka.OrderBy(c => c!.ClusterId, StringComparer.Ordinal))
         {
             json.WriteStringValue($"{cluster!.ClusterId} {cluster.Kafka}");
         }

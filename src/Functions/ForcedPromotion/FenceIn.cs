@@ -118,7 +118,8 @@ internal sealed class FenceIn(
                 var left = (await read).Meta.Configuration!;
                 var message = ConfigurationMessage.Forced(state, await asked, left.Topics is not null);
                 return new FenceState(
-                    Fenced: new Fenced(await broadcasts.AllocateIdAsync(cancellationToken), message, left.Topics is not null, left.MaxLagMs));
+                    Fenced: new Fenced(
+                        await broadcasts.AllocateIdAsync(cancellationToken), message, left.Topics is not null, left.MaxLagMs));
         }
     }
 }

@@ -27,7 +27,8 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         {
             try
             {
-                var query = string.Create(CultureInfo.InvariantCulture, $"version={standing.Version}&partitions={(withPartitions ? "true" : "false")}");
+                var query = string.Create(
+                    CultureInfo.InvariantCulture, $"version={standing.Version}&partitions={(withPartitions ? "true" : "false")}");
                 return await nodes.MirrorAsync<MirrorStatus>(leader.Endpoint, $"status?{query}", cancellationToken);
             }
             catch (NodeCallException e)
@@ -70,7 +71,10 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
     public async Task<TopicLoss> LossAsync(long? maxLagMs, TimeSpan wait, CancellationToken cancellationToken)
     {
         var status = await WaitAsync(
-            s => s is { TakesWrites: true, Partitions: { } all } && all.All(p => p.NextOffset is not null), withPartitions: true, wait, cancellationToken);
+            s => s is { TakesWrites: true, Partitions: { } all } && all.All(p => p.NextOffset is not null),
+            withPartitions: true,
+            wait,
+            cancellationToken);
         return new TopicLoss(status.Partitions ?? [], maxLagMs, status.Partitions is null ? status.Problems.ElementAtOrDefault(0) : null);
     }
 
@@ -78,7 +82,8 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
     public async Task<IReadOnlyList<ChannelSalvage>> SalvageAsync(string other, CancellationToken cancellationToken)
     {
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var partitions = state.Channels.Where(c => c.Value.TopicId is not null).ToLookup(c => c.Value.Leader, c => c.Key, StringComparer.Ordinal);
+        var partitions =
+            state.Channels.Where(c => c.Value.TopicId is not null).ToLookup(c => c.Value.Leader, c => c.Key, StringComparer.Ordinal);
         var found = await Task.WhenAll(partitions.Select(async led =>
         {
             var said = led.Key is null ? null : await TryAsync<NodeSalvage>(state.Nodes[led.Key].Endpoint, "salvage", cancellationToken);

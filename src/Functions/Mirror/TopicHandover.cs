@@ -35,7 +35,8 @@ internal sealed class TopicHandover(
         var stored = await configurations.ReadAsync(cancellationToken);
         if (stored.Mirror?.HandoverId != operationId)
         {
-            var status = await WaitAsync(s => PlannedSwitchover.CheckTopics(s, successor).Passed, successor, ApproachWithin, cancellationToken);
+            var status =
+                await WaitAsync(s => PlannedSwitchover.CheckTopics(s, successor).Passed, successor, ApproachWithin, cancellationToken);
             if (status is null)
             {
                 return null;
@@ -46,20 +47,23 @@ internal sealed class TopicHandover(
                 return ApiError.Conflict($"No switchover to {successor}, and nothing was changed. {far.Detail}");
             }
 
-            await operations.RecordStepAsync(operationId, 1, "Begin", $"writes are paused until {successor} has all topics", cancellationToken);
+            await operations.RecordStepAsync(
+                operationId, 1, "Begin", $"writes are paused until {successor} has all topics", cancellationToken);
             await SetAsync(operationId, successor, cancellationToken);
         }
 
         var drained = await WaitAsync(IsEqual, successor, DrainWithin, cancellationToken);
         return drained is null || IsEqual(drained) ? null : ApiError.Conflict(
-            $"The switchover was called off, and writes go on here: {successor} did not get everything within {DrainWithin.TotalSeconds} s. "
+            "The switchover was called off, and writes go on here: "
+            + $"{successor} did not get everything within {DrainWithin.TotalSeconds} s. "
             + drained.Problems.FirstOrDefault(p => !p.StartsWith("Writes are paused", StringComparison.Ordinal)));
 
         bool IsEqual(MirrorStatus status) => !status.TakesWrites && status.Links.Any(l => l.ClusterId == successor && l.IsEqual);
     }
 
     /// <summary>Ends the pause of this operation, if it has one.</summary>
-    public Task ResumeAsync(string operationId, CancellationToken cancellationToken) => SetAsync(operationId, successor: null, cancellationToken);
+    public Task ResumeAsync(string operationId, CancellationToken cancellationToken) =>
+        SetAsync(operationId, successor: null, cancellationToken);
 
     /// <summary>Ends a pause whose operation was ended or given up before it had decided.</summary>
     public async Task ResumeIfAbandonedAsync(CancellationToken cancellationToken)
@@ -95,7 +99,8 @@ internal sealed class TopicHandover(
             {
                 var mirror = stored.Mirror! with { HandingOverTo = successor, HandoverId = successor is null ? null : operationId };
                 await configurations.RaiseAsync(stored.ChangeId, stored, stored with { Mirror = mirror }, ct);
-                logger.LogInformation("Switchover {OperationId}: writes to topics {Change}", operationId, successor is null ? "resume" : "pause");
+                logger.LogInformation(
+                    "Switchover {OperationId}: writes to topics {Change}", operationId, successor is null ? "resume" : "pause");
             }
 
             return isDue;

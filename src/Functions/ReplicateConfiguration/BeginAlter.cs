@@ -101,7 +101,8 @@ internal sealed class BeginAlter(
             return await WaitAsync(input, cancellationToken);
         }
 
-        var refusal = MirrorConfiguration.SuccessorIn(meta.Configuration, wanted, cluster.Id) is { } successor && stored.Superseded?.By != successor
+        var refusal = MirrorConfiguration.SuccessorIn(meta.Configuration, wanted, cluster.Id) is { } successor
+            && stored.Superseded?.By != successor
             ? await HandOverAsync(input.OperationId, successor, wanted.Topics == meta.Configuration!.Topics, cancellationToken)
             : null;
         var hasPaused = refusal is not null && (await configurations.ReadAsync(cancellationToken)).Mirror?.HandoverId == input.OperationId;
@@ -124,9 +125,10 @@ internal sealed class BeginAlter(
     }
 
     // The successor would lack the topics that the change includes, and this cluster would then retire them.
-    private async Task<ApiError?> HandOverAsync(string operationId, string successor, bool hasSameTopics, CancellationToken ct) => hasSameTopics
-        ? await handover.DrainAsync(operationId, successor, ct)
-        : ApiError.InvalidArgument("topics cannot change in the update that turns the edges round: change one, and then the other");
+    private async Task<ApiError?> HandOverAsync(string operationId, string successor, bool hasSameTopics, CancellationToken ct) =>
+        hasSameTopics
+            ? await handover.DrainAsync(operationId, successor, ct)
+            : ApiError.InvalidArgument("topics cannot change in the update that turns the edges round: change one, and then the other");
 
     // Without the lock, which it took a moment ago: a promotion must be able to overtake it.
     private async Task<AlterBegun> WaitAsync(AlterInput input, CancellationToken cancellationToken)

@@ -21,7 +21,8 @@ namespace Baton.Functions.ReplicateConfiguration;
 /// <param name="Superseded">Which cluster was promoted in this one's place.</param>
 /// <param name="ETag">The row's version.</param>
 internal sealed record StoredConfiguration(
-    ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId, Supersession? Superseded, ETag ETag)
+    ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId,
+    Supersession? Superseded, ETag ETag)
 {
     /// <summary>The role of the cluster's topics. It follows from each change of the configuration.</summary>
     public MirrorStanding? Mirror { get; init; }

@@ -112,7 +112,9 @@ internal sealed class ReplicateConfigurationUpdate(
 
         var state = (await states.ReadAsync(cancellationToken)).State;
         var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, stored.Meta, stored.Superseded, cluster.Id, state)
-            ?? (configuration!.Topics is not null && stored.Mirror is null ? await mirror.CheckVersionsAsync(state, cancellationToken) : null);
+            ?? (configuration!.Topics is not null && stored.Mirror is null
+                ? await mirror.CheckVersionsAsync(state, cancellationToken)
+                : null);
         return error is null ? false : throw error.ToException();
     }
 

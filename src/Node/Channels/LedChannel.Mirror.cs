@@ -136,9 +136,9 @@ internal sealed partial class LedChannel
     {
         var place = _around.Mirror.PlaceOf(Name);
         var end = DurableEnd;
+        var nextLsn = end.Lsn + ((place.Epoch - end.Epoch) * LogGap.LsnsPerEpoch) + 1;
         return place.Kind == ChannelKind.Unknown
-            || (place.Kind == ChannelKind.Mirrored
-                && (_around.Mirror.CheckWrite(place.State) is not null || lsn <= end.Lsn + ((place.Epoch - end.Epoch) * LogGap.LsnsPerEpoch) + 1));
+            || (place.Kind == ChannelKind.Mirrored && (_around.Mirror.CheckWrite(place.State) is not null || lsn <= nextLsn));
     }
 
     /// <summary>Null where clients may change the channel as far as mirroring goes.</summary>
@@ -191,7 +191,8 @@ internal sealed partial class LedChannel
     {
         (ChannelKind.Unknown or ChannelKind.Retired, _) => null,
         (ChannelKind.Mirrored, { Source: not null }) => _writer.WantedFromLsn,
-        (ChannelKind.Mirrored, { Peers: var peers }) => peers.Select(p => Secondaries.Of(p.ClusterId)?.Lsn + 1 ?? 1).Append(long.MaxValue).Min(),
+        (ChannelKind.Mirrored, { Peers: var peers }) =>
+            peers.Select(p => Secondaries.Of(p.ClusterId)?.Lsn + 1 ?? 1).Append(long.MaxValue).Min(),
         _ => long.MaxValue,
     };
 

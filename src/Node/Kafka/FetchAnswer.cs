@@ -5,7 +5,9 @@ using Baton.Edge.Answers;
 
 namespace Baton.Node.Kafka;
 
-/// <summary>The response to a consumer's or a secondary's fetch: a length, as much JSON, and the batches of all channels behind it.</summary>
+/// <summary>
+/// The response to a consumer's or a secondary's fetch: a length, as much JSON, and the batches of all channels behind it.
+/// </summary>
 internal sealed class FetchAnswer(object json, IReadOnlyList<ReadOnlyMemory<byte>> pieces) : IResult
 {
     public async Task ExecuteAsync(HttpContext httpContext)

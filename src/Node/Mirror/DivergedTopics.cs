@@ -8,7 +8,9 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
 
-/// <summary>Has the metadata leader retire a topic of which a partition has diverged. <see cref="MetadataMirror"/> then copies it anew.</summary>
+/// <summary>
+/// Has the metadata leader retire a topic of which a partition has diverged. <see cref="MetadataMirror"/> then copies it anew.
+/// </summary>
 internal sealed class DivergedTopics(
     MetadataForwarder forwarder, MetadataWriter writer, IOptions<ClusterSettings> cluster, ILogger<DivergedTopics> log)
 {
@@ -27,7 +29,8 @@ internal sealed class DivergedTopics(
             log.LogWarning("Topic {Topic} has diverged from the primary's. It is retired and copied anew", topic.Name);
             MetadataCommand[] commands = [new RetireTopic(topic.Name, topic.TopicId, version)];
             var body = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest(commands), BatonJson.Options);
-            var request = new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body);
+            var request =
+                new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body);
             await forwarder.AnswerAsync(
                 request, async (led, _) => Results.Json(await writer.WriteAsync(led, commands, producer: null, ct), BatonJson.Options), ct);
         }

@@ -12,9 +12,12 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
 
-/// <summary>The primary's side of <see cref="MirrorFetchRequest"/>: takes the acknowledgements, and ships what each partition lacks.</summary>
+/// <summary>
+/// The primary's side of <see cref="MirrorFetchRequest"/>: takes the acknowledgements, and ships what each partition lacks.
+/// </summary>
 internal sealed class FetchHandler(
-    ChannelTable channels, MetadataCopy copy, MirrorRole role, IOptions<MirrorSettings> settings, TimeProvider time, ILogger<FetchHandler> log)
+    ChannelTable channels, MetadataCopy copy, MirrorRole role, IOptions<MirrorSettings> settings, TimeProvider time,
+    ILogger<FetchHandler> log)
 {
     /// <summary>Partitions that are read side by side.</summary>
     private const int ReadsAtOnce = 16;
@@ -41,9 +44,11 @@ internal sealed class FetchHandler(
         }
 
         _heardAt[request.ClusterId] = began;
-        Part[] parts = [.. request.Topics.SelectMany(t => t.Partitions.Select(p => Find(metadata, t, p))).Select((p, i) => p with { Index = i })];
+        Part[] parts =
+            [.. request.Topics.SelectMany(t => t.Partitions.Select(p => Find(metadata, t, p))).Select((p, i) => p with { Index = i })];
         var options = new ParallelOptions { MaxDegreeOfParallelism = ReadsAtOnce, CancellationToken = ct };
-        await Parallel.ForEachAsync(parts, options, (part, token) => TryAsync(part, () => PlanAsync(part, request.ClusterId, standing, token)));
+        await Parallel.ForEachAsync(
+            parts, options, (part, token) => TryAsync(part, () => PlanAsync(part, request.ClusterId, standing, token)));
 
         var news = role.News.Moved;
         while (!Array.Exists(parts, p => p.HasNews) && !changed.IsCompleted
@@ -58,7 +63,8 @@ internal sealed class FetchHandler(
         Random.Shared.Shuffle(moved);
         long room = settings.Value.FetchBytes;
         var share = (int)Math.Max(room / Math.Max(1, moved.Length), Math.Min(room, LeastShareBytes));
-        await Parallel.ForEachAsync(moved.Where(p => p.Outcome == MirrorOutcome.Shipped), options, (part, token) => TryAsync(part, async () =>
+        var shipped = moved.Where(p => p.Outcome == MirrorOutcome.Shipped);
+        await Parallel.ForEachAsync(shipped, options, (part, token) => TryAsync(part, async () =>
         {
             await ShipAsync(part, request.ClusterId, Interlocked.Read(ref room) > 0 ? share : 0, token);
             Interlocked.Add(ref room, -part.Batches.Sum(b => b.Length));
@@ -189,7 +195,8 @@ internal sealed class FetchHandler(
         }
         catch (Exception e) when (e is ApiException or WalTrimmedException)
         {
-            log.LogDebug("Channel {Channel} is left out of a mirror fetch, and the secondary asks again: {Reason}", part.Led!.Name, e.Message);
+            log.LogDebug(
+                "Channel {Channel} is left out of a mirror fetch, and the secondary asks again: {Reason}", part.Led!.Name, e.Message);
         }
         catch (Exception e) when (e is WalFaultedException or WalDamagedException)
         {

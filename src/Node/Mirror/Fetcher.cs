@@ -16,7 +16,8 @@ namespace Baton.Node.Mirror;
 /// A response that comes twice or late no longer follows the log's end, and is dropped.
 /// </summary>
 internal sealed class Fetcher(
-    Uri node, MirrorPeer primary, long version, MirrorRole role, PeerClusters peers, DivergedTopics diverged, TimeProvider time, ILogger log)
+    Uri node, MirrorPeer primary, long version, MirrorRole role, PeerClusters peers, DivergedTopics diverged, TimeProvider time,
+    ILogger log)
     : IAsyncDisposable
 {
     /// <summary>A partition that is assigned while a request waits joins the next one, so the wait is short.</summary>
@@ -77,7 +78,10 @@ internal sealed class Fetcher(
                 if (e.Message != logged)
                 {
                     log.LogWarning(
-                        e is PeerException ? null : e, "Failed to fetch from cluster {Primary}, retrying: {Reason}", primary.ClusterId, e.Message);
+                        e is PeerException ? null : e,
+                        "Failed to fetch from cluster {Primary}, retrying: {Reason}",
+                        primary.ClusterId,
+                        e.Message);
                 }
 
                 (logged, writing) = (e.Message, writing.IsFaulted ? Task.CompletedTask : writing);

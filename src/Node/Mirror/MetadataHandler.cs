@@ -8,12 +8,16 @@ using Baton.Node.Metadata;
 
 namespace Baton.Node.Mirror;
 
-/// <summary>What a secondary asks of the primary's metadata: the mirrored part, who leads the partitions, and topics for its clients.</summary>
+/// <summary>
+/// What a secondary asks of the primary's metadata: the mirrored part, who leads the partitions, and topics for its clients.
+/// </summary>
 internal sealed class MetadataHandler(
     ChannelTable channels, MetadataCopy copy, MetadataWriter writer, ICluster cluster, MirrorRole role, TimeProvider time)
 {
     /// <summary>What has changed since the state that the secondary has; waits while nothing has.</summary>
-    /// <exception cref="ApiException">NotLeader; Unavailable where this cluster is not that secondary's primary under its filter.</exception>
+    /// <exception cref="ApiException">
+    /// NotLeader; Unavailable where this cluster is not that secondary's primary under its filter.
+    /// </exception>
     public async Task<PortableMetadata> FetchAsync(MirrorMetadataRequest request, CancellationToken ct)
     {
         var (began, changed) = (time.GetTimestamp(), role.Changed);
@@ -78,7 +82,9 @@ internal sealed class MetadataHandler(
         }
 
         var name = KafkaNames.TopicOf(request.Name);
-        var config = name == request.Name ? null : new Dictionary<string, string>(StringComparer.Ordinal) { [KafkaNames.Setting] = request.Name };
+        var config = name == request.Name
+            ? null
+            : new Dictionary<string, string>(StringComparer.Ordinal) { [KafkaNames.Setting] = request.Name };
         if (!copy.State.Topics.ContainsKey(name))
         {
             await writer.WriteAsync(channels.Led(MetadataChannel.Name), [new CreateTopic(name, Config: config)], producer: null, ct);

@@ -51,7 +51,9 @@ internal sealed class MetadataMirror(
                 if (led is not null && role.Standing is { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
                 {
                     await DropOldAsync(led);
-                    await (mirror.Source is null ? LeadAsync(led, standing) : FollowAsync(led, standing, changed, Succeeded, stoppingToken));
+                    await (mirror.Source is null
+                        ? LeadAsync(led, standing)
+                        : FollowAsync(led, standing, changed, Succeeded, stoppingToken));
                 }
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
@@ -59,7 +61,8 @@ internal sealed class MetadataMirror(
                 led!.Copy.Failed(e is PeerException or ApiException ? e.Message : "an unexpected error; the node's log has the details");
                 if (e.Message != logged)
                 {
-                    log.LogWarning(e is PeerException or ApiException ? null : e, "Failed to mirror the metadata, retrying: {Reason}", e.Message);
+                    log.LogWarning(
+                        e is PeerException or ApiException ? null : e, "Failed to mirror the metadata, retrying: {Reason}", e.Message);
                 }
 
                 (pause, logged) = (backoff.Next(), e.Message);
@@ -150,7 +153,8 @@ internal sealed class MetadataMirror(
 
         foreach (var retired in commands.OfType<RetireTopic>())
         {
-            log.LogWarning("Retired topic {Topic}, which cluster {Primary} does not have so. `baton salvage` lists it", retired.Name, primary);
+            log.LogWarning(
+                "Retired topic {Topic}, which differs from cluster {Primary}. `baton salvage` lists it", retired.Name, primary);
         }
 
         if (commands.Any(c => c is MirrorTopic))
@@ -175,7 +179,8 @@ internal sealed class MetadataMirror(
     private async Task DropOldAsync(LedChannel led)
     {
         var oldest = time.GetUtcNow() - TimeSpan.FromMilliseconds(settings.Value.RetainRetiredMs);
-        foreach (var batch in InBatches(copy.State.Retired.Values.Where(t => t.RetiredAt < oldest).Select(t => new DropRetiredTopic(t.TopicId))))
+        var expired = copy.State.Retired.Values.Where(t => t.RetiredAt < oldest);
+        foreach (var batch in InBatches(expired.Select(t => new DropRetiredTopic(t.TopicId))))
         {
             await led.CommandAsync(batch, producer: null);
         }

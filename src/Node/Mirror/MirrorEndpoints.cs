@@ -80,7 +80,8 @@ internal static class MirrorEndpoints
     }
 
     private static async Task<IResult> StatusAsync(HttpContext context, MirrorSurveyor surveyor) =>
-        Json(await surveyor.OfClusterAsync(VersionIn(context), QueryFlag.Read(context.Request.Query, "partitions"), context.RequestAborted));
+        Json(
+            await surveyor.OfClusterAsync(VersionIn(context), QueryFlag.Read(context.Request.Query, "partitions"), context.RequestAborted));
 
     private static async Task<IResult> NodeStatusAsync(HttpContext context, MirrorSurveyor surveyor) =>
         Json(await surveyor.OfThisNodeAsync(VersionIn(context), context.RequestAborted));
@@ -88,17 +89,22 @@ internal static class MirrorEndpoints
     private static async Task<IResult> SalvageAsync(HttpContext context, SalvageFinder salvage) =>
         Json(await salvage.FindAsync(context.RequestAborted));
 
-    private static async Task<IResult> RoleAsync(HttpContext context, MirrorRole role) => Json(await role.CheckedViewAsync(context.RequestAborted));
+    private static async Task<IResult> RoleAsync(HttpContext context, MirrorRole role) =>
+        Json(await role.CheckedViewAsync(context.RequestAborted));
 
-    /// <summary>A Kafka client has asked this secondary for a topic that is not there. The primary creates it, and it is mirrored here.</summary>
+    /// <summary>
+    /// A Kafka client has asked this secondary for a topic that is not there. The primary creates it, and it is mirrored here.
+    /// </summary>
     private static async Task<IResult> WantTopicAsync(HttpContext context, MirrorRole role, PeerClusters peers)
     {
         var (request, ct) = (await JsonBody.ReadAsync<WantedTopicRequest>(context.Request), context.RequestAborted);
-        var primary = role.Mirror?.Peer(role.Mirror.Source) ?? throw new ApiException(ApiErrorCode.Conflict, "this cluster is no secondary");
+        var primary = role.Mirror?.Peer(role.Mirror.Source)
+            ?? throw new ApiException(ApiErrorCode.Conflict, "this cluster is no secondary");
         try
         {
             var leader = await peers.MetadataLeaderAsync(primary, ct);
-            return Json(await peers.CallAsync<WantedTopicRequest>(primary, leader, "mirror/topics", request, PeerClusters.ShortTimeout, ct));
+            return Json(
+                await peers.CallAsync<WantedTopicRequest>(primary, leader, "mirror/topics", request, PeerClusters.ShortTimeout, ct));
         }
         catch (PeerException e)
         {
@@ -116,9 +122,11 @@ internal static class MirrorEndpoints
 
     private static void CheckPositions(IReadOnlyList<TopicPositions> topics)
     {
-        if (topics.Any(t => t is null || t.Partitions.Any(p => p is not { End.Lsn: >= 0 and < ExactNumbers.End } || p.End.Epochs.Contains(null))))
+        if (topics.Any(
+            t => t is null || t.Partitions.Any(p => p is not { End.Lsn: >= 0 and < ExactNumbers.End } || p.End.Epochs.Contains(null))))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "each topic needs partitions, and each partition an end with an LSN and epochs");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, "each topic needs partitions, and each partition an end with an LSN and epochs");
         }
     }
 }

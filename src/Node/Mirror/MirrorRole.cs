@@ -110,7 +110,9 @@ internal sealed class MirrorRole(
         return refusal;
     }
 
-    /// <summary>Null where clients may write to the channel at <paramref name="place"/>, whose log is in <paramref name="logEpoch"/>.</summary>
+    /// <summary>
+    /// Null where clients may write to the channel at <paramref name="place"/>, whose log is in <paramref name="logEpoch"/>.
+    /// </summary>
     public ApiError? CheckWrite(string channel, ChannelPlace place, long logEpoch) => place.Kind switch
     {
         ChannelKind.Mirrored => CheckWrite(place.State) ?? (logEpoch > place.Epoch ? MirrorAccess.Changing : null),
@@ -121,14 +123,17 @@ internal sealed class MirrorRole(
 
     /// <summary>Null where clients may write these commands to the metadata <paramref name="head"/>.</summary>
     public ApiError? CheckCommands(IReadOnlyList<MetadataCommand> commands, MetadataState head) =>
-        Mirror is { Topics: { } topics } && commands.Any(c => MirrorAccess.ChangesMirrored(c, head, topics)) ? CheckWrite(head.Mirror) : null;
+        Mirror is { Topics: { } topics } && commands.Any(c => MirrorAccess.ChangesMirrored(c, head, topics))
+            ? CheckWrite(head.Mirror)
+            : null;
 
     /// <summary>Null where consumer groups are coordinated here.</summary>
     public ApiError? CheckGroups() => Mirror is null ? null : CheckWrite(copy.State.Mirror);
 
     /// <summary>The error for clients of a retired partition.</summary>
     public static ApiError Retired(string channel) => new(
-        ApiErrorCode.NotFound, $"channel {channel} belongs to a retired topic: `baton salvage` reads it, and /metadata/topics names the new ones");
+        ApiErrorCode.NotFound,
+        $"channel {channel} belongs to a retired topic: `baton salvage` reads it, and /metadata/topics names the new ones");
 
     /// <summary>The secondaries have been asked whether one was promoted: see <see cref="PromotionWatch"/>.</summary>
     public void Checked(long version, string? promoted)
@@ -141,7 +146,9 @@ internal sealed class MirrorRole(
     public string? PromotedUnder(ReplicateStanding standing) =>
         standing.Superseded is null && _promoted is { } promoted && promoted.Version == standing.Version ? promoted.ClusterId : null;
 
-    /// <summary>The configuration, once it is of <paramref name="version"/> or later. An older one where that is not heard in time.</summary>
+    /// <summary>
+    /// The configuration, once it is of <paramref name="version"/> or later. An older one where that is not heard in time.
+    /// </summary>
     public async Task<ReplicateStanding> HeardAsync(long version, CancellationToken ct)
     {
         var began = time.GetTimestamp();
@@ -176,7 +183,11 @@ internal sealed class MirrorRole(
                       where id is not null && address is not null
                       select new MirrorBroker(peer.ClusterId, id.Value, address);
         return new MirrorRoleView(
-            ClusterId, state?.KafkaClusterId ?? ClusterId, state?.BrokerIdOf(ClusterId) ?? 1, promoted ?? mirror.Source ?? ClusterId, [.. brokers])
+            ClusterId,
+            state?.KafkaClusterId ?? ClusterId,
+            state?.BrokerIdOf(ClusterId) ?? 1,
+            promoted ?? mirror.Source ?? ClusterId,
+            [.. brokers])
         {
             Topics = mirror.Topics,
             IsSuperseded = promoted is not null,

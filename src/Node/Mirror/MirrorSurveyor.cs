@@ -136,7 +136,8 @@ internal sealed class MirrorSurveyor(
             using var response = await nodes.SendAsync(request, node, limit.Token);
             return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<NodeMirrorStatus>(BatonJson.Options, limit.Token);
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException
+            && !ct.IsCancellationRequested)
         {
             log.LogInformation("Node {NodeId} gave no mirror status, which the cluster's status says: {Reason}", node.NodeId, e.Message);
             return null;

@@ -124,17 +124,20 @@ internal sealed class PeerClusters(TimeProvider time) : IDisposable
     }
 
     private KnownNodes Of(MirrorPeer peer) =>
-        _known.AddOrUpdate(peer.ClusterId, _ => new KnownNodes(peer.Uri), (_, known) => known.Address == peer.Uri ? known : new KnownNodes(peer.Uri));
+        _known.AddOrUpdate(
+            peer.ClusterId, _ => new KnownNodes(peer.Uri), (_, known) => known.Address == peer.Uri ? known : new KnownNodes(peer.Uri));
 
     // Shared by all who wait for it, so no caller's token ends it.
     private async Task<IReadOnlyList<Uri>> NodesAsync(MirrorPeer peer)
     {
-        if (!Uri.TryCreate($"{ClusterAddress.Normal(peer.Uri)}/api/replication/route", UriKind.Absolute, out var address) || !address.IsHttp())
+        if (!Uri.TryCreate($"{ClusterAddress.Normal(peer.Uri)}/api/replication/route", UriKind.Absolute, out var address)
+            || !address.IsHttp())
         {
             throw new PeerException($"the uri of cluster {peer.ClusterId} is neither http nor https");
         }
 
-        var route = Parse<RouteView>(peer, await SendAsync(peer, address, isNode: false, null, ControlPlaneTimeout, CancellationToken.None));
+        var route =
+            Parse<RouteView>(peer, await SendAsync(peer, address, isNode: false, null, ControlPlaneTimeout, CancellationToken.None));
         return [.. route.Channels.Values.Concat(route.Others ?? []).Select(e => e.Endpoint).Distinct()];
     }
 

@@ -31,7 +31,8 @@ internal sealed class PromotionWatch(
             var changed = role.Changed;
             if (role.Standing is { Mirror: not { IsRedacted: true } } standing)
             {
-                var silent = (standing.Superseded is null ? standing.Mirror?.Secondaries : null)?.Where(s => !(fetches.SilenceOf(s.ClusterId) < Every));
+                var silent = (standing.Superseded is null ? standing.Mirror?.Secondaries : null)
+                    ?.Where(s => !(fetches.SilenceOf(s.ClusterId) < Every));
                 var said = await Task.WhenAll((silent ?? []).Select(s => PromotedAsync(s, stoppingToken)));
                 var promoted = said.FirstOrDefault(p => p is not null) ?? role.PromotedUnder(standing);
                 role.Checked(standing.Version, promoted);
@@ -43,7 +44,8 @@ internal sealed class PromotionWatch(
                 }
             }
 
-            await Waits.ForAnyAsync([changed], role.Mirror is { Secondaries.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan, time, stoppingToken);
+            await Waits.ForAnyAsync(
+                [changed], role.Mirror is { Secondaries.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan, time, stoppingToken);
         }
     }
 

@@ -16,7 +16,8 @@ namespace Baton.Node.Mirror;
 /// attached, and retired topics. Nothing is stored. Void tails are in the log, and for the rest the other cluster is asked.
 /// </summary>
 internal sealed class SalvageFinder(
-    ChannelTable channels, MetadataCopy copy, MirrorRole role, PeerClusters peers, TimeProvider time, ILogger<SalvageFinder> log) : IDisposable
+    ChannelTable channels, MetadataCopy copy, MirrorRole role, PeerClusters peers, TimeProvider time,
+    ILogger<SalvageFinder> log) : IDisposable
 {
     /// <summary>A count that takes longer goes on, and a later request finds it.</summary>
     private static readonly TimeSpan CountWait = TimeSpan.FromSeconds(3);
@@ -28,7 +29,8 @@ internal sealed class SalvageFinder(
     public async Task<NodeSalvage> FindAsync(CancellationToken ct)
     {
         var (standing, metadata) = (await role.HeardAsync(version: 0, ct), copy.State);
-        var other = standing.Mirror?.Peer(standing.Superseded?.By ?? standing.Mirror.Source) ?? standing.Mirror?.Peers.ElementAtOrDefault(0);
+        var other = standing.Mirror?.Peer(standing.Superseded?.By ?? standing.Mirror.Source)
+            ?? standing.Mirror?.Peers.ElementAtOrDefault(0);
         var partitions = channels.Held().Select(led => Describe(led, metadata, standing)).OfType<Partition>().ToList();
         var common = await CompareAsync(other, [.. partitions.Where(p => p.MayHaveTail)], ct);
         var found = await Task.WhenAll(partitions.Select(p => SalvageAsync(p, other?.ClusterId ?? "", TakenLsn(p), ct)));
@@ -59,7 +61,9 @@ internal sealed class SalvageFinder(
             : null;
     }
 
-    /// <summary>How far the other cluster has each partition, with one call to each of its nodes. What it does not say is left out.</summary>
+    /// <summary>
+    /// How far the other cluster has each partition, with one call to each of its nodes. What it does not say is left out.
+    /// </summary>
     private async Task<Dictionary<LedChannel, long>> CompareAsync(MirrorPeer? other, List<Partition> partitions, CancellationToken ct)
     {
         var common = new Dictionary<LedChannel, long>();
@@ -84,7 +88,8 @@ internal sealed class SalvageFinder(
         }
         catch (Exception e) when (e is PeerException or OperationCanceledException && !ct.IsCancellationRequested)
         {
-            log.LogWarning("Failed to compare partitions with cluster {Other}, so their salvage is unknown: {Reason}", other!.ClusterId, e.Message);
+            log.LogWarning(
+                "Failed to compare partitions with cluster {Other}, so their salvage is unknown: {Reason}", other!.ClusterId, e.Message);
         }
 
         return common;
@@ -109,7 +114,8 @@ internal sealed class SalvageFinder(
         {
             var counting = ranges.Select(r => known.GetOrAdd(r, range => new Lazy<Task<long>>(() => CountAsync(led, range))).Value);
             var counts = await Task.WhenAll(counting).WaitAsync(CountWait, time, ct);
-            SalvageRange[] counted = [.. ranges.Zip(counts, (r, count) => new SalvageRange(r.FirstLsn, r.LastLsn, count)).Where(r => r.Count > 0)];
+            SalvageRange[] counted =
+                [.. ranges.Zip(counts, (r, count) => new SalvageRange(r.FirstLsn, r.LastLsn, count)).Where(r => r.Count > 0)];
             return takenLsn is null ? unknown : unknown with { Salvage = new SalvageList(lastLsn, counts.Sum(), counted) };
         }
         catch (Exception e) when (e is TimeoutException or WalTrimmedException or WalFaultedException or WalDamagedException)
@@ -131,7 +137,8 @@ internal sealed class SalvageFinder(
                 count += record.Type switch
                 {
                     WalRecordType.Message or WalRecordType.KafkaBatch or WalRecordType.Broadcast => record.Positions,
-                    WalRecordType.TxnCommit => await led.AllRecordsAsync(Math.Max(record.TxnBeginLsn, led.FirstLsn), lsn, CancellationToken.None)
+                    WalRecordType.TxnCommit =>
+                        await led.AllRecordsAsync(Math.Max(record.TxnBeginLsn, led.FirstLsn), lsn, CancellationToken.None)
                         .CountAsync(e => e.Record.Type == WalRecordType.TxnBody && e.Record.TxnId == record.TxnId),
                     _ => 0,
                 };
