@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Functions.Hosting;
 
 namespace Baton.Functions.Tests.Requests;
@@ -64,6 +65,9 @@ public sealed partial class RequestBodyTests
         ["ReadMessage.broadcastId"] = "no broadcast; refused with a record that is of one",
         ["ReadMessage.commitLsn"] = "readers alone are told",
         ["ReadMessage.source"] = "written by the source itself",
+        ["MirrorFetchRequest.waitMs"] = "no wait",
+        ["MirrorMetadataRequest.waitMs"] = "no wait",
+        ["RetireTopic.mirrorVersion"] = "in any role",
         ["FetchRequest.channels"] = "refused: channels are asked for",
         ["FetchRequest.waitMs"] = "answered at once",
         ["FetchRequest.minBytes"] = "answered as soon as there is anything",
@@ -221,6 +225,8 @@ public sealed partial class RequestBodyTests
     private static JsonNode Value(Type type) =>
         type == typeof(string) ? "x"
         : type == typeof(bool) ? true
+        : type == typeof(Guid) ? Guid.Empty
+        : type == typeof(TopicFilter) ? "all"
         : type == typeof(Uri) ? "http://x"
         : type == typeof(DateTimeOffset) ? "2026-01-01T00:00:00Z"
         : type == typeof(byte[]) || type == typeof(ReadOnlyMemory<byte>) ? "AA=="

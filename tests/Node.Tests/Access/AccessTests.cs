@@ -68,7 +68,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     }
 
     [Fact]
-    public async Task The_replication_secret_opens_the_taking_of_replicated_records_and_nothing_else()
+    public async Task The_replication_secret_opens_replication_and_mirroring_and_nothing_else()
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
@@ -90,7 +90,13 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
             }
         }
 
-        Assert.Equal(["GET /health", "HEAD /health", "POST /channels/{channel}/replicate"], opened.Order(StringComparer.Ordinal));
+        string[] expected =
+        [
+            "GET /health", "GET /mirror/role", "GET /mirror/route", "GET /mirror/status", "HEAD /health",
+            "POST /channels/{channel}/replicate", "POST /mirror/compare", "POST /mirror/fetch", "POST /mirror/metadata",
+            "POST /mirror/topics",
+        ];
+        Assert.Equal(expected, opened.Order(StringComparer.Ordinal));
         var request = JsonSerializer.Serialize(new ReplicateRequest(Pair.Source, pair.SourceChannel, [Pair.Plain(1, 10, "x")]), BatonJson.Options);
         await TestNode.OkAsync<ReplicateResponse>(SendAsync(node, HttpMethod.Post, $"channels/{channel}/replicate", ReplicationSecret, request));
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, Pair.Plain(2, 20, "by the control secret")));

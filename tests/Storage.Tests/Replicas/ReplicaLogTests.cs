@@ -223,6 +223,30 @@ public sealed class ReplicaLogTests
     }
 
     [Fact]
+    public async Task A_gap_of_more_than_2_to_the_32_lsns_survives_reopening_and_is_truncated_whole()
+    {
+        const long gapLsn = 2 + (1L << 34);
+        var gap = new WalRecord
+        {
+            Type = WalRecordType.Gap,
+            TimeTick = 1_000,
+            Positions = gapLsn - 2,
+            Payload = Encoding.UTF8.GetBytes($"{gapLsn} "),
+        };
+        await using (var first = Open())
+        {
+            await first.AppendAsync(1, Batch(1, 2), default);
+            await first.AppendAsync(1, WalBatchCodec.Encode(3, [gap]), default);
+        }
+
+        await using var log = Open();
+
+        Assert.Equal([gapLsn], await ReadAsync(log, 1_000));
+        await log.TruncateAsync(1_000, default);
+        Assert.Equal(2, log.LastLsn);
+    }
+
+    [Fact]
     public async Task Behind_a_file_that_is_missing_everything_is_dropped()
     {
         await FillAsync(files: 4);

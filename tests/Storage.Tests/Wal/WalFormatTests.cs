@@ -121,11 +121,11 @@ public sealed class WalFormatTests
     public void A_header_of_another_version_is_named()
     {
         var other = (byte[])GoldenHeader.Clone();
-        other[8] = 3;
+        other[8] = 4;
 
         var failure = Assert.Throws<WalFormatException>(() => WalSegmentHeader.Decode(other));
 
-        Assert.Contains("format version 3", failure.Message, StringComparison.Ordinal);
+        Assert.Contains("format version 4", failure.Message, StringComparison.Ordinal);
         Assert.Equal(8, failure.Offset);
     }
 

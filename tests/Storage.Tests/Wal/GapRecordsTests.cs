@@ -1,0 +1,36 @@
+using Baton.Core.Mirror;
+using Baton.Core.Wal;
+using Baton.Storage.Wal;
+
+namespace Baton.Storage.Tests.Wal;
+
+/// <summary>Gaps in the storage: one that fits a batch's count field, and one that does not.</summary>
+public sealed class GapRecordsTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+{
+    [Theory]
+    [InlineData(1)]
+    [InlineData(8)]
+    public async Task A_log_with_a_gap_is_read_verified_and_opened_again_in_format_3(int epoch)
+    {
+        var (store, channel) = (await azurite.NewWalAsync(), WalTestExtensions.NewChannel());
+        var gapLsn = 1 + (epoch * LogGap.LsnsPerEpoch);
+        await using (var writer = await store.OpenAsync(channel, 1))
+        {
+            await writer.Append([Message(timeTick: 50)]).Durable;
+            await writer.Append([new LogGap(0, [new EpochStart(epoch, 0, gapLsn)]).ToRecord(1, gapLsn, 10), Message(timeTick: 11)]).Durable;
+        }
+
+        var replayed = new List<(long Lsn, string Text)>();
+        await using var next = await store.OpenAsync(channel, 2, replayed);
+        var manifest = (await store.ReadManifestAsync(channel, default))!;
+        var verifier = new WalVerifier(azurite.Open(), WalTestExtensions.Quick, TimeProvider.System);
+
+        Assert.Equal([1, gapLsn, gapLsn + 1], replayed.Select(r => r.Lsn));
+        Assert.Equal([gapLsn, gapLsn + 1], await store.ReadAsync(channel, 1_000, long.MaxValue, default).Select(e => e.Lsn).ToListAsync());
+        Assert.Equal([0, 3, 3], manifest.Segments.Select(s => (int)s.FormatVersion));
+        Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
+        Assert.Equal(gapLsn + 2, next.Append([Message(timeTick: 12)]).FirstLsn);
+    }
+
+    private static WalRecord Message(long timeTick) => new() { Type = WalRecordType.Message, TimeTick = timeTick };
+}
