@@ -7,7 +7,6 @@ using Baton.Edge.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Groups;
 using Baton.Node.Metadata;
-using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -23,7 +22,7 @@ internal sealed class MetadataMirror(
     PeerClusters peers,
     TopicInitializer initializer,
     GroupCoordinator groups,
-    WalStore store,
+    MirrorSurveyor surveyor,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
     ILogger<MetadataMirror> log) : BackgroundService
@@ -136,16 +135,7 @@ internal sealed class MetadataMirror(
         }
 
         var sync = new MetadataSync(own, news, role.ClusterId);
-        var empty = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var topic in sync.Namesakes)
-        {
-            if (await IsEmptyAsync(topic, ct))
-            {
-                empty.Add(topic.Name);
-            }
-        }
-
-        var commands = sync.Commands(primary, version, empty);
+        var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
         foreach (var batch in InBatches(commands))
         {
             await led.MirrorCommandsAsync(batch, version);
@@ -163,17 +153,12 @@ internal sealed class MetadataMirror(
         }
     }
 
-    private async Task<bool> IsEmptyAsync(TopicState topic, CancellationToken ct)
+    // Their leaders are asked, not the storage: a leader that has not heard the configuration yet could still append.
+    private async Task<HashSet<string>> EmptyAsync(List<TopicState> topics, long version, CancellationToken ct)
     {
-        for (var partition = 0; partition < topic.PartitionCount; partition++)
-        {
-            if (await store.ReadHistoryAsync(topic.ChannelOf(partition), ct) is { HeadLsn: > 0 })
-            {
-                return false;
-            }
-        }
-
-        return true;
+        var partitions = topics.Count == 0 ? [] : (await surveyor.OfClusterAsync(version, withPartitions: true, ct)).Partitions ?? [];
+        var empty = partitions.Where(p => p.NextOffset == 0).ToLookup(p => p.Topic, StringComparer.Ordinal);
+        return [.. topics.Where(t => empty[KafkaNames.Of(t.Name, t.Config)].Count() == t.PartitionCount).Select(t => t.Name)];
     }
 
     private async Task DropOldAsync(LedChannel led)

@@ -27,7 +27,7 @@ internal enum ChannelKind
     /// <summary>A partition of a retired topic.</summary>
     Retired,
 
-    /// <summary>It may be a partition that this node's metadata does not have yet.</summary>
+    /// <summary>It may be a partition, but this node's metadata or configuration is not up to date.</summary>
     Unknown,
 }
 
@@ -72,19 +72,18 @@ internal sealed class MirrorRole(
     /// <summary>What <paramref name="channel"/> is.</summary>
     public ChannelPlace PlaceOf(string channel)
     {
-        var (hasJoined, mirror) = (heard.HasJoined, Mirror);
-        if ((hasJoined && mirror is null) || !PartitionChannels.MayBePartition(channel)
+        var (hasJoined, mirror, state) = (heard.HasJoined, Mirror, copy.State);
+        if ((hasJoined && mirror is null && !IsBehind(state)) || !PartitionChannels.MayBePartition(channel)
             || cluster.Known?.Channels.GetValueOrDefault(channel) is { TopicId: null })
         {
             return new ChannelPlace(ChannelKind.Plain);
         }
 
-        var state = copy.State;
         if (mirror is not null && state.FindPartition(channel) is var (topic, partition))
         {
             return mirror.Topics!.Matches(topic)
                 ? new ChannelPlace(ChannelKind.Mirrored, state.Mirror, topic, partition)
-                : new ChannelPlace(ChannelKind.Excluded);
+                : new ChannelPlace(state.Mirror?.Topics.Matches(topic) == true ? ChannelKind.Unknown : ChannelKind.Excluded);
         }
 
         return new ChannelPlace(state.FindRetired(channel) is null ? ChannelKind.Unknown : ChannelKind.Retired);
@@ -125,10 +124,12 @@ internal sealed class MirrorRole(
     public ApiError? CheckCommands(IReadOnlyList<MetadataCommand> commands, MetadataState head) =>
         Mirror is { Topics: { } topics } && commands.Any(c => MirrorAccess.ChangesMirrored(c, head, topics))
             ? CheckWrite(head.Mirror)
-            : null;
+            : IsBehind(head) && commands.Any(c => MirrorAccess.ChangesMirrored(c, head, head.Mirror!.Topics))
+                ? MirrorAccess.Changing
+                : null;
 
     /// <summary>Null where consumer groups are coordinated here.</summary>
-    public ApiError? CheckGroups() => Mirror is null ? null : CheckWrite(copy.State.Mirror);
+    public ApiError? CheckGroups() => Mirror is null && !IsBehind(copy.State) ? null : CheckWrite(copy.State.Mirror);
 
     /// <summary>The error for clients of a retired partition.</summary>
     public static ApiError Retired(string channel) => new(
@@ -205,6 +206,9 @@ internal sealed class MirrorRole(
 
         return View();
     }
+
+    /// <summary>The metadata leader has heard of the first attach, and this node has not: the topics may be copies already.</summary>
+    private bool IsBehind(MetadataState state) => state.Mirror is not null && heard.Now?.Mirror is null;
 
     private sealed record Promoted(long Version, string ClusterId);
 }

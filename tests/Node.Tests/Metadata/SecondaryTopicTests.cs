@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Node.Tests.Harness;
 
@@ -34,6 +35,23 @@ public sealed class SecondaryTopicTests(NodeFixture fixture) : IClassFixture<Nod
 
         Task<HttpResponseMessage> DeleteRecordsAsync() =>
             leader.PostAsync("channels/orders-0/messages/delete", new DeleteMessagesRequest(DeleteMessagesRequest.All));
+    }
+
+    [Fact]
+    public async Task A_node_whose_metadata_is_a_copy_takes_no_write_before_it_has_heard_the_configuration()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
+        var node = scene.Leader;
+        await CatalogueScene.WriteAsync(node, new CreateTopic("orders", 1));
+        await node.AppendAsync("orders-0", "before");
+        var copied = new MirrorState(Guid.NewGuid(), "a", ["a", TestNode.ClusterId], TopicFilter.All) { Source = "a", Version = 1 };
+        await TestNode.OkAsync<MetadataCommandsResponse>(
+            node.PostAsync("metadata/commands", new MetadataCommandsRequest([new SetMirrorState(copied)]), node.Control));
+
+        var append = node.PostAsync("channels/orders-0/messages", new AppendRequest([new MessageBody([1])]));
+        await TestNode.ProblemAsync(append, ApiErrorCode.Unavailable);
+        await TestNode.ProblemAsync(CatalogueScene.SendAsync(node, new DeleteTopic("orders")), ApiErrorCode.Unavailable);
+        Assert.Equal(["before"], await node.TextsAsync("orders-0"));
     }
 
     private static ReplicateConfiguration Replicating(string source, string target) => new(

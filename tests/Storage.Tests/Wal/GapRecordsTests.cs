@@ -24,9 +24,14 @@ public sealed class GapRecordsTests(StorageFixture azurite) : IClassFixture<Stor
         await using var next = await store.OpenAsync(channel, 2, replayed);
         var manifest = (await store.ReadManifestAsync(channel, default))!;
         var verifier = new WalVerifier(azurite.Open(), WalTestExtensions.Quick, TimeProvider.System);
+        var read = new List<long>();
+        await foreach (var entry in store.ReadAsync(channel, 1_000, long.MaxValue, default))
+        {
+            read.Add(entry.Lsn);
+        }
 
         Assert.Equal([1, gapLsn, gapLsn + 1], replayed.Select(r => r.Lsn));
-        Assert.Equal([gapLsn, gapLsn + 1], await store.ReadAsync(channel, 1_000, long.MaxValue, default).Select(e => e.Lsn).ToListAsync());
+        Assert.Equal([gapLsn, gapLsn + 1], read);
         Assert.Equal([0, 3, 3], manifest.Segments.Select(s => (int)s.FormatVersion));
         Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
         Assert.Equal(gapLsn + 2, next.Append([Message(timeTick: 12)]).FirstLsn);
