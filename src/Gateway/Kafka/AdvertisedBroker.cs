@@ -3,7 +3,7 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka;
 
-/// <summary>The address of this cluster for Kafka clients. All its gateways name the same, so it does not matter which one responds.</summary>
+/// <summary>The address of this cluster for Kafka clients. All its gateways name the same, so any of them may respond.</summary>
 internal sealed class AdvertisedBroker(IOptions<KafkaSettings> settings)
 {
     /// <summary>Where clients come in; its port is known when it is open.</summary>

@@ -50,8 +50,7 @@ internal sealed class RequestAnswers(
         }
 
         var request = MessageCodec.ReadRequest(api, header.Version, body);
-        call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or CreateTopicsRequest or DeleteTopicsRequest
-            or CreatePartitionsRequest or DeleteRecordsRequest or AlterConfigsRequest or IncrementalAlterConfigsRequest;
+        call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest;
         var answer = await AnswerAsync(request, call);
         return answer is null ? [] : MessageCodec.WriteResponse(api, header.Version, header.CorrelationId, answer);
     }
@@ -76,17 +75,17 @@ internal sealed class RequestAnswers(
         DescribeConfigsRequest r => await configs.DescribeAsync(r, call.Aborted),
         AlterConfigsRequest r => await configs.ReplaceAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),
-        DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted), call.Client.HasWritten),
+        DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted)),
         _ => await groups.AnswerAsync(request, call),
     };
 
-    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view, bool hasWritten) => new(
+    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view) => new(
         0,
         KafkaError.None,
         null,
         request.EndpointType,
         view.Role.KafkaClusterId,
-        view.ControllerId(hasWritten),
+        view.Primary.NodeId,
         [.. view.All.Select(b => new DescribedBroker(b.NodeId, b.Host, b.Port))],
         request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 

@@ -7,8 +7,9 @@ namespace Baton.Gateway.Kafka.Mirror;
 /// The brokers that a Kafka client is shown. Each cluster is one broker, and clusters that mirror each other are one Kafka cluster, so a
 /// client that knows either finds the primary.
 /// <para>
-/// A secondary leads its partitions for a connection that only reads, and names the primary to one that has tried to write. It never
-/// coordinates groups. A superseded cluster names the primary for everything, since its logs may end with records that the primary lacks.
+/// A secondary leads its partitions for a connection that only reads, and names the primary to one that has written or joined a group.
+/// A superseded cluster names the primary to all, since its logs may end with records that the primary lacks. The primary coordinates
+/// all groups and is always the controller: admin clients do not retry a CreateTopics that a secondary has rejected.
 /// </para>
 /// </summary>
 /// <param name="Role">The cluster's role.</param>
@@ -21,11 +22,9 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self)
     /// <summary>All brokers.</summary>
     public IReadOnlyList<Broker> All => [Self, .. Role.Brokers.Select(Of)];
 
-    /// <summary>The broker that changes topics, for a connection that has written or has not.</summary>
-    public int ControllerId(bool hasWritten) => hasWritten || Role.IsSuperseded ? Primary.NodeId : Self.NodeId;
-
-    /// <summary>The broker that leads the partitions of <paramref name="topic"/>, likewise.</summary>
-    public int LeaderId(string topic, bool hasWritten) => Role.Topics?.Matches(topic) == true ? ControllerId(hasWritten) : Self.NodeId;
+    /// <summary>The broker that leads the partitions of <paramref name="topic"/>, for a connection that has written or has not.</summary>
+    public int LeaderId(string topic, bool hasWritten) =>
+        (hasWritten || Role.IsSuperseded) && Role.Topics?.Matches(topic) == true ? Primary.NodeId : Self.NodeId;
 
     private static Broker Of(MirrorBroker broker) => new(broker.BrokerId, broker.Address.Host, broker.Address.Port);
 }

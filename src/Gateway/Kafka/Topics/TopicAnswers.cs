@@ -29,7 +29,7 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Leade
             0,
             view.All,
             view.Role.KafkaClusterId,
-            view.ControllerId(hasWritten),
+            view.Primary.NodeId,
             [.. found.Select(t => t.LedBy(view.LeaderId(t.Name, hasWritten)) with { Operations = operations })],
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
     }
@@ -94,7 +94,8 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Leade
         public TopicMetadata LedBy(int broker)
         {
             int[] only = [broker];
-            var partitions = Enumerable.Range(0, Partitions).Select(i => new PartitionMetadata(KafkaError.None, i, broker, 0, only, only, []));
+            var partitions = Enumerable.Range(0, Partitions)
+                .Select(i => new PartitionMetadata(KafkaError.None, i, broker, 0, only, only, []));
             return new TopicMetadata(Error, Name, false, [.. partitions]);
         }
     }
