@@ -1729,6 +1729,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/WantedTopicRequest'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /mirror/commit:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorCommit
+      summary: Commits the offsets that a group's member has sent to a secondary.
+      tags: [replication]
+      security: [replicationSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RelayedCommit'}}}
+      responses:
+        '200':
+          description: The coordinator's response.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RelayedCommit'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /mirror/route:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -3341,6 +3357,11 @@ components:
         incarnation: {type: integer, format: int64, description: Raised at every join.}
         zone: {type: string, description: 'Its failure domain, if it has one.'}
         capacity: {type: integer, format: int32}
+    RelayedCommit:
+      type: object
+      required: [kafka]
+      properties:
+        kafka: {type: string, contentEncoding: base64, description: Kafka's OffsetCommit request or response.}
     RemoveNode:
       description: A node that is no member any more.
       type: object

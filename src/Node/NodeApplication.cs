@@ -244,6 +244,7 @@ internal static class NodeApplication
         services.AddSingleton<GroupCalls>();
         services.AddSingleton<GroupOffsets>();
         services.AddSingleton<GroupEndpoints.Calls>();
+        services.AddSingleton<CommitRelay>();
     }
 
     /// <summary>A client that says which node calls: who reads another's log sees it there. Each call has a limit of its own.</summary>

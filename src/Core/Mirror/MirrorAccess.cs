@@ -23,7 +23,8 @@ public static class MirrorAccess
 
         if (standing.Mirror is { Source: { } primary })
         {
-            return ToPrimary(primary, "is the primary");
+            // A former primary holds its clients until its successor has served it. Before that, the successor would send them back.
+            return state is { IsCopy: false } && state.BrokerIdOf(primary) is not null ? Changing : ToPrimary(primary, "is the primary");
         }
 
         if (standing.Mirror is { HandingOverTo: { } successor })

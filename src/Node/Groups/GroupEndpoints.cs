@@ -1,10 +1,12 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Access;
+using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
@@ -35,6 +37,40 @@ internal static class GroupEndpoints
         Map<DescribeGroupsRequest>(routes, "describe", (c, led, r, _) => Task.FromResult<object>(c.Groups.Describe(led, r)));
         Map<ListGroupsRequest>(routes, "list", (c, led, r, _) => Task.FromResult<object>(c.Groups.List(led, r)));
         Map<DeleteGroupsRequest>(routes, "delete", async (c, led, r, ct) => await c.Groups.DeleteAsync(led, r, ct));
+        routes.MapPost("/mirror/commit", CommitRelayedAsync).Takes(Caller.Replication);
+    }
+
+    /// <summary>The other end of <see cref="CommitRelay"/>. It passes nothing on.</summary>
+    private static async Task<IResult> CommitRelayedAsync(HttpContext context, GroupOffsets offsets, MirrorRole role, ChannelTable channels)
+    {
+        var request = Read<OffsetCommitRequest>((await JsonBody.ReadAsync<RelayedCommit>(context.Request)).Kafka);
+        if (role.CheckGroups() is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        if (role.Mirror is null || request.MemberId.Length == 0)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "only a primary takes a relayed commit, and only a group member's");
+        }
+
+        var response = await offsets.CommitAsync(channels.Led(MetadataChannel.Name), request, context.RequestAborted);
+        var body = MessageCodec.WriteBody(KafkaApi.Of<OffsetCommitRequest>(), response);
+        return Results.Json(new RelayedCommit(body.ToArray()), BatonJson.Options);
+    }
+
+    private static TRequest Read<TRequest>(ReadOnlyMemory<byte> body)
+    {
+        var api = KafkaApi.Of<TRequest>();
+        try
+        {
+            return MessageCodec.ReadBody<TRequest>(api, body);
+        }
+        catch (KafkaFormatException e)
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, $"the body is no {typeof(TRequest).Name} of version {api.Highest}: {e.Message}");
+        }
     }
 
     private static void Map<TRequest>(
@@ -51,7 +87,8 @@ internal static class GroupEndpoints
             || version >= FirstVersionThatComesAgain);
 
     /// <summary>What all these paths share: Kafka's body in, at the leader, Kafka's body out.</summary>
-    internal sealed class Calls(GroupCalls groups, GroupOffsets offsets, MetadataForwarder forwarder, MirrorRole role, Drain drain)
+    internal sealed class Calls(
+        GroupCalls groups, GroupOffsets offsets, MetadataForwarder forwarder, MirrorRole role, CommitRelay relay, Drain drain)
     {
         public GroupCalls Groups => groups;
 
@@ -61,25 +98,19 @@ internal static class GroupEndpoints
             HttpContext context, Func<LedChannel, TRequest, CancellationToken, Task<object>> answer)
         {
             var body = await RequestBody.ReadAsync(context.Request);
-            var api = KafkaApi.Of<TRequest>();
-            TRequest request;
-            try
-            {
-                request = MessageCodec.ReadBody<TRequest>(api, body);
-            }
-            catch (KafkaFormatException e)
-            {
-                throw new ApiException(
-                    ApiErrorCode.InvalidArgument, $"the body is no {typeof(TRequest).Name} of version {api.Highest}: {e.Message}");
-            }
-
+            var (api, request) = (KafkaApi.Of<TRequest>(), Read<TRequest>(body));
             return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(
                 ForwardedRequest.Of(context.Request, body),
                 async (led, _) => CheckRole(request) is { } refusal
-                    ? throw refusal.ToException()
+                    ? Results.Bytes(await RelayAsync(request, refusal, ct) ?? throw refusal.ToException())
                     : Results.Bytes(MessageCodec.WriteBody(api, await answer(led, request, ct)).ToArray()),
                 ct));
         }
+
+        private async Task<byte[]?> RelayAsync(object? request, ApiError refusal, CancellationToken ct) =>
+            request is OffsetCommitRequest { MemberId.Length: > 0 } commit && refusal.Primary is not null
+                ? await relay.SendAsync(MessageCodec.WriteBody(KafkaApi.Of<OffsetCommitRequest>(), commit).ToArray(), ct)
+                : null;
 
         // Members stay alive while writes are paused for a switchover, in case it is called off.
         private ApiError? CheckRole(object? request) => request switch
