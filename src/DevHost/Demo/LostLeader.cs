@@ -1,15 +1,17 @@
 using System.Globalization;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Mirror;
 
 namespace Baton.DevHost.Demo;
 
 /// <summary>The first chapters: a leader is killed under clients that repeat nothing, and its channel is given back to it by a planned move. The clients notice a pause and no error.</summary>
 internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, CancellationToken cancellationToken)
 {
+    private static readonly KafkaProducer Producer = new("orders", IsIdempotent: false, KeepsRetrying: false);
+
     private string Channel => a.Channels[0];
 
     /// <summary>Tells it.</summary>
@@ -18,7 +20,9 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
         narrator.Chapter("Clients write to a through its gateway, and the leader that they write to dies");
         await using var load = ClientLoad.Start(a, new ClientLoadOptions { Name = "demo", LongestPauseMs = 20 }, cancellationToken);
         await load.MoreAsync(20, TwoClusters.Patience, cancellationToken);
-        await using var kafka = await KafkaClients.StartAsync(a.Kafka, partitions: nodes, TwoClusters.Patience, cancellationToken);
+        var history = new KafkaHistory("demo.Orders", partitions: nodes);
+        await using var kafka = await KafkajsClients.StartAsync(history, [a], [Producer], cancellationToken);
+        await history.UntilAsync("the Kafka consumer has a message", e => e.Consumed.Count > 0, cancellationToken);
         var before = await ChannelAsync();
         narrator.Say(string.Create(CultureInfo.InvariantCulture, $"gateway {a.Gateway}: writers, transactions and readers on each channel, one request at a time each; none repeats a request"));
         narrator.Say($"{a.Kafka}, the same gateway: a producer and a consumer of kafkajs, as any Kafka application has them");
@@ -29,24 +33,27 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
         var findings = await load.FindingsAsync(cancellationToken);
         narrator.Observe("Errors that clients saw", 0, load.Recorder.Errors.Count);
         narrator.Observe($"Of {load.Recorder.Messages.Count} acknowledged writes and {load.Recorder.Transactions.Count} transactions lost, written twice or out of order", 0, findings.Count - load.Recorder.Errors.Count);
-        var seen = await kafka.FinishAsync(TwoClusters.Patience, cancellationToken);
-        narrator.Observe(
-            $"Errors that Kafka's clients saw, and of their {seen.Produced} messages lost, read twice or out of order",
-            0,
-            seen.Findings.Count);
-        narrator.Say(
-            string.Create(CultureInfo.InvariantCulture, $"the longest that the Kafka producer waited: {seen.LongestWaitMs:0} ms"));
-        foreach (var finding in findings.Take(5).Concat(seen.Findings.Take(5)))
-        {
-            narrator.Say(finding);
-        }
+        findings.Take(5).ToList().ForEach(narrator.Say);
+        await kafka.StopProducersAsync(cancellationToken);
+        await CheckKafkaAsync(history);
+    }
 
-        await ClusterClient.UntilAsync(
-            "the channels of the topic that Kafka's clients deleted are gone",
-            async () => (await a.Client.TopologyAsync(cancellationToken)).Channels.All(
-                c => MetadataChannel.Is(c.Name) || a.Channels.Contains(c.Name, StringComparer.Ordinal)),
-            TwoClusters.Patience,
-            cancellationToken);
+    // Within one cluster the clients do not even log a retry.
+    private async Task CheckKafkaAsync(KafkaHistory history)
+    {
+        await history.CaughtUpAsync(cancellationToken);
+        var (events, log) = (history.Events, await new TopicLog(a, history.Topic).ReadAsync(cancellationToken));
+        List<string> findings = [.. events.Logged.Select(e => e.Text), .. new KafkaCheck(events, [log], Salvage: []).Findings];
+        var inOrder = log.GroupBy(m => m.Partition).All(p => p.SequenceEqual(p.OrderBy(m => m.Number)));
+        findings.AddRange(inOrder ? [] : ["the log does not have the producer's order"]);
+        narrator.Observe(
+            $"Errors that Kafka's clients saw, and of their {events.Acknowledged.Count} messages lost, read twice or out of order",
+            0,
+            findings.Count);
+        var pause = KafkaHistory.LongestPause(events.Acknowledged, Producer.Name, TimeSpan.Zero);
+        narrator.Say(
+            string.Create(CultureInfo.InvariantCulture, $"the longest that the Kafka producer waited: {pause.TotalMilliseconds:0} ms"));
+        findings.Take(5).ToList().ForEach(narrator.Say);
     }
 
     private async Task KillAsync(ClientLoad load, ChannelView before)

@@ -8,12 +8,14 @@ using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Commands;
+using Baton.DevHost.Mirror;
 
 namespace Baton.DevHost.Demo;
 
 /// <summary>
-/// The story Baton exists for, with real processes: a leader lost under load, then a whole cluster: a primary and a secondary, a transaction whose commit never arrived and a broadcast that arrived on
-/// half of its channels, the primary killed, the secondary promoted, the old primary back. Nothing is claimed that was not read back over HTTP.
+/// The story Baton exists for, with real processes. A leader is lost under load, and then a whole cluster, with a transaction whose commit
+/// never arrived and a broadcast that arrived on half of its channels. The secondary is promoted, the old primary returns and becomes the
+/// primary again, and Kafka clients run through all of it. Nothing is claimed that was not read back over HTTP.
 /// </summary>
 internal sealed class PromotionDemo
 {
@@ -30,8 +32,12 @@ internal sealed class PromotionDemo
         ["Report"] = "what an operator must know is kept with the operation",
     };
 
-    /// <summary>Longer than by default: a machine may be so busy with eleven processes that a leader's start takes its time, and that is no failure.</summary>
-    private static readonly Dictionary<string, string> PatientGateway = new(StringComparer.Ordinal) { ["Gateway__HoldMs"] = "60000" };
+    /// <summary>Kafka clients log in. Requests are held longer than by default: a leader starts slowly on a busy machine.</summary>
+    private static readonly Dictionary<string, string> GatewaySettings = new(StringComparer.Ordinal)
+    {
+        ["Kafka__TakesAnyone"] = "false",
+        ["Gateway__HoldMs"] = "60000",
+    };
 
     /// <summary>
     /// Leaders change only where the demo changes them. A starved process must not count as a dead one (a killed node is still found at
@@ -59,8 +65,8 @@ internal sealed class PromotionDemo
         _b = b;
         _messages = messages;
         _cancellation = cancellationToken;
-        _entryA = a.Entry;
-        _entryB = b.Entry;
+        _entryA = Mirroring.EntryOf(a);
+        _entryB = Mirroring.EntryOf(b);
     }
 
     /// <summary>Runs it.</summary>
@@ -77,22 +83,24 @@ internal sealed class PromotionDemo
             narrator.Chapter("Two clusters on this machine");
             await using var machine = await LocalMachine.StartAsync(run, ClusterIds, keepData: true, cancellationToken);
             narrator.Say($"Azurite runs with an account for each cluster; data and logs in {run}");
+            var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
             var clusters = await Task.WhenAll(ClusterIds.Select(id => machine.StartClusterAsync(
                 id,
                 o => o with
                 {
                     Nodes = Nodes,
-                    Gateway = id == "a",
-                    KafkaPort = id == "a" ? 0 : null,
+                    Secrets = o.Secrets with { ClientSecret = clientSecret },
+                    KafkaPort = 0,
                     ReplicationFactor = Nodes,
-                    GatewaySettings = PatientGateway,
+                    GatewaySettings = GatewaySettings,
                     AppSettings = StableLeaders,
                     StartTimeout = Patience,
                 },
                 cancellationToken)));
             foreach (var cluster in clusters)
             {
-                narrator.Say($"cluster {cluster.ClusterId}: control plane {cluster.ControlPlane}, {Nodes} nodes{(cluster == clusters[0] ? ", a gateway" : "")}, channels {string.Join(" and ", cluster.Channels)}");
+                narrator.Say($"cluster {cluster.ClusterId}: control plane {cluster.ControlPlane}, {Nodes} nodes, a gateway, "
+                    + $"channels {string.Join(" and ", cluster.Channels)}");
             }
 
             await new PromotionDemo(narrator, clusters[0], clusters[1], messages, cancellationToken).TellAsync();
@@ -115,24 +123,29 @@ internal sealed class PromotionDemo
     {
         await new LostLeader(_narrator, _a, Nodes, _cancellation).TellAsync();
         await ReplicateFromAToBAsync();
+        await using var kafka = await KafkaApplication.StartAsync(_narrator, _a, _b, _cancellation);
         await WriteToAAsync();
+        await kafka.MirroredAsync();
         await RefuseOnPrimaryAsync();
         var (broadcast, underWay) = await WriteMoreToAAsync();
+        await kafka.WriteUnmirroredAsync();
         await KillAAsync();
         await DeliverUnderWayAsync(broadcast, underWay);
         await RefuseOnSecondaryAsync();
+        kafka.Promoting();
         await PromoteAsync();
+        await kafka.ProducerResumedAsync();
         await ReadBackAsync(broadcast, underWay.TransactionId);
-        await new ReturnOfThePrimary(_narrator, _a, _b, Nodes, _cancellation).TellAsync();
+        await new ReturnOfThePrimary(_narrator, _a, _b, kafka, _cancellation).TellAsync();
+        await kafka.FailBackAsync();
+        await kafka.CheckAsync();
     }
 
     private async Task ReplicateFromAToBAsync()
     {
-        _narrator.Chapter("Cluster a is made primary, b its secondary");
-        var configuration = new ReplicateConfiguration([_entryA, _entryB], new([new("a", "b")]));
-        foreach (var cluster in new[] { _b, _a })
+        _narrator.Chapter("Cluster a is made primary, and b its secondary, which mirrors all topics");
+        foreach (var (cluster, answer) in await Mirroring.AttachAsync(_a, _b, _cancellation))
         {
-            var answer = await TwoClusters.AppliedAsync(cluster, new(configuration, WaitMs: 60_000), _cancellation);
             _narrator.Say($"PUT /api/replicate-configuration to {cluster.ClusterId}: {answer.Outcome}, version {answer.Meta.Version}");
         }
 
@@ -286,7 +299,10 @@ internal sealed class PromotionDemo
             _narrator.Say($"   {last.Channel}: last record from a at {last.At:HH:mm:ss.fff}");
         }
 
-        _narrator.Say($"   what a acknowledged in its last {promotion.EstimatedLossWindowMs} ms may be missing; elapsed {promotion.ElapsedMs} ms");
+        var loss = promotion.EstimatedLossWindowMs is { } window
+            ? $"what a acknowledged in its last {window} ms may be missing"
+            : "b cannot tell how much is missing, since its nodes have not reached a after their restart";
+        _narrator.Say($"   {loss}; elapsed {promotion.ElapsedMs} ms");
         var again = await _b.Client.UpdateReplicateConfigurationAsync(new(new([_entryB with { Token = null }]), ForceUpdate: true), _cancellation);
         _narrator.Observe("The same request once more", UpdateOutcome.Unchanged, again.Body?.Outcome);
         var operation = await _b.Client.OperationEndedAsync(answer.Value.OperationId!, Patience, _cancellation);

@@ -5,11 +5,13 @@ using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Mirror;
 
 namespace Baton.DevHost.Demo;
 
 /// <summary>The last chapters: the old primary is started again, learns that it was superseded, lists what only it has, and becomes the secondary of the new one.</summary>
-internal sealed class ReturnOfThePrimary(Narrator narrator, LocalCluster a, LocalCluster b, int nodes, CancellationToken cancellationToken)
+internal sealed class ReturnOfThePrimary(
+    Narrator narrator, LocalCluster a, LocalCluster b, KafkaApplication kafka, CancellationToken cancellationToken)
 {
     private const string Written = "written after the promotion";
 
@@ -18,14 +20,15 @@ internal sealed class ReturnOfThePrimary(Narrator narrator, LocalCluster a, Loca
     {
         await ComeBackAsync();
         await SalvageAsync();
+        await kafka.SalvageAsync();
         await AttachAsync();
     }
 
     private async Task ComeBackAsync()
     {
         narrator.Chapter("a is back, and still believes that it is the primary");
-        await TwoClusters.StartAgainAsync(a, nodes, cancellationToken);
-        narrator.Say("control plane and nodes of a run again; its CDC goes on where it was, and every channel of b refuses it");
+        await Mirroring.RestartAsync(a, cancellationToken);
+        narrator.Say("control plane, nodes and gateway of a run again; its CDC goes on where it was, and every channel of b refuses it");
         await ClusterClient.UntilAsync(
             "a knows that it was superseded", async () => (await a.Client.ReplicateConfigurationAsync(cancellationToken)).Superseded is not null, TwoClusters.Patience, cancellationToken);
         var superseded = (await a.Client.ReplicateConfigurationAsync(cancellationToken)).Superseded;
@@ -47,8 +50,8 @@ internal sealed class ReturnOfThePrimary(Narrator narrator, LocalCluster a, Loca
         SalvageView? salvage = null;
         await ClusterClient.UntilAsync(
             "a's channels have been looked through",
-            async () => (salvage = await a.Client.SalvageAsync(cancellationToken)).Channels.Count == a.Channels.Count
-                && salvage.Channels.All(c => c.Salvage is not null)
+            async () => (salvage = await a.Client.SalvageAsync(cancellationToken)).Channels.All(c => c.Salvage is not null)
+                && salvage.Channels.Count(c => c.Topic is null) == a.Channels.Count
                 && Count(salvage, 0) >= 2,
             TwoClusters.Patience,
             cancellationToken);
@@ -65,10 +68,8 @@ internal sealed class ReturnOfThePrimary(Narrator narrator, LocalCluster a, Loca
     private async Task AttachAsync()
     {
         narrator.Chapter("a is attached again, as the secondary of b");
-        var configuration = new ReplicateConfiguration([b.Entry, a.Entry], new([new("b", "a")]));
-        foreach (var cluster in new[] { a, b })
+        foreach (var (cluster, answer) in await Mirroring.AttachAsync(b, a, cancellationToken))
         {
-            var answer = await TwoClusters.AppliedAsync(cluster, new(configuration, WaitMs: 60_000), cancellationToken);
             narrator.Say($"PUT /api/replicate-configuration to {cluster.ClusterId}: {answer.Outcome}, version {answer.Meta.Version}");
         }
 
