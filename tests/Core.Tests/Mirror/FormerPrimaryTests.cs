@@ -1,0 +1,29 @@
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+
+namespace Baton.Core.Tests.Mirror;
+
+/// <summary>When cluster a, configured as the secondary of b, begins to send its clients there.</summary>
+public sealed class FormerPrimaryTests
+{
+    private static readonly MirrorState AsPrimary = new(Guid.Empty, "a", ["a", "b"], TopicFilter.All);
+
+    private static readonly ReplicateStanding Secondary = new(2, Replicates: true)
+    {
+        Mirror = new MirrorStanding(TopicFilter.All, Source: "b", []),
+    };
+
+    [Fact]
+    public void A_former_primary_holds_clients_until_it_has_copied_metadata_from_its_successor()
+    {
+        Assert.Equal(MirrorAccess.Changing, MirrorAccess.CheckWrite(Secondary, AsPrimary));
+        Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, AsPrimary with { Source = "b" })?.Primary);
+    }
+
+    [Fact]
+    public void A_new_secondary_names_its_primary_at_once()
+    {
+        Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, null)?.Primary);
+        Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, AsPrimary with { Slots = ["a"] })?.Primary);
+    }
+}
