@@ -31,6 +31,8 @@ public sealed partial record MetadataState
 
     private MetadataState WithRetired(long lsn, DateTimeOffset at, TopicState t) => Removed(lsn, t.Name) with
     {
-        Retired = Retired.Add(t.TopicId, new RetiredTopic(t.Name, t.TopicId, t.Origin, t.CreatedAt, t.Generation, t.PartitionCount, at)),
+        Retired = Retired.Add(
+            t.TopicId,
+            new(t.Name, t.TopicId, t.Origin, t.CreatedAt, t.Generation, t.PartitionCount, at, KafkaNames.Of(t.Name, t.Config))),
     };
 }

@@ -44,7 +44,7 @@ public sealed record TopicState(
 /// <param name="CreatedAt">When; a cluster that is deployed anew under its old id gives out the same topic ids again.</param>
 public sealed record TopicOrigin(string ClusterId, long TopicId, DateTimeOffset CreatedAt);
 
-/// <summary>A topic that a secondary has set aside because the primary does not have it so. Its channels stay, to be salvaged.</summary>
+/// <summary>A topic that a secondary has set aside because it differs from the primary's. Its channels stay, to be salvaged.</summary>
 /// <param name="Name">The name that it had.</param>
 /// <param name="TopicId">Its id.</param>
 /// <param name="Origin">Its identity, if it was a mirrored copy.</param>
@@ -52,8 +52,16 @@ public sealed record TopicOrigin(string ClusterId, long TopicId, DateTimeOffset 
 /// <param name="Generation">Its generation, which names its channels.</param>
 /// <param name="Partitions">How many partitions it had.</param>
 /// <param name="RetiredAt">When it was set aside.</param>
+/// <param name="KafkaName">What Kafka clients called it.</param>
 public sealed record RetiredTopic(
-    string Name, long TopicId, TopicOrigin? Origin, DateTimeOffset CreatedAt, long Generation, int Partitions, DateTimeOffset RetiredAt);
+    string Name,
+    long TopicId,
+    TopicOrigin? Origin,
+    DateTimeOffset CreatedAt,
+    long Generation,
+    int Partitions,
+    DateTimeOffset RetiredAt,
+    string KafkaName);
 
 /// <summary>A partition that has a place.</summary>
 /// <param name="Channel">Its channel.</param>

@@ -19,7 +19,9 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
 {
     private readonly Dictionary<string, PortableTopic> _topics = primary.Topics.ToDictionary(t => t.Name, StringComparer.Ordinal);
 
-    /// <summary>Topics of the secondary that another topic of the same name replaces. One that has no record yet can become the copy.</summary>
+    /// <summary>
+    /// Topics of the secondary that another topic of the same name replaces. One that has no record yet can become the copy.
+    /// </summary>
     public IEnumerable<TopicState> Namesakes => Candidates.Where(t => !WasFollowing(t)
         && _topics.TryGetValue(t.Name, out var theirs) && theirs.Origin != t.OriginIn(clusterId) && t.PartitionCount <= theirs.Partitions);
 
@@ -63,7 +65,8 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
 
     // A topic cannot lose partitions, so one that grew only on the old primary is replaced too.
     private bool CanContinue(TopicState topic) =>
-        _topics.TryGetValue(topic.Name, out var theirs) && theirs.Origin == topic.OriginIn(clusterId) && topic.PartitionCount <= theirs.Partitions;
+        _topics.TryGetValue(topic.Name, out var theirs) && theirs.Origin == topic.OriginIn(clusterId)
+            && topic.PartitionCount <= theirs.Partitions;
 
     // Within one epoch a copy has nothing of its own: what the primary lacks was deleted there. A cluster that was primary itself may have
     // more than its source, which can still be in that epoch if it has not heard of its own promotion yet.

@@ -52,12 +52,19 @@ internal sealed class SalvageFinder(
         if (metadata.FindRetired(led.Name) is var (retired, number))
         {
             var origin = retired.Origin ?? new TopicOrigin(role.ClusterId, retired.TopicId, retired.CreatedAt);
-            return new Partition(led, retired.Name, origin, number, IsRetired: true, MayHaveTail: true);
+            return new Partition(led, retired.Name, retired.KafkaName, origin, number, IsRetired: true, MayHaveTail: true);
         }
 
         var mayHaveTail = standing.Superseded is not null || (standing.Mirror?.Source is { } primary && !led.Copy.Follows(primary));
         return role.PlaceOf(led.Name) is { Topic: { } topic } place
-            ? new Partition(led, topic.Name, topic.OriginIn(role.ClusterId), place.Partition, IsRetired: false, mayHaveTail)
+            ? new Partition(
+                led,
+                topic.Name,
+                KafkaNames.Of(topic.Name, topic.Config),
+                topic.OriginIn(role.ClusterId),
+                place.Partition,
+                IsRetired: false,
+                mayHaveTail)
             : null;
     }
 
@@ -103,7 +110,7 @@ internal sealed class SalvageFinder(
         var voids = led.Voids.Select(v => new LsnRange(Math.Max(v.FirstLsn, firstLsn), Math.Min(v.LastLsn, tail.FirstLsn - 1)));
         LsnRange[] ranges = [.. voids.Append(tail).Where(r => r.FirstLsn <= r.LastLsn)];
         takenLsn = takenLsn is not null && ranges is [.., var latest] ? latest.FirstLsn - 1 : takenLsn;
-        var unknown = new ChannelSalvage(led.Name, other, takenLsn, null) { Topic = partition.Topic };
+        var unknown = new ChannelSalvage(led.Name, other, takenLsn, null) { Topic = partition.KafkaName };
         var known = _counts.GetOrCreateValue(led);
         foreach (var (outdated, _) in known.Where(c => !ranges.Contains(c.Key) || c.Value.Value.IsFaulted))
         {
@@ -152,5 +159,6 @@ internal sealed class SalvageFinder(
         }
     }
 
-    private sealed record Partition(LedChannel Led, string Topic, TopicOrigin Origin, int Number, bool IsRetired, bool MayHaveTail);
+    private sealed record Partition(
+        LedChannel Led, string Topic, string KafkaName, TopicOrigin Origin, int Number, bool IsRetired, bool MayHaveTail);
 }
