@@ -12,7 +12,7 @@ namespace Baton.Bench.Idle;
 internal static class IdleBench
 {
     private const double BudgetUsd = 10;
-    private const string StorageLogVariable = "BATON_STORAGE_LOG";
+    public const string StorageLogVariable = "BATON_STORAGE_LOG";
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(90);
 
     public static Command Command()

@@ -21,7 +21,7 @@ internal enum StorageKind
 internal sealed record StorageUse(string What, StorageKind Kind, bool OfHub, int ByNodes, int ByApp)
 {
     /// <summary>As in <c>src/Functions/host.json</c>.</summary>
-    private const string Hub = "BatonOperations";
+    public const string Hub = "BatonOperations";
 
     /// <summary>What is sent like a write, and has the price of a read.</summary>
     private static readonly string[] Others = ["comp=lease", "comp=metadata", "comp=properties"];

@@ -20,36 +20,44 @@ internal static class PromotionBench
     {
         var rounds = WholeNumber.Option("--rounds", "Promotions", 1, 1_000, () => 20);
         var channels = WholeNumber.Option("--channels", "Channels of the cluster", 1, 256, () => 2);
-        const string about = "Forced promotions beside orchestrations of one empty activity. Fails when a budget is missed.";
-        var command = new Command("promotion", about) { rounds, channels };
-        command.SetAction((parsed, cancellationToken) => RunAsync(parsed.GetValue(rounds), parsed.GetValue(channels), cancellationToken));
+        var partitions = WholeNumber.Option("--partitions", "Mirrored partitions whose calls are counted", 20, 1_011, () => 1_000);
+        const string about = "Forced promotions: times beside empty orchestrations, calls with many partitions, and mirroring throughput. "
+            + "Fails when a budget is missed.";
+        var command = new Command("promotion", about) { rounds, channels, partitions };
+        command.SetAction(async (parsed, cancellationToken) =>
+        {
+            var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
+            try
+            {
+                var missed = await TimeAsync(folder, parsed.GetValue(rounds), parsed.GetValue(channels), cancellationToken)
+                    | await MirrorScale.RunAsync(folder, parsed.GetValue(partitions), cancellationToken);
+                var date = DateTimeOffset.UtcNow.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
+                Console.WriteLine($"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Azurite in memory, {date}");
+                return missed ? 1 : 0;
+            }
+            finally
+            {
+                Directory.Delete(folder, recursive: true);
+            }
+        });
         return command;
     }
 
-    private static async Task<int> RunAsync(int rounds, int channels, CancellationToken cancellationToken)
+    private static async Task<bool> TimeAsync(string folder, int rounds, int channels, CancellationToken cancellationToken)
     {
-        var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
-        try
-        {
-            await using var machine = await LocalMachine.StartAsync(folder, ["b"], keepData: false, cancellationToken);
-            var b = await machine.StartClusterAsync("b", o => o with { Gateway = false, Channels = channels }, cancellationToken);
-            await using var orchestrations = await EmptyOrchestrations.StartAsync(cancellationToken);
-            var times = new Times();
+        await using var machine = await LocalMachine.StartAsync(Path.Combine(folder, "times"), ["b"], keepData: false, cancellationToken);
+        var b = await machine.StartClusterAsync("b", o => o with { Gateway = false, Channels = channels }, cancellationToken);
+        await using var orchestrations = await EmptyOrchestrations.StartAsync(cancellationToken);
+        var times = new Times();
 
-            // The first rounds warm the processes up and do not count.
-            for (var round = -2; round < rounds; round++)
-            {
-                await RoundAsync(b, orchestrations, round < 0 ? new Times() : times, cancellationToken);
-            }
-
-            var missed = times.Print(channels);
-            Console.WriteLine($"{rounds} promotions of {channels} channels, {Environment.ProcessorCount} cores, .NET {Environment.Version}, Azurite in memory, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
-            return missed ? 1 : 0;
-        }
-        finally
+        // The first rounds warm the processes up and do not count.
+        for (var round = -2; round < rounds; round++)
         {
-            Directory.Delete(folder, recursive: true);
+            await RoundAsync(b, orchestrations, round < 0 ? new Times() : times, cancellationToken);
         }
+
+        Console.WriteLine($"{rounds} promotions of {channels} channels without a topic:");
+        return times.Print(channels);
     }
 
     private static async Task RoundAsync(

@@ -7,7 +7,7 @@ using Baton.DevHost.Clusters;
 namespace Baton.DevHost.Mirror;
 
 /// <summary>What an operator does with two clusters that mirror all topics: the requests that <c>baton</c> sends.</summary>
-internal static class Mirroring
+public static class Mirroring
 {
     private const int WaitMs = 60_000;
 
