@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Mirror;

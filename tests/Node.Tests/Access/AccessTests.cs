@@ -93,8 +93,8 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         string[] expected =
         [
             "GET /health", "GET /mirror/role", "GET /mirror/route", "GET /mirror/status", "HEAD /health",
-            "POST /channels/{channel}/replicate", "POST /mirror/compare", "POST /mirror/fetch", "POST /mirror/metadata",
-            "POST /mirror/topics",
+            "POST /channels/{channel}/replicate", "POST /mirror/commit", "POST /mirror/compare", "POST /mirror/fetch",
+            "POST /mirror/metadata", "POST /mirror/topics",
         ];
         Assert.Equal(expected, opened.Order(StringComparer.Ordinal));
         var request = JsonSerializer.Serialize(new ReplicateRequest(Pair.Source, pair.SourceChannel, [Pair.Plain(1, 10, "x")]), BatonJson.Options);
