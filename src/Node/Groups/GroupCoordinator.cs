@@ -16,6 +16,12 @@ namespace Baton.Node.Groups;
 internal sealed class GroupCoordinator(
     MetadataWriter writer, MetadataCopy copy, MirrorRole role, IOptions<MetadataSettings> settings, TimeProvider time)
 {
+    /// <summary>
+    /// After a forced promotion many mirrored members are gone, or rejoin under a new id, and would hold their partitions for a whole
+    /// session. Those that live send a heartbeat every 3 s by default.
+    /// </summary>
+    private static readonly TimeSpan SessionAfterPromotion = TimeSpan.FromSeconds(10);
+
     private readonly Lock _gate = new();
     private Leadership? _present;
 
@@ -44,7 +50,7 @@ internal sealed class GroupCoordinator(
         present.MakeRoom();
         var limits = new GroupLimits(TimeSpan.FromMilliseconds(settings.Value.GroupDelayMs));
         var session = present.Sessions.GetOrAdd(groupId, _ => new GroupSession(
-            GroupCoordination.Restore(name, limits, kept, time.GetElapsedTime(0)),
+            GroupCoordination.Restore(name, limits, kept, time.GetElapsedTime(0), present.FirstSession),
             time,
             membership =>
                 writer.WriteAsync(led, [new SetGroupMembership(groupId, name, membership)], producer: null, CancellationToken.None)));
@@ -67,6 +73,9 @@ internal sealed class GroupCoordinator(
             _present = null;
         }
     }
+
+    /// <summary>The cluster is about to become primary without a switchover, under this leadership.</summary>
+    public void Promoting(LedChannel led) => Of(led).FirstSession = SessionAfterPromotion;
 
     private Leadership Of(LedChannel led)
     {
@@ -92,6 +101,8 @@ internal sealed class GroupCoordinator(
     private sealed record Leadership(LedChannel Led)
     {
         public ConcurrentDictionary<string, GroupSession> Sessions { get; } = new(StringComparer.Ordinal);
+
+        public TimeSpan? FirstSession { get; set; }
 
         /// <summary>Where there are as many sessions as may be, those go that the catalogue can bring back.</summary>
         public void MakeRoom()

@@ -80,6 +80,11 @@ internal sealed class MetadataMirror(
         var state = (await led.MetadataHeadAsync()).Mirror;
         if (MirrorState.Leading(state, standing.Mirror!, role.ClusterId, Guid.NewGuid()) is { } next && next != state)
         {
+            if (next.Epoch > state?.Epoch)
+            {
+                groups.Promoting(led);
+            }
+
             await led.MirrorCommandsAsync([new SetMirrorState(next)], standing.Version);
             log.LogInformation("This cluster writes the mirrored topics ({Topics}) in epoch {Epoch}", next.Topics, next.Epoch);
         }

@@ -76,8 +76,8 @@ internal sealed class Consumers(TimeSpan firstDelay = default)
     public GroupError Beat(string id, string? instance = null) => Group.Heartbeat(id, instance, Group.Generation, Now);
 
     /// <summary>Another coordinator goes on with what the catalogue has.</summary>
-    public void MoveTo(GroupMembership? kept) =>
-        Group = GroupCoordination.Restore("g", new GroupLimits(TimeSpan.Zero, MaxMembers: 5), kept, Now);
+    public void MoveTo(GroupMembership? kept, TimeSpan? firstSession = null) =>
+        Group = GroupCoordination.Restore("g", new GroupLimits(TimeSpan.Zero, MaxMembers: 5), kept, Now, firstSession);
 
     /// <summary>A group of two that has shared.</summary>
     public GroupMembership Two()

@@ -33,6 +33,18 @@ public sealed class GroupCoordinationTests
     }
 
     [Fact]
+    public void A_short_first_session_drops_only_the_members_that_send_no_heartbeat_in_it()
+    {
+        _all.MoveTo(_all.Two(), firstSession: TimeSpan.FromSeconds(2));
+
+        _all.Pass(1);
+        Assert.Equal(GroupError.None, _all.Beat("m1"));
+        _all.Pass(4);
+
+        Assert.Equal((GroupError.RebalanceInProgress, GroupError.UnknownMember), (_all.Beat("m1"), _all.Beat("m2")));
+    }
+
+    [Fact]
     public void A_client_that_bears_it_comes_back_with_the_id_that_it_is_given()
     {
         var given = _all.Join(Says(knows: true))!;
