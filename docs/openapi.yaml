@@ -4032,6 +4032,9 @@ components:
       required: [name]
       properties:
         name: {type: string}
+        partitions: {type: integer, format: int32}
+        replicationFactor: {type: integer, format: int32}
+        config: {type: object, additionalProperties: {type: string}}
     WatchRules:
       description: 'What a node goes by that looks at the others: settings of the control plane.'
       type: object

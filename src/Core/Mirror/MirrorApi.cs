@@ -64,9 +64,13 @@ public enum MirrorOutcome
 /// <param name="WaitMs">How long to wait while there is nothing new.</param>
 public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics, long SinceLsn, int WaitMs = 0) : IRequestBody;
 
-/// <summary>Has the primary create a topic that a Kafka client has asked a secondary for, with the primary's defaults.</summary>
+/// <summary>Has the primary create a topic that a Kafka client has asked a secondary for.</summary>
 /// <param name="Name">What Kafka clients call it.</param>
-public sealed record WantedTopicRequest(string Name) : IRequestBody;
+/// <param name="Partitions">Null for the primary's default.</param>
+/// <param name="ReplicationFactor">Null for the primary's default.</param>
+/// <param name="Config">Its settings.</param>
+public sealed record WantedTopicRequest(
+    string Name, int? Partitions = null, int? ReplicationFactor = null, IReadOnlyDictionary<string, string>? Config = null) : IRequestBody;
 
 /// <summary><c>GET /mirror/salvage</c>: what only this cluster has of the partitions that one node leads.</summary>
 /// <param name="Checked">The channels that the node has looked at.</param>

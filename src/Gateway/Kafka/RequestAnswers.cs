@@ -75,17 +75,17 @@ internal sealed class RequestAnswers(
         DescribeConfigsRequest r => await configs.DescribeAsync(r, call.Aborted),
         AlterConfigsRequest r => await configs.ReplaceAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),
-        DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted)),
+        DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted), call.Client.HasWritten),
         _ => await groups.AnswerAsync(request, call),
     };
 
-    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view) => new(
+    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view, bool hasWritten) => new(
         0,
         KafkaError.None,
         null,
         request.EndpointType,
         view.Role.KafkaClusterId,
-        view.Primary.NodeId,
+        view.ControllerId(hasWritten),
         [.. view.All.Select(b => new DescribedBroker(b.NodeId, b.Host, b.Port))],
         request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -72,7 +73,7 @@ internal sealed class MetadataHandler(
         int LeaderOf(string channel) => route.Channels.TryGetValue(channel, out var entry) ? nodes.IndexOf(entry.Endpoint) : -1;
     }
 
-    /// <summary>Creates a topic with the cluster's defaults, unless it is there.</summary>
+    /// <summary>Creates a topic, unless it is there.</summary>
     /// <exception cref="ApiException">It is not one that is mirrored, or cannot be created.</exception>
     public async Task CreateAsync(WantedTopicRequest request, CancellationToken ct)
     {
@@ -82,12 +83,16 @@ internal sealed class MetadataHandler(
         }
 
         var name = KafkaNames.TopicOf(request.Name);
-        var config = name == request.Name
-            ? null
-            : new Dictionary<string, string>(StringComparer.Ordinal) { [KafkaNames.Setting] = request.Name };
+        var config = new Dictionary<string, string>(request.Config ?? ImmutableDictionary<string, string>.Empty, StringComparer.Ordinal);
+        if (name != request.Name)
+        {
+            config[KafkaNames.Setting] = request.Name;
+        }
+
         if (!copy.State.Topics.ContainsKey(name))
         {
-            await writer.WriteAsync(channels.Led(MetadataChannel.Name), [new CreateTopic(name, Config: config)], producer: null, ct);
+            var create = new CreateTopic(name, request.Partitions, request.ReplicationFactor, config.Count > 0 ? config : null);
+            await writer.WriteAsync(channels.Led(MetadataChannel.Name), [create], producer: null, ct);
         }
     }
 }

@@ -1,11 +1,13 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Edge.Queries;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Kafka;
 using Baton.Node.Leadership;
+using Baton.Node.Metadata;
 
 namespace Baton.Node.Mirror;
 
@@ -95,7 +97,7 @@ internal static class MirrorEndpoints
     /// <summary>
     /// A Kafka client has asked this secondary for a topic that is not there. The primary creates it, and it is mirrored here.
     /// </summary>
-    private static async Task<IResult> WantTopicAsync(HttpContext context, MirrorRole role, PeerClusters peers)
+    private static async Task<IResult> WantTopicAsync(HttpContext context, MirrorRole role, PeerClusters peers, MetadataCopy copy)
     {
         var (request, ct) = (await JsonBody.ReadAsync<WantedTopicRequest>(context.Request), context.RequestAborted);
         var primary = role.Mirror?.Peer(role.Mirror.Source)
@@ -103,8 +105,11 @@ internal static class MirrorEndpoints
         try
         {
             var leader = await peers.MetadataLeaderAsync(primary, ct);
-            return Json(
-                await peers.CallAsync<WantedTopicRequest>(primary, leader, "mirror/topics", request, PeerClusters.ShortTimeout, ct));
+            await peers.CallAsync<WantedTopicRequest>(primary, leader, "mirror/topics", request, PeerClusters.LongTimeout, ct);
+
+            // The client asks here for the topic's metadata next. If the topic is late, it retries.
+            await copy.WaitAsync(s => s.Topics.ContainsKey(KafkaNames.TopicOf(request.Name)), TimeSpan.FromSeconds(1), ct);
+            return Json(request);
         }
         catch (PeerException e)
         {

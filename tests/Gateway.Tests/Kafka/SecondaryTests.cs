@@ -22,6 +22,7 @@ public sealed class SecondaryTests : IAsyncLifetime
 
     private KafkaScene _scene = null!;
     private RawClient _client = null!;
+    private int _forwarded;
     private MirrorRoleView _role = new("b", "kafka-id", SelfId, "a", [new("a", PrimaryId, new KafkaAddress("127.0.0.1", 1))])
     {
         Topics = TopicFilter.All,
@@ -42,12 +43,12 @@ public sealed class SecondaryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_reader_is_served_here_and_the_primary_is_controller_and_coordinator_from_the_first_request()
+    public async Task A_reader_and_an_admin_client_are_served_here_and_the_primary_is_coordinator_from_the_first_request()
     {
         var metadata = await MetadataAsync(_client);
         var found = await _client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new("", 0, ["g"]));
 
-        Assert.Equal(("kafka-id", PrimaryId), (metadata.ClusterId, metadata.ControllerId));
+        Assert.Equal(("kafka-id", SelfId), (metadata.ClusterId, metadata.ControllerId));
         Assert.Equal([PrimaryId, SelfId], metadata.Brokers.Select(b => b.NodeId).Order());
         Assert.Equal(PrimaryId, found.Coordinators.Single().NodeId);
         Assert.Equal((SelfId, KafkaError.None), (await LeaderAsync(_client), await FetchAsync()));
@@ -79,11 +80,12 @@ public sealed class SecondaryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_change_of_topics_gets_NOT_CONTROLLER()
+    public async Task A_new_topic_is_created_at_the_primary_and_a_deletion_gets_NOT_CONTROLLER()
     {
         var deleted = await _client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new([new(Topic, Guid.Empty)], [], 0));
 
-        Assert.Equal((KafkaError.NotController, KafkaError.NotController), (await CreateAsync("other"), deleted.Topics[0].Error));
+        Assert.Equal((KafkaError.None, KafkaError.NotController), (await CreateAsync("other"), deleted.Topics[0].Error));
+        Assert.Equal(1, _forwarded);
     }
 
     [Fact]
@@ -129,6 +131,10 @@ public sealed class SecondaryTests : IAsyncLifetime
         {
             case ["metadata", "role"]:
                 await context.Response.WriteAsJsonAsync(_role, BatonJson.Options);
+                return true;
+            case ["metadata", "wanted-topics"]:
+                _forwarded++;
+                await context.Response.WriteAsJsonAsync(new WantedTopicRequest("other"), BatonJson.Options);
                 return true;
             case ["metadata", "commands"] or ["groups", _] or ["channels", _, "messages"]:
                 var error = MirrorAccess.ToPrimary("a", "is the primary");

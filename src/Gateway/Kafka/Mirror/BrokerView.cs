@@ -9,7 +9,7 @@ namespace Baton.Gateway.Kafka.Mirror;
 /// <para>
 /// A secondary leads its partitions for a connection that only reads, and names the primary to one that has written or joined a group.
 /// A superseded cluster names the primary to all, since its logs may end with records that the primary lacks. The primary coordinates
-/// all groups and is always the controller: admin clients do not retry a CreateTopics that a secondary has rejected.
+/// all groups. The controller is chosen like a leader, so an admin client that is pointed at a secondary deletes nothing on the primary.
 /// </para>
 /// </summary>
 /// <param name="Role">The cluster's role.</param>
@@ -22,9 +22,11 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self)
     /// <summary>All brokers.</summary>
     public IReadOnlyList<Broker> All => [Self, .. Role.Brokers.Select(Of)];
 
-    /// <summary>The broker that leads the partitions of <paramref name="topic"/>, for a connection that has written or has not.</summary>
-    public int LeaderId(string topic, bool hasWritten) =>
-        (hasWritten || Role.IsSuperseded) && Role.Topics?.Matches(topic) == true ? Primary.NodeId : Self.NodeId;
+    /// <summary>The broker that changes topics, for a connection that has written or has not.</summary>
+    public int ControllerId(bool hasWritten) => hasWritten || Role.IsSuperseded ? Primary.NodeId : Self.NodeId;
+
+    /// <summary>The broker that leads the partitions of <paramref name="topic"/>, likewise.</summary>
+    public int LeaderId(string topic, bool hasWritten) => Role.Topics?.Matches(topic) == true ? ControllerId(hasWritten) : Self.NodeId;
 
     private static Broker Of(MirrorBroker broker) => new(broker.BrokerId, broker.Address.Host, broker.Address.Port);
 }

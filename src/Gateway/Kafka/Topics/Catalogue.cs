@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 
 namespace Baton.Gateway.Kafka.Topics;
 
@@ -15,4 +16,9 @@ internal sealed class Catalogue(LeaderCalls leader)
     /// <exception cref="ApiException">As above.</exception>
     public Task<MetadataCommandsResponse> WriteAsync(MetadataCommand command, CancellationToken ct) =>
         leader.PostAsync<MetadataCommandsResponse>(null, "/metadata/commands", new MetadataCommandsRequest([command]), isAppend: true, ct);
+
+    /// <summary>Has this secondary's primary create a topic, unless it has it.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public Task CreateAtPrimaryAsync(WantedTopicRequest topic, CancellationToken ct) =>
+        leader.PostAsync<WantedTopicRequest>(null, "/metadata/wanted-topics", topic, isAppend: false, ct);
 }

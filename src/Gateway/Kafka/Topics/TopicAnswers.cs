@@ -10,7 +10,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>Says which topics there are, and creates those that a producer asks for before it writes.</summary>
-internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, LeaderCalls leader, IOptions<KafkaSettings> settings)
+internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Catalogue catalogue, IOptions<KafkaSettings> settings)
 {
     /// <summary>Topics of one request that are looked up side by side: each takes a connection to a node.</summary>
     private const int AtOnce = 64;
@@ -29,7 +29,7 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Leade
             0,
             view.All,
             view.Role.KafkaClusterId,
-            view.Primary.NodeId,
+            view.ControllerId(hasWritten),
             [.. found.Select(t => t.LedBy(view.LeaderId(t.Name, hasWritten)) with { Operations = operations })],
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
     }
@@ -84,7 +84,7 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Leade
         catch (ApiException e) when (e.Error.Primary is not null)
         {
             // A producer may never ask the primary by itself. It asks here again, and by then the topic has been mirrored.
-            await leader.PostAsync<WantedTopicRequest>(null, "/metadata/wanted-topics", new WantedTopicRequest(name), isAppend: false, ct);
+            await catalogue.CreateAtPrimaryAsync(new WantedTopicRequest(name), ct);
             return Missing(name, KafkaError.LeaderNotAvailable);
         }
     }

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -109,9 +110,7 @@ internal sealed class TopicChanges(TopicDirectory topics, Catalogue catalogue)
 
             var config = topic.Configs.Where(c => c.Value is not null).DistinctBy(c => c.Name, StringComparer.Ordinal).ToDictionary(
                 c => c.Name, c => c.Value!, StringComparer.Ordinal);
-            var created = await topics.CreateAsync(topic.Name, partitions, copies, config, ct);
-            var (count, factor) = (created.Partitions.Count, (short)created.View.ReplicationFactor);
-            return new CreatedTopic(topic.Name, topics.IdOf(created), KafkaError.None, null, count, factor, []);
+            return await CreateAsync(new WantedTopicRequest(topic.Name, partitions, copies, config), ct);
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.Conflict)
         {
@@ -122,6 +121,23 @@ internal sealed class TopicChanges(TopicDirectory topics, Catalogue catalogue)
         catch (ApiException e)
         {
             return refused(e.Error.Code == ApiErrorCode.InvalidArgument ? KafkaError.InvalidConfig : e.ToKafka(), e.Message);
+        }
+    }
+
+    private async Task<CreatedTopic> CreateAsync(WantedTopicRequest topic, CancellationToken ct)
+    {
+        try
+        {
+            var created = await topics.CreateAsync(topic.Name, topic.Partitions, topic.ReplicationFactor, topic.Config!, ct);
+            var (count, factor) = (created.Partitions.Count, (short)created.View.ReplicationFactor);
+            return new CreatedTopic(topic.Name, topics.IdOf(created), KafkaError.None, null, count, factor, []);
+        }
+        catch (ApiException e) when (e.Error.Primary is not null)
+        {
+            // Applications create their topics when they start, at either cluster, and do not retry NOT_CONTROLLER.
+            await catalogue.CreateAtPrimaryAsync(topic, ct);
+            var (count, factor) = (topic.Partitions ?? -1, (short)(topic.ReplicationFactor ?? -1));
+            return new CreatedTopic(topic.Name, Guid.Empty, KafkaError.None, null, count, factor, []);
         }
     }
 
