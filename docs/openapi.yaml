@@ -2829,6 +2829,7 @@ components:
         brokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
         topics: {$ref: '#/components/schemas/TopicFilter'}
         isSuperseded: {type: boolean}
+        epoch: {type: integer, format: int64}
         promotedFrom: {type: string}
     MirrorRoute:
       type: object

@@ -108,6 +108,15 @@ public sealed record MirrorRoleView(
 
     /// <summary>See <see cref="MirrorStanding.PromotedFrom"/>.</summary>
     public string? PromotedFrom { get; init; }
+
+    /// <summary>See <see cref="MirrorState.Epoch"/>.</summary>
+    public long Epoch { get; init; }
+
+    /// <summary>
+    /// Whether this cluster has replaced <paramref name="primary"/>, which is in <paramref name="epoch"/>. A promotion that a failback has
+    /// overtaken does not count, although a node may name it until its next heartbeat.
+    /// </summary>
+    public bool HasReplaced(string primary, long epoch) => PromotedFrom == primary && Epoch > epoch;
 }
 
 /// <summary>Another cluster as a Kafka broker.</summary>

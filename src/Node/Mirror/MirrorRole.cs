@@ -193,6 +193,7 @@ internal sealed class MirrorRole(
             Topics = mirror.Topics,
             IsSuperseded = promoted is not null,
             PromotedFrom = mirror.PromotedFrom,
+            Epoch = state?.Epoch ?? 0,
         };
     }
 

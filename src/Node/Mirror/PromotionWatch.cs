@@ -1,4 +1,5 @@
 using Baton.Core.Mirror;
+using Baton.Core.Replication;
 using Baton.Node.Cdc;
 using Baton.Node.Channels;
 
@@ -33,8 +34,8 @@ internal sealed class PromotionWatch(
             {
                 var silent = (standing.Superseded is null ? standing.Mirror?.Secondaries : null)
                     ?.Where(s => !(fetches.SilenceOf(s.ClusterId) < Every));
-                var said = await Task.WhenAll((silent ?? []).Select(s => PromotedAsync(s, stoppingToken)));
-                var promoted = said.FirstOrDefault(p => p is not null) ?? role.PromotedUnder(standing);
+                var said = await Task.WhenAll((silent ?? []).Select(s => PromotedAsync(s, standing, stoppingToken)));
+                var promoted = said.FirstOrDefault(p => p is not null);
                 role.Checked(standing.Version, promoted);
 
                 // The senders of the channels without a topic then learn it too, and have the control plane record it.
@@ -49,20 +50,20 @@ internal sealed class PromotionWatch(
         }
     }
 
-    private async Task<string?> PromotedAsync(MirrorPeer secondary, CancellationToken stopping)
+    private async Task<string?> PromotedAsync(MirrorPeer secondary, ReplicateStanding standing, CancellationToken stopping)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(AskWithin);
         try
         {
             var view = await peers.AskAnyNodeAsync<MirrorRoleView>(secondary, "mirror/role", limit.Token);
-            return view.PromotedFrom == role.ClusterId ? secondary.ClusterId : null;
+            return view.HasReplaced(role.ClusterId, role.View().Epoch) ? secondary.ClusterId : null;
         }
         catch (Exception e) when (e is PeerException or OperationCanceledException && !stopping.IsCancellationRequested)
         {
             // The status names a secondary that does not fetch.
             log.LogDebug("Failed to ask cluster {Secondary} for its role, retrying: {Reason}", secondary.ClusterId, e.Message);
-            return null;
+            return role.PromotedUnder(standing) == secondary.ClusterId ? secondary.ClusterId : null;
         }
     }
 }

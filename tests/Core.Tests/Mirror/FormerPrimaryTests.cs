@@ -20,6 +20,14 @@ public sealed class FormerPrimaryTests
         Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, AsPrimary with { Source = "b" })?.Primary);
     }
 
+    [Theory]
+    [InlineData("a", 0, true)]
+    [InlineData("a", 1, false)]
+    [InlineData("a", 8, false)]
+    [InlineData("c", 0, false)]
+    public void A_promotion_counts_only_against_a_primary_of_an_earlier_epoch(string primary, long epoch, bool isReplaced) =>
+        Assert.Equal(isReplaced, new MirrorRoleView("b", "a", 2, "b", []) { PromotedFrom = "a", Epoch = 1 }.HasReplaced(primary, epoch));
+
     [Fact]
     public void A_new_secondary_names_its_primary_at_once()
     {
