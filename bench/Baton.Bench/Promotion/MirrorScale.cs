@@ -24,7 +24,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     private const long BacklogBytes = 400_000_000;
     private const string Prefix = "topic";
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
     /// <summary>Prints the figures. Returns whether a budget was missed.</summary>
     public static async Task<bool> RunAsync(string folder, int partitions, CancellationToken ct)
@@ -99,12 +99,12 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     private async Task<(double Rate, Calls Calls)> ThroughputAsync(LinkDelay[] links, CancellationToken ct)
     {
         Console.WriteLine($"Writing {BacklogBytes / 1_000_000} MB to one partition …");
-        var channel = (await Topics.CreateAsync(a, $"{Prefix}-large", 1, 1, 1, Patience, ct))[0];
+        var channel = (await Topics.CreateAsync(a, $"{Prefix}-large", 1, 1, 1, Deadline, ct))[0];
         using var load = new Load(
-            new LoadPlan(8, 200, 0, Patience), [new Uri(a.Gateway, $"channels/{channel}/messages")], a.Secrets.ClientSecret);
+            new LoadPlan(8, 200, 0, Deadline), [new Uri(a.Gateway, $"channels/{channel}/messages")], a.Secrets.ClientSecret);
         var writing = load.RunAsync(ct);
         await ClusterClient.UntilAsync(
-            "the backlog is written", () => Task.FromResult(writing.IsCompleted || Bytes(load.Messages) >= BacklogBytes), Patience, ct);
+            "the backlog is written", () => Task.FromResult(writing.IsCompleted || Bytes(load.Messages) >= BacklogBytes), Deadline, ct);
         load.Stop();
         await writing;
 
@@ -131,7 +131,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
         await ClusterClient.UntilAsync(
             $"the secondary has LSN {lsn}",
             async () => (reached = (await b.Client.StatusAsync(channel, ct)).LastLsn) >= lsn,
-            Patience,
+            Deadline,
             ct);
         return reached;
     }
@@ -164,7 +164,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
 
         async Task CreateAsync()
         {
-            channels = await Topics.CreateAsync(a, topic, 1, partitions, 1, Patience, ct);
+            channels = await Topics.CreateAsync(a, topic, 1, partitions, 1, Deadline, ct);
             await Mirroring.EqualAsync(a, ct);
         }
     }

@@ -91,7 +91,7 @@ public sealed record ReadMessage(
     /// </summary>
     public int? Positions { get; init; }
 
-    /// <summary>The stamp of the append, which only clusters send each other, so that a retry at the target is recognised.</summary>
+    /// <summary>Producer id and sequence, which only clusters send each other, so that a retry at the target is recognised.</summary>
     public ProducerStamp? Producer { get; init; }
 
     /// <summary>What a Kafka client has said of its message; absent on others.</summary>
