@@ -2712,6 +2712,16 @@ components:
         group: {$ref: '#/components/schemas/GroupView'}
         next: {type: string, description: 'With a page: what to ask for the next one with, as after; absent with the
           last.'}
+        defaults: {$ref: '#/components/schemas/TopicDefaults'}
+    TopicDefaults:
+      description: What a topic gets from the cluster's settings where it has no value of its own.
+      type: object
+      required: [partitions, replicationFactor, retentionMs, retentionBytes]
+      properties:
+        partitions: {type: integer, format: int32}
+        replicationFactor: {type: integer, format: int32}
+        retentionMs: {type: integer, format: int64}
+        retentionBytes: {type: integer, format: int64}
     MetadataCommand:
       description: 'A change of the catalogue. `type` says which.'
       oneOf: [{$ref: '#/components/schemas/CreateTopic'}, {$ref: '#/components/schemas/GrowTopic'}, {$ref:

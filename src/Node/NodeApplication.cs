@@ -25,6 +25,7 @@ using Baton.Node.Rehearsal;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Replication;
+using Baton.Node.Retention;
 using Baton.Node.Settings;
 using Baton.Node.Status;
 using Baton.Node.Time;
@@ -216,6 +217,7 @@ internal static class NodeApplication
     private static void AddMetadata(IServiceCollection services)
     {
         services.AddSingleton<MetadataCopy>();
+        services.AddSingleton<TopicPolicies>();
         services.AddSingleton<MetadataMetrics>();
         services.AddSingleton<PeerReports>();
         services.AddSingleton<PeerAnswers>();

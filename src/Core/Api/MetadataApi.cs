@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Baton.Core.Metadata;
+using Baton.Core.Topics;
 
 namespace Baton.Core.Api;
 
@@ -41,7 +42,11 @@ public sealed record MetadataAnswer(
     MetadataNodeView? Node = null,
     IReadOnlyList<GroupView>? Groups = null,
     GroupView? Group = null,
-    string? Next = null);
+    string? Next = null)
+{
+    /// <summary>With topics: what they get where they have no value of their own. Earlier versions leave it out.</summary>
+    public TopicDefaults? Defaults { get; init; }
+}
 
 /// <summary><c>GET /metadata/status</c>: the answering node's own.</summary>
 /// <param name="NodeId">The node.</param>

@@ -4,6 +4,7 @@ using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Baton.Node.Replication;
+using Baton.Node.Retention;
 using Baton.Node.Settings;
 using Baton.Node.Status;
 using Baton.Storage.Wal;
@@ -19,6 +20,7 @@ internal sealed partial class ChannelOpener(
     LeaderHints hints,
     HeardStanding heard,
     MirrorRole mirror,
+    TopicPolicies policies,
     NodeMetrics metrics,
     SnapshotTurns snapshotTurns,
     RecentBytes recentBytes,
@@ -35,6 +37,7 @@ internal sealed partial class ChannelOpener(
         hints,
         heard,
         mirror,
+        policies,
         TimeSpan.FromMilliseconds(node.Value.AckFlushTimeoutMs),
         node.Value.SnapshotEveryRecords,
         snapshotTurns,

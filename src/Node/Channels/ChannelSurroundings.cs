@@ -4,6 +4,7 @@ using Baton.Node.Leadership;
 using Baton.Node.Messages;
 using Baton.Node.Mirror;
 using Baton.Node.Replication;
+using Baton.Node.Retention;
 using Baton.Node.Status;
 
 namespace Baton.Node.Channels;
@@ -14,6 +15,7 @@ namespace Baton.Node.Channels;
 /// <param name="Hints">Who leads elsewhere.</param>
 /// <param name="Heard">How the cluster replicates.</param>
 /// <param name="Mirror">The role of its topics.</param>
+/// <param name="Policies">The configs of its topics.</param>
 /// <param name="AckFlushTimeout">How long a change of configuration waits for acks.</param>
 /// <param name="SnapshotEveryRecords">Records after which a channel takes a snapshot.</param>
 /// <param name="SnapshotTurns">How many of them may be taken at the same time.</param>
@@ -26,6 +28,7 @@ internal sealed record ChannelSurroundings(
     LeaderHints Hints,
     HeardStanding Heard,
     MirrorRole Mirror,
+    TopicPolicies Policies,
     TimeSpan AckFlushTimeout,
     int SnapshotEveryRecords,
     SnapshotTurns SnapshotTurns,

@@ -32,7 +32,11 @@ internal sealed partial class LedChannel
         LogSnapshot(_around.Log, Name, Term, capture.Lsn, content.Length);
         if (capture.NeededFromLsn is { } needed)
         {
-            var trim = await _writer.TrimAsync(needed, ct);
+            var (policy, defaults) = (_around.Policies.Find(Name), _around.Policies.Defaults);
+            var followsCluster = policy?.RetentionMs == defaults.RetentionMs && policy.RetentionBytes == defaults.RetentionBytes;
+            var trim = followsCluster || _around.Policies.IsPlain(Name)
+                ? await _writer.TrimAsync(needed, ct)
+                : await _writer.TrimGivenUpAsync(needed, ct);
             if (trim.Segments > 0)
             {
                 LogTrimmed(_around.Log, Name, Term, trim.Segments, trim.Bytes, trim.FirstLsn);

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Node.Channels;
+using Baton.Node.Retention;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
 
@@ -13,7 +14,14 @@ namespace Baton.Node.Metadata;
 /// whoever has written reads its own write anywhere.
 /// </summary>
 internal sealed class MetadataReader(
-    MetadataCopy copy, MetadataForwarder forwarder, MetadataLeader leader, MetadataFollower follower, ChannelTable channels, IOptions<NodeSettings> node, IOptions<MetadataSettings> settings)
+    MetadataCopy copy,
+    MetadataForwarder forwarder,
+    MetadataLeader leader,
+    MetadataFollower follower,
+    ChannelTable channels,
+    TopicPolicies policies,
+    IOptions<NodeSettings> node,
+    IOptions<MetadataSettings> settings)
 {
     /// <summary>Answers a read.</summary>
     /// <param name="request">The request.</param>
@@ -79,6 +87,9 @@ internal sealed class MetadataReader(
 
         var state = copy.State;
         var age = led is null ? (long?)copy.Age?.TotalMilliseconds : 0;
-        return Results.Json(look(state, new MetadataAnswer(state.LastLsn, led?.Term ?? leader.Known?.Term ?? 0, node.Value.Id, led is not null, age)), BatonJson.Options);
+        var term = led?.Term ?? leader.Known?.Term ?? 0;
+        var response = look(state, new MetadataAnswer(state.LastLsn, term, node.Value.Id, led is not null, age));
+        var hasTopics = response.Topic is not null || response.Topics is not null;
+        return Results.Json(hasTopics ? response with { Defaults = policies.Defaults } : response, BatonJson.Options);
     }
 }

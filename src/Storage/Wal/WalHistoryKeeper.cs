@@ -25,17 +25,18 @@ internal sealed class WalHistoryKeeper(
     /// <summary>Drops the segments that may go from the manifest, and then deletes them.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer; what the manifest has dropped and is not deleted is litter.</exception>
-    public async Task<(WalTrim Trim, VersionedManifest Now)> TrimAsync(VersionedManifest held, long neededFromLsn, CancellationToken cancellationToken)
+    public async Task<(WalTrim Trim, VersionedManifest Now)> TrimAsync(
+        VersionedManifest held, long neededFromLsn, bool byAgeAndSize, CancellationToken cancellationToken)
     {
-        var now = time.GetUtcNow();
+        var (now, limits) = (time.GetUtcNow(), byAgeAndSize ? options : null);
 
         // Others release pins, which the holder's own copy does not show: by that alone it would see no reason to write.
         var there = await fence.ReadHeldAsync(held.Manifest, cancellationToken).ConfigureAwait(false);
         var lastGone =
-            await LastGoneAsync(there.Manifest, WalRetention.Trim(there.Manifest, neededFromLsn, options, now), cancellationToken)
+            await LastGoneAsync(there.Manifest, WalRetention.Trim(there.Manifest, neededFromLsn, limits, now), cancellationToken)
             .ConfigureAwait(false);
         var change =
-            await fence.ChangeAsync(there, manifest => WithLastGone(WalRetention.Trim(manifest, neededFromLsn, options, now), lastGone),
+            await fence.ChangeAsync(there, manifest => WithLastGone(WalRetention.Trim(manifest, neededFromLsn, limits, now), lastGone),
             cancellationToken).ConfigureAwait(false);
         await sweep.DeleteDroppedAsync(change, cancellationToken).ConfigureAwait(false);
         var firstLsn = change.Now.Manifest.FirstLsn;

@@ -6,9 +6,9 @@ internal static class WalRetention
     /// <summary><paramref name="manifest"/> without the segments that may go and the pins whose time is over; itself when there is neither.</summary>
     /// <param name="manifest">The manifest.</param>
     /// <param name="neededFromLsn">The lowest LSN that a consumer still needs.</param>
-    /// <param name="options">Age and size to which history is kept.</param>
+    /// <param name="options">Age and size to which history is kept; null where only what was given up may go.</param>
     /// <param name="now">The time by which age and pins are judged.</param>
-    public static WalManifest Trim(WalManifest manifest, long neededFromLsn, WalOptions options, DateTimeOffset now)
+    public static WalManifest Trim(WalManifest manifest, long neededFromLsn, WalOptions? options, DateTimeOffset now)
     {
         var pins = manifest.Pins.Where(p => p.ExpiresAt > now).ToList();
         var removed = CountOfRemovable(manifest, pins, neededFromLsn, options, now);
@@ -25,7 +25,8 @@ internal static class WalRetention
         };
     }
 
-    private static int CountOfRemovable(WalManifest manifest, List<WalPin> pins, long neededFromLsn, WalOptions options, DateTimeOffset now)
+    private static int CountOfRemovable(
+        WalManifest manifest, List<WalPin> pins, long neededFromLsn, WalOptions? options, DateTimeOffset now)
     {
         // Below the oldest snapshot, not the newest: if the newest turns out damaged, the older one and what follows it are all there is.
         if (manifest.Snapshots is not [var oldest, ..])
@@ -38,8 +39,9 @@ internal static class WalRetention
         var removed = 0;
         foreach (var segment in manifest.Segments)
         {
-            var isOld = segment.SealedAt is { } sealedAt && now - sealedAt >= TimeSpan.FromMilliseconds(options.RetainMs);
-            var isRetained = !isOld && bytes <= options.RetainBytes && segment.LastLsn >= manifest.WantedFromLsn;
+            var isOverLimit = options is not null
+                && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs) || bytes > options.RetainBytes);
+            var isRetained = !isOverLimit && segment.LastLsn >= manifest.WantedFromLsn;
             if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
             {
                 break;

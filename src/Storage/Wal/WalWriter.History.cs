@@ -87,14 +87,21 @@ public sealed partial class WalWriter
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: the segments are gone or not.</exception>
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
-    public async Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken)
+    public Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken) =>
+        TrimAsync(neededFromLsn, byAgeAndSize: true, cancellationToken);
+
+    /// <summary>As <see cref="TrimAsync(long, CancellationToken)"/>, but no segment goes for its age or the log's size.</summary>
+    public Task<WalTrim> TrimGivenUpAsync(long neededFromLsn, CancellationToken cancellationToken) =>
+        TrimAsync(neededFromLsn, byAgeAndSize: false, cancellationToken);
+
+    private async Task<WalTrim> TrimAsync(long neededFromLsn, bool byAgeAndSize, CancellationToken cancellationToken)
     {
         await _historyTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             _queue.ThrowIfClosed();
             await _listed.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-            var (trim, now) = await _history.TrimAsync(_held, neededFromLsn, cancellationToken).ConfigureAwait(false);
+            var (trim, now) = await _history.TrimAsync(_held, neededFromLsn, byAgeAndSize, cancellationToken).ConfigureAwait(false);
             Hold(now);
             return trim;
         }

@@ -1,16 +1,24 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Topics;
 
 namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>The cluster's catalogue.</summary>
 internal sealed class Catalogue(LeaderCalls leader)
 {
+    /// <summary>What topics get where they have no value of their own, as of the last read of a topic.</summary>
+    public TopicDefaults Defaults { get; private set; } = TopicDefaults.Standard;
+
     /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
     /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
-    public Task<MetadataAnswer?> ReadAsync(string path, QueryString query, CancellationToken ct) =>
-        leader.GetAsync<MetadataAnswer>(null, path, query, ct);
+    public async Task<MetadataAnswer?> ReadAsync(string path, QueryString query, CancellationToken ct)
+    {
+        var response = await leader.GetAsync<MetadataAnswer>(null, path, query, ct);
+        Defaults = response?.Defaults ?? Defaults;
+        return response;
+    }
 
     /// <summary>Changes the catalogue.</summary>
     /// <exception cref="ApiException">As above.</exception>

@@ -1,7 +1,6 @@
-using System.Globalization;
 using Baton.Core.Api;
-using Baton.Core.Channels;
 using Baton.Core.Metadata;
+using Baton.Core.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -22,16 +21,8 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue, I
     private const sbyte AddsToList = 2;
     private const sbyte TakesFromList = 3;
 
-    private static readonly Dictionary<string, string> Defaults = new(StringComparer.Ordinal)
-    {
-        ["cleanup.policy"] = "delete",
-        ["compression.type"] = "producer",
-        ["max.message.bytes"] = ChannelLimits.KafkaBatchBytes.ToString(CultureInfo.InvariantCulture),
-        ["message.timestamp.type"] = "CreateTime",
-        ["min.insync.replicas"] = "1",
-        ["retention.bytes"] = "-1",
-        ["retention.ms"] = "-1",
-    };
+    private Dictionary<string, string> Defaults =>
+        TopicConfigTable.All.ToDictionary(c => c.Name, c => c.Default(catalogue.Defaults), StringComparer.Ordinal);
 
     public async Task<DescribeConfigsResponse> DescribeAsync(DescribeConfigsRequest request, CancellationToken ct)
     {
@@ -40,9 +31,10 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue, I
         {
             var found = await FindAsync(asked.Type, asked.Name, ct);
             var isBroker = asked.Type == OfBroker;
-            var all = (isBroker ? BrokerSettings() : Defaults).Where(d => !found.Config.ContainsKey(d.Key))
+            var own = found.Config.Where(c => TopicConfigTable.Find(c.Key)?.Accepts(c.Value) != false).ToDictionary(StringComparer.Ordinal);
+            var all = (isBroker ? BrokerSettings() : Defaults).Where(d => !own.ContainsKey(d.Key))
                 .Select(d => new DescribedConfig(d.Key, d.Value, isBroker, ByDefault, false, []))
-                .Concat(found.Config.Select(c => new DescribedConfig(c.Key, c.Value, false, SetAtTopic, false, [])))
+                .Concat(own.Select(c => new DescribedConfig(c.Key, c.Value, false, SetAtTopic, false, [])))
                 .Where(c => found.Error == KafkaError.None && asked.Keys?.Contains(c.Name, StringComparer.Ordinal) != false);
             results.Add(new DescribedConfigs(found.Error, found.Message, asked.Type, asked.Name, [.. all]));
         }
@@ -89,7 +81,7 @@ internal sealed class TopicConfigs(TopicDirectory topics, Catalogue catalogue, I
         return new AlterConfigsResponse(0, responses);
     }
 
-    private static string? After(ConfigChange change, IReadOnlyDictionary<string, string> before)
+    private string? After(ConfigChange change, IReadOnlyDictionary<string, string> before)
     {
         static string[] items(string? list) =>
             (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

@@ -1,0 +1,77 @@
+using System.Globalization;
+
+namespace Baton.Core.Topics;
+
+/// <summary>The type of a config, with Kafka's numbers.</summary>
+public enum TopicConfigType
+{
+    /// <summary>true or false.</summary>
+    Flag = 1,
+
+    /// <summary>One word.</summary>
+    Text = 2,
+
+    /// <summary>A 32-bit integer.</summary>
+    Integer32 = 3,
+
+    /// <summary>A 64-bit integer.</summary>
+    Integer64 = 5,
+
+    /// <summary>A decimal number.</summary>
+    Ratio = 6,
+
+    /// <summary>Words separated by commas.</summary>
+    List = 7,
+}
+
+/// <summary>One row of <see cref="TopicConfigTable"/>.</summary>
+/// <param name="Name">Kafka's name.</param>
+/// <param name="Type">Its type.</param>
+/// <param name="Default">Its value in a topic that has none.</param>
+/// <param name="Effect">What Baton does by it; null where it is accepted and has no effect.</param>
+public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDefaults, string> Default, string? Effect = null)
+{
+    /// <summary>The lowest value of an integer.</summary>
+    public long Min { get; init; }
+
+    /// <summary>The highest value of an integer.</summary>
+    public long Max { get; init; } = Type == TopicConfigType.Integer32 ? int.MaxValue : long.MaxValue;
+
+    /// <summary>The words that a text or a list may have; null for any.</summary>
+    public IReadOnlyList<string>? Words { get; init; }
+
+    /// <summary>The valid values, for error messages and the docs.</summary>
+    public string Valid => Type switch
+    {
+        TopicConfigType.Flag => "true or false",
+        TopicConfigType.Ratio => "a number from 0 to 1",
+        TopicConfigType.Text => Words is null ? "any text" : $"one of {string.Join(", ", Words)}",
+        TopicConfigType.List => Words is null ? "any list" : $"one or more of {string.Join(", ", Words)}",
+        _ when Max is int.MaxValue or long.MaxValue => FormattableString.Invariant($"an integer, {Min} or more"),
+        _ => FormattableString.Invariant($"an integer from {Min} to {Max}"),
+    };
+
+    /// <summary>The items of a list.</summary>
+    public static string[] Items(string? list) =>
+        (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    /// <summary>Whether <paramref name="value"/> is valid. White space around it is ignored, as in Kafka.</summary>
+    public bool Accepts(string value) => Type switch
+    {
+        TopicConfigType.Flag => bool.TryParse(value, out _),
+        TopicConfigType.Ratio => double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var r) && r is >= 0 and <= 1,
+        TopicConfigType.Text => Words?.Contains(value.Trim()) != false,
+        TopicConfigType.List => Words is null || (Items(value) is { Length: > 0 } items && items.All(Words.Contains)),
+        _ => long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n >= Min && n <= Max,
+    };
+
+    /// <summary>The topic's own value; null where it has none, or an invalid one, which earlier versions stored unchecked.</summary>
+    public string? Own(IReadOnlyDictionary<string, string> config)
+    {
+        ArgumentNullException.ThrowIfNull(config);
+        return config.TryGetValue(Name, out var value) && Accepts(value) ? value.Trim() : null;
+    }
+
+    /// <summary>The value in force.</summary>
+    public string InForce(IReadOnlyDictionary<string, string> config, TopicDefaults defaults) => Own(config) ?? Default(defaults);
+}

@@ -1,0 +1,76 @@
+using System.Globalization;
+using Baton.Core.Channels;
+using static Baton.Core.Topics.TopicConfigType;
+
+namespace Baton.Core.Topics;
+
+/// <summary>Every topic config that Kafka knows. Validation, DescribeConfigs, <see cref="TopicPolicy"/> and the docs come from here.</summary>
+public static class TopicConfigTable
+{
+    private const long Day = 24L * 60 * 60 * 1_000;
+
+    /// <summary>All rows, by name.</summary>
+    public static IReadOnlyList<TopicConfig> All { get; } = [.. Applied().Concat(Accepted()).OrderBy(c => c.Name, StringComparer.Ordinal)];
+
+    private static readonly Dictionary<string, TopicConfig> ByName = All.ToDictionary(c => c.Name, StringComparer.Ordinal);
+
+    /// <summary>The row of that name; null where Kafka has no such config.</summary>
+    public static TopicConfig? Find(string name) => ByName.GetValueOrDefault(name);
+
+    private static TopicConfig[] Applied() =>
+    [
+        new("cleanup.policy", List, _ => "delete", "`delete` applies retention, `compact` keeps the last record of each key")
+        {
+            Words = ["compact", "delete"],
+        },
+        new("retention.ms", Integer64, d => Digits(d.RetentionMs), "records are deleted this long after their append; -1 for no limit")
+        {
+            Min = -1,
+        },
+        new("retention.bytes", Integer64, d => Digits(d.RetentionBytes), "a partition keeps this many bytes; -1 for no limit") { Min = -1 },
+        new("delete.retention.ms", Integer64, Is(Day), "a tombstone is kept this long after it was first compacted"),
+        new("min.compaction.lag.ms", Integer64, Is(0), "a younger record is not compacted"),
+        new("max.compaction.lag.ms", Integer64, Is(long.MaxValue), "an older record is compacted, whatever the dirty ratio") { Min = 1 },
+        new("min.cleanable.dirty.ratio", Ratio, _ => "0.5", "the share of a partition that is uncompacted when compaction starts"),
+        new("segment.ms", Integer64, Is(Day), "compaction waits this long at most for 256 KiB of new records") { Min = 1 },
+        new("max.message.bytes", Integer32, Is(ChannelLimits.KafkaBatchBytes), "the largest record batch"),
+        new("message.timestamp.type", Text, _ => "CreateTime", "`LogAppendTime` replaces the producer's timestamps with the leader's")
+        {
+            Words = ["CreateTime", "LogAppendTime"],
+        },
+        new("message.timestamp.before.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be behind the leader's clock"),
+        new("message.timestamp.after.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be ahead of the leader's clock"),
+        new("message.timestamp.difference.max.ms", Integer64, Is(long.MaxValue), "the earlier name for both limits on timestamps"),
+    ];
+
+    private static TopicConfig[] Accepted() =>
+    [
+        new("compression.type", Text, _ => "producer") { Words = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"] },
+        new("compression.gzip.level", Integer32, Is(-1)) { Min = -1, Max = 9 },
+        new("compression.lz4.level", Integer32, Is(9)) { Min = 1, Max = 17 },
+        new("compression.zstd.level", Integer32, Is(3)) { Min = -131_072, Max = 22 },
+        new("file.delete.delay.ms", Integer64, Is(60_000)),
+        new("flush.messages", Integer64, Is(long.MaxValue)) { Min = 1 },
+        new("flush.ms", Integer64, Is(long.MaxValue)),
+        new("follower.replication.throttled.replicas", List, _ => ""),
+        new("leader.replication.throttled.replicas", List, _ => ""),
+        new("index.interval.bytes", Integer32, Is(4_096)),
+        new("local.retention.bytes", Integer64, Is(-2)) { Min = -2 },
+        new("local.retention.ms", Integer64, Is(-2)) { Min = -2 },
+        new("message.downconversion.enable", Flag, _ => "true"),
+        new("message.format.version", Text, _ => "3.0-IV1"),
+        new("min.insync.replicas", Integer32, Is(1)) { Min = 1 },
+        new("preallocate", Flag, _ => "false"),
+        new("remote.log.copy.disable", Flag, _ => "false"),
+        new("remote.log.delete.on.disable", Flag, _ => "false"),
+        new("remote.storage.enable", Flag, _ => "false"),
+        new("segment.bytes", Integer32, Is(1L << 30)) { Min = 14 },
+        new("segment.index.bytes", Integer32, Is(10L << 20)) { Min = 4 },
+        new("segment.jitter.ms", Integer64, Is(0)),
+        new("unclean.leader.election.enable", Flag, _ => "false"),
+    ];
+
+    private static Func<TopicDefaults, string> Is(long value) => _ => Digits(value);
+
+    private static string Digits(long value) => value.ToString(CultureInfo.InvariantCulture);
+}

@@ -1,0 +1,12 @@
+namespace Baton.Core.Topics;
+
+/// <summary>What a topic gets from the cluster's settings where it has no value of its own.</summary>
+/// <param name="Partitions"><c>Metadata:DefaultPartitions</c>.</param>
+/// <param name="ReplicationFactor"><c>Metadata:DefaultReplicationFactor</c>.</param>
+/// <param name="RetentionMs"><c>Wal:RetainMs</c>.</param>
+/// <param name="RetentionBytes"><c>Wal:RetainBytes</c>.</param>
+public sealed record TopicDefaults(int Partitions, int ReplicationFactor, long RetentionMs, long RetentionBytes)
+{
+    /// <summary>The settings' own defaults. They are assumed for a node of an earlier version, which does not report its settings.</summary>
+    public static TopicDefaults Standard { get; } = new(1, 3, 7L * 24 * 60 * 60 * 1_000, 64L * 1024 * 1024 * 1024);
+}

@@ -1,0 +1,68 @@
+using System.Globalization;
+
+namespace Baton.Core.Topics;
+
+/// <summary>The configs of a topic that Baton applies, as they are in force. <see cref="TopicConfigTable"/> describes each.</summary>
+public sealed record TopicPolicy
+{
+    /// <summary><c>cleanup.policy</c> has <c>compact</c>.</summary>
+    public bool Compacts { get; init; }
+
+    /// <summary><c>retention.ms</c>; null where nothing is deleted by age.</summary>
+    public long? RetentionMs { get; init; }
+
+    /// <summary><c>retention.bytes</c>; null where nothing is deleted by size.</summary>
+    public long? RetentionBytes { get; init; }
+
+    /// <summary><c>delete.retention.ms</c>.</summary>
+    public long DeleteRetentionMs { get; init; }
+
+    /// <summary><c>min.compaction.lag.ms</c>.</summary>
+    public long MinCompactionLagMs { get; init; }
+
+    /// <summary><c>max.compaction.lag.ms</c>.</summary>
+    public long MaxCompactionLagMs { get; init; }
+
+    /// <summary><c>min.cleanable.dirty.ratio</c>.</summary>
+    public double MinCleanableDirtyRatio { get; init; }
+
+    /// <summary><c>segment.ms</c>.</summary>
+    public long SegmentMs { get; init; }
+
+    /// <summary><c>max.message.bytes</c>.</summary>
+    public int MaxMessageBytes { get; init; }
+
+    /// <summary><c>message.timestamp.type</c> is <c>LogAppendTime</c>.</summary>
+    public bool UsesAppendTime { get; init; }
+
+    /// <summary><c>message.timestamp.before.max.ms</c>.</summary>
+    public long TimestampBeforeMaxMs { get; init; }
+
+    /// <summary><c>message.timestamp.after.max.ms</c>.</summary>
+    public long TimestampAfterMaxMs { get; init; }
+
+    /// <summary>The policy of a topic with this config. A value that is not valid counts as not set.</summary>
+    public static TopicPolicy Of(IReadOnlyDictionary<string, string> config, TopicDefaults defaults)
+    {
+        string Text(string name) => TopicConfigTable.Find(name)!.InForce(config, defaults);
+        long Number(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);
+        long Skew(string name) => Number(TopicConfigTable.Find(name)!.Own(config) is null ? "message.timestamp.difference.max.ms" : name);
+        var cleanup = TopicConfig.Items(Text("cleanup.policy"));
+        long? Limit(string name) => cleanup.Contains("delete") && Number(name) is >= 0 and var limit ? limit : null;
+        return new TopicPolicy
+        {
+            Compacts = cleanup.Contains("compact"),
+            RetentionMs = Limit("retention.ms"),
+            RetentionBytes = Limit("retention.bytes"),
+            DeleteRetentionMs = Number("delete.retention.ms"),
+            MinCompactionLagMs = Number("min.compaction.lag.ms"),
+            MaxCompactionLagMs = Number("max.compaction.lag.ms"),
+            MinCleanableDirtyRatio = double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
+            SegmentMs = Number("segment.ms"),
+            MaxMessageBytes = (int)Number("max.message.bytes"),
+            UsesAppendTime = Text("message.timestamp.type") == "LogAppendTime",
+            TimestampBeforeMaxMs = Skew("message.timestamp.before.max.ms"),
+            TimestampAfterMaxMs = Skew("message.timestamp.after.max.ms"),
+        };
+    }
+}
