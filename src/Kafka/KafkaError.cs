@@ -108,6 +108,9 @@ public enum KafkaError : short
     /// <summary>Transactions are refused.</summary>
     TransactionalIdAuthorizationFailed = 53,
 
+    /// <summary>There is no authorizer, and so there are no ACLs.</summary>
+    SecurityDisabled = 54,
+
     /// <summary>A wrong secret.</summary>
     SaslAuthenticationFailed = 58,
 
@@ -131,6 +134,9 @@ public enum KafkaError : short
 
     /// <summary>Another process has the member's instance id.</summary>
     FencedInstanceId = 82,
+
+    /// <summary>The partition has its preferred leader.</summary>
+    ElectionNotNeeded = 84,
 
     /// <summary>The group reads the topic, and so needs its offsets.</summary>
     GroupSubscribedToTopic = 86,

@@ -1,6 +1,7 @@
 using System.Net;
 using Baton.Edge.Hosting;
 using Baton.Edge.Settings;
+using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Login;
@@ -38,6 +39,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<OffsetLists>();
         builder.Services.AddSingleton<RecordDeletions>();
         builder.Services.AddSingleton<GroupRequests>();
+        builder.Services.AddSingleton<ElectLeadersHandler>();
         builder.Services.AddSingleton<RequestAnswers>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

@@ -1,3 +1,4 @@
+using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Messages;
@@ -20,6 +21,7 @@ internal sealed class RequestAnswers(
     OffsetLists offsets,
     RecordDeletions deletions,
     GroupRequests groups,
+    ElectLeadersHandler elections,
     GatewayMetrics metrics)
 {
     private static readonly ApiVersionsResponse Versions = new(KafkaError.None, [.. KafkaApi.All.Select(RangeOf)]);
@@ -76,6 +78,16 @@ internal sealed class RequestAnswers(
         AlterConfigsRequest r => await configs.ReplaceAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),
         DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted), call.Client.HasWritten),
+        ElectLeadersRequest r => await elections.HandleAsync(r, call.Aborted),
+        DescribeAclsRequest => AclsHandler.Describe(),
+        CreateAclsRequest r => AclsHandler.Create(r),
+        DeleteAclsRequest r => AclsHandler.Delete(r),
+
+        // No partition ever moves between brokers, and no client has a quota.
+        ListPartitionReassignmentsRequest => new ListPartitionReassignmentsResponse(0, KafkaError.None, null, []),
+        DescribeClientQuotasRequest => new DescribeClientQuotasResponse(0, KafkaError.None, null, []),
+        ListGroupsRequest { Types.Count: > 0 } r when !r.Types.Contains(ListedGroup.Classic, StringComparer.OrdinalIgnoreCase) =>
+            new ListGroupsResponse(0, KafkaError.None, []),
         _ => await groups.AnswerAsync(request, call),
     };
 

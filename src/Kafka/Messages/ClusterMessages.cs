@@ -13,11 +13,18 @@ public sealed record ApiVersionRange(short ApiKey, short MinVersion, short MaxVe
 public sealed record MetadataRequest(
     IReadOnlyList<MetadataRequestTopic>? Topics,
     [Since(4)] bool AllowAutoTopicCreation = true,
-    [Since(8)] bool IncludeClusterOperations = false,
+    [Since(8), Until(10)] bool IncludeClusterOperations = false,
     [Since(8)] bool IncludeTopicOperations = false);
 
-/// <summary>A topic that is asked for.</summary>
-public sealed record MetadataRequestTopic(string Name);
+/// <summary>A topic that is asked for: by its id unless that is zero, else by its name.</summary>
+public sealed record MetadataRequestTopic([Since(10)] Guid TopicId, [NullSince(10)] string? Name)
+{
+    /// <summary>By its name.</summary>
+    public MetadataRequestTopic(string name)
+        : this(Guid.Empty, name)
+    {
+    }
+}
 
 /// <summary>Brokers and topics.</summary>
 public sealed record MetadataResponse(
@@ -26,7 +33,7 @@ public sealed record MetadataResponse(
     [Since(2)] string? ClusterId,
     [Since(1)] int ControllerId,
     IReadOnlyList<TopicMetadata> Topics,
-    [Since(8)] int ClusterOperations = AllowedOperations.NotAsked);
+    [Since(8), Until(10)] int ClusterOperations = AllowedOperations.NotAsked);
 
 /// <summary>A server that clients may connect to.</summary>
 public sealed record Broker(int NodeId, string Host, int Port, [Since(1)] string? Rack = null);
@@ -34,7 +41,8 @@ public sealed record Broker(int NodeId, string Host, int Port, [Since(1)] string
 /// <summary>A topic.</summary>
 public sealed record TopicMetadata(
     KafkaError Error,
-    string Name,
+    [NullSince(12)] string? Name,
+    [Since(10)] Guid TopicId,
     [Since(1)] bool IsInternal,
     IReadOnlyList<PartitionMetadata> Partitions,
     [Since(8)] int Operations = AllowedOperations.NotAsked);
@@ -50,7 +58,8 @@ public sealed record PartitionMetadata(
     [Since(5)] IReadOnlyList<int> OfflineReplicas);
 
 /// <summary>Asks for the brokers alone.</summary>
-public sealed record DescribeClusterRequest(bool IncludeClusterOperations, [Since(1)] sbyte EndpointType = 1);
+public sealed record DescribeClusterRequest(
+    bool IncludeClusterOperations, [Since(1)] sbyte EndpointType = 1, [Since(2)] bool IncludeFencedBrokers = false);
 
 /// <summary>The brokers.</summary>
 public sealed record DescribeClusterResponse(
@@ -64,7 +73,7 @@ public sealed record DescribeClusterResponse(
     int ClusterOperations = AllowedOperations.NotAsked);
 
 /// <summary>A broker, as <see cref="DescribeClusterResponse"/> has it.</summary>
-public sealed record DescribedBroker(int NodeId, string Host, int Port, string? Rack = null);
+public sealed record DescribedBroker(int NodeId, string Host, int Port, string? Rack = null, [Since(2)] bool IsFenced = false);
 
 /// <summary>Asks for a way of logging in.</summary>
 public sealed record SaslHandshakeRequest(string Mechanism);

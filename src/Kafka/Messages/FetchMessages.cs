@@ -2,7 +2,7 @@ namespace Baton.Kafka.Messages;
 
 /// <summary>Asks for what is behind some offsets, and to wait for it.</summary>
 public sealed record FetchRequest(
-    int ReplicaId,
+    [Until(14)] int ReplicaId,
     int MaxWaitMs,
     int MinBytes,
     int MaxBytes,
@@ -10,11 +10,24 @@ public sealed record FetchRequest(
     [Since(7)] int SessionId,
     [Since(7)] int SessionEpoch,
     IReadOnlyList<FetchTopic> Topics,
-    [Since(7)] IReadOnlyList<TopicPartitions> Forgotten,
+    [Since(7)] IReadOnlyList<ForgottenTopic> Forgotten,
     [Since(11)] string RackId);
 
 /// <summary>What is asked for of a topic.</summary>
-public sealed record FetchTopic(string Name, IReadOnlyList<FetchPartition> Partitions);
+public sealed record FetchTopic([Until(12)] string Name, [Since(13)] Guid TopicId, IReadOnlyList<FetchPartition> Partitions)
+{
+    /// <summary>The first version of Fetch that names topics by id.</summary>
+    public const short FirstVersionById = 13;
+
+    /// <summary>By its name.</summary>
+    public FetchTopic(string name, IReadOnlyList<FetchPartition> partitions)
+        : this(name, Guid.Empty, partitions)
+    {
+    }
+}
+
+/// <summary>Partitions that leave a fetch session.</summary>
+public sealed record ForgottenTopic([Until(12)] string Name, [Since(13)] Guid TopicId, IReadOnlyList<int> Partitions);
 
 /// <summary>What is asked for of a partition.</summary>
 public sealed record FetchPartition(
@@ -30,7 +43,7 @@ public sealed record FetchResponse(
     int ThrottleMs, [Since(7)] KafkaError Error, [Since(7)] int SessionId, IReadOnlyList<FetchedTopic> Topics);
 
 /// <summary>What there is of a topic.</summary>
-public sealed record FetchedTopic(string Name, IReadOnlyList<FetchedPartition> Partitions);
+public sealed record FetchedTopic([Until(12)] string Name, [Since(13)] Guid TopicId, IReadOnlyList<FetchedPartition> Partitions);
 
 /// <summary>What there is of a partition. Records are never null: a client that gets null asks again without end.</summary>
 public sealed record FetchedPartition(
@@ -52,7 +65,10 @@ public sealed record ListOffsetsRequest(int ReplicaId, [Since(2)] sbyte Isolatio
 /// <summary>Of a topic.</summary>
 public sealed record ListOffsetsTopic(string Name, IReadOnlyList<ListOffsetsPartition> Partitions);
 
-/// <summary>Of a partition: Unix milliseconds, −1 for the end, −2 for the beginning, −3 for the latest time.</summary>
+/// <summary>
+/// Of a partition: Unix milliseconds, −1 for the end, −2 for the beginning, −3 for the latest time. For tiered storage, −4 is the
+/// beginning of the local log and −5 the end of the remote one.
+/// </summary>
 public sealed record ListOffsetsPartition(int Index, [Since(4)] int LeaderEpoch, long Timestamp);
 
 /// <summary>The offsets.</summary>

@@ -95,7 +95,7 @@ public sealed record OffsetCommitRequest(
 public sealed record OffsetCommitTopic(string Name, IReadOnlyList<OffsetCommitPartition> Partitions);
 
 /// <summary>Where it goes on in a partition.</summary>
-public sealed record OffsetCommitPartition(int Index, long Offset, [Since(6)] int LeaderEpoch, string? Metadata);
+public sealed record OffsetCommitPartition(int Index, long Offset, [Since(6)] int LeaderEpoch = -1, string? Metadata = null);
 
 /// <summary>Whether that is kept.</summary>
 public sealed record OffsetCommitResponse([Since(3)] int ThrottleMs, IReadOnlyList<PartitionErrors> Topics);
@@ -160,14 +160,25 @@ public sealed record DescribedMember(
     ReadOnlyMemory<byte> Metadata,
     ReadOnlyMemory<byte> Assignment);
 
-/// <summary>Asks for all groups, or for those in some states.</summary>
-public sealed record ListGroupsRequest([Since(4)] IReadOnlyList<string> States);
+/// <summary>Asks for all groups, or for those of some states and types.</summary>
+public sealed record ListGroupsRequest([Since(4)] IReadOnlyList<string> States, [Since(5)] IReadOnlyList<string> Types)
+{
+    /// <summary>Of any type.</summary>
+    public ListGroupsRequest(IReadOnlyList<string> states)
+        : this(states, [])
+    {
+    }
+}
 
 /// <summary>The groups.</summary>
 public sealed record ListGroupsResponse([Since(1)] int ThrottleMs, KafkaError Error, IReadOnlyList<ListedGroup> Groups);
 
 /// <summary>A group in a list.</summary>
-public sealed record ListedGroup(string GroupId, string ProtocolType, [Since(4)] string State);
+public sealed record ListedGroup(string GroupId, string ProtocolType, [Since(4)] string State, [Since(5)] string Type = ListedGroup.Classic)
+{
+    /// <summary>The type of a group whose members send JoinGroup and SyncGroup: of every group here.</summary>
+    public const string Classic = "Classic";
+}
 
 /// <summary>Ends groups that have no members.</summary>
 public sealed record DeleteGroupsRequest(IReadOnlyList<string> Groups);

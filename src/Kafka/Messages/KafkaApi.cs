@@ -21,9 +21,9 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
     public static IReadOnlyList<KafkaApi> All { get; } =
     [
         new(0, 3, 9, 9, typeof(ProduceRequest), typeof(ProduceResponse)),
-        new(1, 4, 12, 12, typeof(FetchRequest), typeof(FetchResponse)),
-        new(2, 1, 7, 6, typeof(ListOffsetsRequest), typeof(ListOffsetsResponse)),
-        new(3, 0, 9, 9, typeof(MetadataRequest), typeof(MetadataResponse)),
+        new(1, 4, 16, 12, typeof(FetchRequest), typeof(FetchResponse)),
+        new(2, 1, 9, 6, typeof(ListOffsetsRequest), typeof(ListOffsetsResponse)),
+        new(3, 0, 12, 9, typeof(MetadataRequest), typeof(MetadataResponse)),
         new(8, 2, 8, 8, typeof(OffsetCommitRequest), typeof(OffsetCommitResponse)),
         new(9, 1, 8, 6, typeof(OffsetFetchRequest), typeof(OffsetFetchResponse)),
         new(10, 0, 4, 3, typeof(FindCoordinatorRequest), typeof(FindCoordinatorResponse)),
@@ -32,21 +32,27 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(13, 0, 4, 4, typeof(LeaveGroupRequest), typeof(LeaveGroupResponse)),
         new(14, 0, 5, 4, typeof(SyncGroupRequest), typeof(SyncGroupResponse)),
         new(15, 0, 5, 5, typeof(DescribeGroupsRequest), typeof(DescribeGroupsResponse)),
-        new(16, 0, 4, 3, typeof(ListGroupsRequest), typeof(ListGroupsResponse)),
+        new(16, 0, 5, 3, typeof(ListGroupsRequest), typeof(ListGroupsResponse)) { BodyVersion = 4 },
         new(17, 0, 1, Never, typeof(SaslHandshakeRequest), typeof(SaslHandshakeResponse)),
         new(ApiVersionsKey, 0, 3, 3, typeof(ApiVersionsRequest), typeof(ApiVersionsResponse)),
         new(19, 2, 7, 5, typeof(CreateTopicsRequest), typeof(CreateTopicsResponse)),
         new(20, 1, 6, 4, typeof(DeleteTopicsRequest), typeof(DeleteTopicsResponse)),
         new(21, 0, 2, 2, typeof(DeleteRecordsRequest), typeof(DeleteRecordsResponse)),
         new(22, 0, 4, 2, typeof(InitProducerIdRequest), typeof(InitProducerIdResponse)),
+        new(29, 0, 3, 2, typeof(DescribeAclsRequest), typeof(DescribeAclsResponse)),
+        new(30, 0, 3, 2, typeof(CreateAclsRequest), typeof(CreateAclsResponse)),
+        new(31, 0, 3, 2, typeof(DeleteAclsRequest), typeof(DeleteAclsResponse)),
         new(32, 1, 4, 4, typeof(DescribeConfigsRequest), typeof(DescribeConfigsResponse)),
         new(33, 0, 2, 2, typeof(AlterConfigsRequest), typeof(AlterConfigsResponse)),
         new(36, 0, 2, 2, typeof(SaslAuthenticateRequest), typeof(SaslAuthenticateResponse)),
         new(37, 0, 3, 2, typeof(CreatePartitionsRequest), typeof(CreatePartitionsResponse)),
         new(42, 0, 2, 2, typeof(DeleteGroupsRequest), typeof(DeleteGroupsResponse)),
+        new(43, 0, 2, 2, typeof(ElectLeadersRequest), typeof(ElectLeadersResponse)),
         new(44, 0, 1, 1, typeof(IncrementalAlterConfigsRequest), typeof(AlterConfigsResponse)),
+        new(46, 0, 0, 0, typeof(ListPartitionReassignmentsRequest), typeof(ListPartitionReassignmentsResponse)),
         new(47, 0, 0, Never, typeof(OffsetDeleteRequest), typeof(OffsetDeleteResponse)),
-        new(60, 0, 1, 0, typeof(DescribeClusterRequest), typeof(DescribeClusterResponse)),
+        new(48, 0, 1, 1, typeof(DescribeClientQuotasRequest), typeof(DescribeClientQuotasResponse)),
+        new(60, 0, 2, 0, typeof(DescribeClusterRequest), typeof(DescribeClusterResponse)),
     ];
 
     /// <summary>
@@ -54,6 +60,12 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
     /// Produce from version 0 on, and never sends that.
     /// </summary>
     public short LowestTold => Request == typeof(ProduceRequest) ? (short)0 : Lowest;
+
+    /// <summary>
+    /// The version of a body without a header, as gateways and nodes exchange it. For a group request it must never change: a gateway and
+    /// a node of different releases do not negotiate it.
+    /// </summary>
+    public short BodyVersion { get; init; } = Highest;
 
     /// <summary>Kafka's name for it.</summary>
     public string Name { get; } = Request.Name[..^nameof(Request).Length];

@@ -52,22 +52,21 @@ public static class MessageCodec
     }
 
     /// <summary>
-    /// Reads the body of a request or an answer, a <typeparamref name="T"/>, in the highest version: what gateways and nodes send each
-    /// other.
+    /// Reads the body of a request or an answer, a <typeparamref name="T"/>, in <see cref="KafkaApi.BodyVersion"/>.
     /// </summary>
     /// <exception cref="KafkaFormatException">It is not such a body.</exception>
     public static T ReadBody<T>(KafkaApi api, ReadOnlyMemory<byte> body)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return (T)MessageShape.Of(typeof(T)).Read(new MessageReader(body, api.Highest, api.IsFlexible(api.Highest)));
+        return (T)MessageShape.Of(typeof(T)).Read(new MessageReader(body, api.BodyVersion, api.IsFlexible(api.BodyVersion)));
     }
 
-    /// <summary>Reads the body of the answer to <paramref name="api"/> in the highest version.</summary>
+    /// <summary>Reads the body of the answer to <paramref name="api"/> in <see cref="KafkaApi.BodyVersion"/>.</summary>
     /// <exception cref="KafkaFormatException">It is not such a body.</exception>
     public static object ReadAnswer(KafkaApi api, ReadOnlyMemory<byte> body)
     {
         ArgumentNullException.ThrowIfNull(api);
-        return MessageShape.Of(api.Response).Read(new MessageReader(body, api.Highest, api.IsFlexible(api.Highest)));
+        return MessageShape.Of(api.Response).Read(new MessageReader(body, api.BodyVersion, api.IsFlexible(api.BodyVersion)));
     }
 
     /// <summary>Reads what a member of a group of consumers has said of itself.</summary>
@@ -75,12 +74,12 @@ public static class MessageCodec
     public static Subscription ReadSubscription(ReadOnlyMemory<byte> metadata) =>
         (Subscription)MessageShape.Of(typeof(Subscription)).Read(new MessageReader(metadata, 0, isFlexible: false));
 
-    /// <summary>The body of a request or an answer in the highest version.</summary>
+    /// <summary>The body of a request or an answer in <see cref="KafkaApi.BodyVersion"/>.</summary>
     public static ReadOnlyMemory<byte> WriteBody(KafkaApi api, object message)
     {
         ArgumentNullException.ThrowIfNull(api);
         ArgumentNullException.ThrowIfNull(message);
-        var writer = new MessageWriter(new WireWriter(new byte[FirstBuffer]), api.Highest, api.IsFlexible(api.Highest));
+        var writer = new MessageWriter(new WireWriter(new byte[FirstBuffer]), api.BodyVersion, api.IsFlexible(api.BodyVersion));
         MessageShape.Of(message.GetType()).Write(writer, message);
         var pieces = writer.Pieces();
         var body = new byte[pieces.Sum(p => p.Length)];

@@ -4,7 +4,7 @@ using System.Reflection;
 namespace Baton.Kafka.Messages;
 
 /// <summary>
-/// How a type of message, or a part of one, goes over the wire: its constructor's parameters in their order, each in its versions. So a
+/// How a type of message, or a part of one, goes over the wire: its longest constructor's parameters in order, each in its versions. So a
 /// message is described once, for both directions and all versions, by the record that programs use.
 /// </summary>
 internal sealed class MessageShape
@@ -16,7 +16,7 @@ internal sealed class MessageShape
 
     private MessageShape(Type type)
     {
-        var constructor = type.GetConstructors().Single();
+        var constructor = type.GetConstructors().MaxBy(c => c.GetParameters().Length)!;
         var nullability = new NullabilityInfoContext();
         _make = ConstructorInvoker.Create(constructor);
         _fields = [.. constructor.GetParameters().Select(p => new Field(

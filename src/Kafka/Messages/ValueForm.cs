@@ -42,6 +42,11 @@ internal sealed record ValueForm(Func<MessageReader, object?> Read, Action<Messa
         [typeof(KafkaError)] = new(r => (KafkaError)r.Wire.Int16(), (w, v) => w.Wire.Int16((short)(KafkaError)v!), KafkaError.None, false),
         [typeof(int)] = new(r => r.Wire.Int32(), (w, v) => w.Wire.Int32((int)v!), 0, false),
         [typeof(long)] = new(r => r.Wire.Int64(), (w, v) => w.Wire.Int64((long)v!), 0L, false),
+        [typeof(double)] = new(
+            r => BitConverter.Int64BitsToDouble(r.Wire.Int64()),
+            (w, v) => w.Wire.Int64(BitConverter.DoubleToInt64Bits((double)v!)),
+            0d,
+            false),
         [typeof(Guid)] = new(
             r => new Guid(r.Wire.Take(16).Span, bigEndian: true),
             (w, v) => w.Wire.Bytes(((Guid)v!).ToByteArray(bigEndian: true)),

@@ -16,7 +16,7 @@ using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
 namespace Baton.Node.Groups;
 
 /// <summary>
-/// Groups of Kafka's clients, for the gateway: bodies and answers are Kafka's own in the highest version that is served, so that the
+/// Groups of Kafka's clients, for the gateway: bodies and answers are Kafka's own in <see cref="KafkaApi.BodyVersion"/>, so that the
 /// coordinator alone decides what members are told. At any node; the leader of the catalogue answers.
 /// </summary>
 internal static class GroupEndpoints
@@ -69,7 +69,7 @@ internal static class GroupEndpoints
         catch (KafkaFormatException e)
         {
             throw new ApiException(
-                ApiErrorCode.InvalidArgument, $"the body is no {typeof(TRequest).Name} of version {api.Highest}: {e.Message}");
+                ApiErrorCode.InvalidArgument, $"the body is no {typeof(TRequest).Name} of version {api.BodyVersion}: {e.Message}");
         }
     }
 

@@ -26,7 +26,7 @@ public sealed class InstalledClientsTests : IAsyncLifetime
 
         Assert.Contains(" 1 brokers:", listed, StringComparison.Ordinal);
         Assert.Contains($"broker 1 at {_scene.Servers} (controller)", listed, StringComparison.Ordinal);
-        Assert.Contains("partition 1, leader 1, replicas: 1, isrs: 1", listed, StringComparison.Ordinal);
+        Assert.Contains("partition 1, leader 1, replicas: 1,1,1, isrs: 1,1,1", listed, StringComparison.Ordinal);
         Assert.Equal("", await KcatAsync("", "-C", "-e", "-q", "-t", "empty"));
     }
 

@@ -32,16 +32,19 @@ internal sealed class RawClient : IDisposable
         await _connection.GetStream().WriteAsync((byte[])[.. header, .. body]);
     }
 
+    /// <summary>Whether Fetch names topics by id, and so has its highest version.</summary>
+    public bool FetchesById { get; set; }
+
     /// <summary>A request in its highest version.</summary>
     public Task SendAsync<TRequest>(TRequest request)
     {
-        var api = KafkaApi.Of<TRequest>();
-        return SendAsync(api.Key, api.Highest, 1, [NoTags, .. MessageCodec.WriteBody(api, request!).Span]);
+        var api = ApiOf<TRequest>();
+        return SendAsync(api.Key, api.BodyVersion, 1, [NoTags, .. MessageCodec.WriteBody(api, request!).Span]);
     }
 
     /// <summary>The answer to such a request.</summary>
     public async Task<TResponse> ReadAsync<TRequest, TResponse>() =>
-        MessageCodec.ReadBody<TResponse>(KafkaApi.Of<TRequest>(), (await ReadAsync()).AsMemory(sizeof(int) + sizeof(byte)));
+        MessageCodec.ReadBody<TResponse>(ApiOf<TRequest>(), (await ReadAsync()).AsMemory(sizeof(int) + sizeof(byte)));
 
     public async Task<TResponse> AskAsync<TRequest, TResponse>(TRequest request)
     {
@@ -71,4 +74,11 @@ internal sealed class RawClient : IDisposable
     }
 
     public void Dispose() => _connection.Dispose();
+
+    private KafkaApi ApiOf<TRequest>() => KafkaApi.Of<TRequest>() with
+    {
+        BodyVersion = typeof(TRequest) == typeof(FetchRequest) && !FetchesById
+            ? (short)(FetchTopic.FirstVersionById - 1)
+            : KafkaApi.Of<TRequest>().Highest,
+    };
 }

@@ -83,7 +83,7 @@ public sealed class MessageCodecTests
     public void Long_records_are_not_copied_into_an_answer()
     {
         var records = new byte[100_000];
-        var answer = new FetchResponse(0, KafkaError.None, 0, [new("t", [new(0, KafkaError.None, 1, 1, 0, [], -1, records)])]);
+        var answer = new FetchResponse(0, KafkaError.None, 0, [new("t", default, [new(0, KafkaError.None, 1, 1, 0, [], -1, records)])]);
         var pieces = MessageCodec.WriteResponse(KafkaApi.Of<FetchRequest>(), 12, 7, answer);
         Assert.Contains(pieces, p => p.Equals(records.AsMemory()));
     }

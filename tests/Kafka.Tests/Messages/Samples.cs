@@ -11,7 +11,8 @@ internal static class Samples
         : type == typeof(bool) ? true
         : type.IsPrimitive ? Convert.ChangeType(77, type, System.Globalization.CultureInfo.InvariantCulture)
         : type.IsGenericType ? List(type.GenericTypeArguments[0])
-        : type.GetConstructors().Single() is var made ? made.Invoke([.. made.GetParameters().Select(p => Of(p.ParameterType))])
+        : type.GetConstructors().MaxBy(c => c.GetParameters().Length) is { } made
+            ? made.Invoke([.. made.GetParameters().Select(p => Of(p.ParameterType))])
         : throw new InvalidOperationException();
 
     private static Array List(Type element)

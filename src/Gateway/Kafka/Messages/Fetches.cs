@@ -30,23 +30,7 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
             return new FetchResponse(0, KafkaError.FetchSessionIdNotFound, 0, []);
         }
 
-        var (wanted, view) = (new List<Wanted>(), brokers.Last);
-        foreach (var topic in request.Topics)
-        {
-            if (view.LeaderId(topic.Name, hasWritten: false) != view.Self.NodeId)
-            {
-                wanted.AddRange(topic.Partitions.Select(p => new Wanted(p, null) { Error = KafkaError.NotLeaderOrFollower }));
-                continue;
-            }
-
-            foreach (var partition in topic.Partitions)
-            {
-                // A catalogue without a leader is waited for once.
-                var isAway = wanted is [.., { Partition: null, Error: KafkaError.None }];
-                wanted.Add(isAway ? new Wanted(partition, null) : await FindAsync(topic.Name, partition, call.Aborted));
-            }
-        }
-
+        var wanted = await FindAsync(request, call.Header.Version >= FetchTopic.FirstVersionById, call.Aborted);
         var known = wanted.Where(w => w.Partition is not null).ToArray();
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, (int)MaxWait.TotalMilliseconds));
         await reads.AskAsync(
@@ -62,7 +46,8 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
 
         // In the request's order, and each of its partitions: clients drop an answer that lacks one.
         var answers = new Queue<FetchedPartition>(wanted.Select(w => w.Answer()));
-        var topicAnswers = request.Topics.Select(t => new FetchedTopic(t.Name, [.. t.Partitions.Select(_ => answers.Dequeue())]));
+        var topicAnswers = request.Topics.Select(
+            t => new FetchedTopic(t.Name, t.TopicId, [.. t.Partitions.Select(_ => answers.Dequeue())]));
         return new FetchResponse(0, KafkaError.None, 0, [.. topicAnswers]);
     }
 
@@ -76,18 +61,42 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
         }
     }
 
-    private async ValueTask<Wanted> FindAsync(string topic, FetchPartition asked, CancellationToken ct)
+    private async ValueTask<List<Wanted>> FindAsync(FetchRequest request, bool isById, CancellationToken ct)
     {
+        var (wanted, view) = (new List<Wanted>(), brokers.Last);
         try
         {
-            var partition = await topics.FindAsync(topic, asked.Index, ct);
-            return new Wanted(asked, partition) { Error = partition is null ? KafkaError.UnknownTopicOrPartition : KafkaError.None };
+            var byId = isById ? await topics.ByIdAsync(request.Topics.Select(t => t.TopicId), ct) : null;
+            foreach (var topic in request.Topics)
+            {
+                var name = byId is null ? topic.Name : byId.GetValueOrDefault(topic.TopicId)?.Name;
+                foreach (var asked in topic.Partitions)
+                {
+                    if (name is null || view.LeaderId(name, hasWritten: false) != view.Self.NodeId)
+                    {
+                        wanted.Add(Refused(asked, name is null ? KafkaError.UnknownTopicId : KafkaError.NotLeaderOrFollower));
+                        continue;
+                    }
+
+                    // The lookup by name may have found a newer topic of that name.
+                    var partition = await topics.FindAsync(name, asked.Index, ct);
+                    var isOther = byId is not null && !(byId.TryGetValue(topic.TopicId, out var same)
+                        && (partition is null || same.Find(asked.Index)?.Channel == partition.Channel));
+                    wanted.Add(isOther ? Refused(asked, KafkaError.UnknownTopicId)
+                        : partition is null ? Refused(asked, KafkaError.UnknownTopicOrPartition)
+                        : new Wanted(asked, partition));
+                }
+            }
         }
         catch (ApiException)
         {
-            // The catalogue has no leader, which says nothing of the partition.
-            return new Wanted(asked, null);
+            // The metadata has no leader, which says nothing of the remaining partitions. It is waited for only once.
+            wanted.AddRange([.. request.Topics.SelectMany(t => t.Partitions).Skip(wanted.Count).Select(p => new Wanted(p, null))]);
         }
+
+        return wanted;
+
+        static Wanted Refused(FetchPartition asked, KafkaError error) => new(asked, null) { Error = error };
     }
 
     private async Task AskAsync(LeaderAsked<Wanted> leader, FetchRequest request, TimeSpan wait, KafkaCall call, CancellationToken ct)
@@ -136,6 +145,12 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
         {
             if (found.Error is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable)
             {
+                return;
+            }
+
+            if (found.Error == ApiErrorCode.CorruptMessage)
+            {
+                Error = KafkaError.CorruptMessage;
                 return;
             }
 

@@ -11,6 +11,12 @@ namespace Baton.Gateway.Kafka.Messages;
 /// <summary>Offsets by time: where partitions begin and end, and where the messages of a time are.</summary>
 internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, IOptions<GatewaySettings> settings)
 {
+    private const long Earliest = -2;
+
+    // There is one tier: all of a log is local, and none of it is remote.
+    private const long EarliestLocal = -4;
+    private const long LatestTiered = -5;
+
     public async Task<ListOffsetsResponse> AnswerAsync(ListOffsetsRequest request, CancellationToken ct)
     {
         var wanted = new List<Wanted>();
@@ -40,7 +46,10 @@ internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, IOp
         try
         {
             var partition = await topics.FindAsync(topic, asked.Index, ct);
-            return new Wanted(asked, partition, partition is null ? KafkaError.UnknownTopicOrPartition : KafkaError.RequestTimedOut);
+            return partition is null ? new Wanted(asked, null, KafkaError.UnknownTopicOrPartition)
+                : asked.Timestamp == LatestTiered ? new Wanted(asked, null, KafkaError.None)
+                : new Wanted(
+                    asked.Timestamp == EarliestLocal ? asked with { Timestamp = Earliest } : asked, partition, KafkaError.RequestTimedOut);
         }
         catch (ApiException e)
         {
@@ -64,6 +73,10 @@ internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, IOp
             if (offset.Error is null)
             {
                 what.Answer = new ListedOffset(what.Asked.Index, KafkaError.None, offset.Timestamp, offset.Lsn - 1);
+            }
+            else if (offset.Error == ApiErrorCode.CorruptMessage)
+            {
+                what.Answer = new ListedOffset(what.Asked.Index, KafkaError.CorruptMessage);
             }
         }
     }

@@ -19,7 +19,7 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self)
     /// <summary>The primary; this cluster where the primary's address is not configured.</summary>
     public Broker Primary { get; } = Role.Brokers.Where(b => b.ClusterId == Role.Primary).Select(Of).FirstOrDefault() ?? Self;
 
-    /// <summary>All brokers.</summary>
+    /// <summary>All brokers: the only ids that a client may name, as in a replica assignment.</summary>
     public IReadOnlyList<Broker> All => [Self, .. Role.Brokers.Select(Of)];
 
     /// <summary>The broker that changes topics, for a connection that has written or has not.</summary>

@@ -17,6 +17,9 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Catal
 
     private static readonly Dictionary<string, string> NoConfig = [];
 
+    /// <summary>Kafka's own topics. Baton keeps their content elsewhere, so an empty topic of that name would mislead its reader.</summary>
+    private static readonly string[] NeverCreated = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+
     public async Task<MetadataResponse> AnswerAsync(MetadataRequest request, KafkaCall call)
     {
         // The first version has no null: there no names stand for all.
@@ -30,24 +33,43 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Catal
             view.All,
             view.Role.KafkaClusterId,
             view.ControllerId(hasWritten),
-            [.. found.Select(t => t.LedBy(view.LeaderId(t.Name, hasWritten)) with { Operations = operations })],
+            [.. found.Select(t => t.LedBy(view.LeaderId(t.Name ?? "", hasWritten)) with { Operations = operations })],
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
     }
 
-    private static Found Described(KnownTopic topic) => new(topic.Name, KafkaError.None, topic.Partitions.Count);
+    private static Found Missing(string name, KafkaError error) => new(name, Guid.Empty, error);
 
-    private static Found Missing(string name, KafkaError error) => new(name, error, 0);
+    private Found Described(KnownTopic topic) =>
+        new(topic.Name, topics.IdOf(topic), KafkaError.None, topic.Partitions.Count, topic.View.ReplicationFactor);
 
     private async Task<Found[]> FindAsync(MetadataRequest request, CancellationToken ct)
     {
-        string[] names = [.. request.Topics!.Select(t => t.Name).Distinct(StringComparer.Ordinal)];
-        var found = new Found[names.Length];
+        MetadataRequestTopic[] asked = [.. request.Topics!.Distinct()];
+        var found = new Found[asked.Length];
         await Parallel.ForAsync(
             0,
-            names.Length,
+            asked.Length,
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ct },
-            async (i, end) => found[i] = await FindAsync(names[i], request.AllowAutoTopicCreation, end));
+            async (i, end) => found[i] = asked[i] is { Name: { } name } && asked[i].TopicId == Guid.Empty
+                ? await FindAsync(name, request.AllowAutoTopicCreation && !NeverCreated.Contains(name), end)
+                : await FindAsync(asked[i].TopicId, end));
         return found;
+    }
+
+    private async Task<Found> FindAsync(Guid id, CancellationToken ct)
+    {
+        try
+        {
+            return (await topics.ByIdAsync([id], ct)).TryGetValue(id, out var seen)
+                && await topics.LookUpAsync(seen.Name, ct) is { } topic && topics.IdOf(topic) == id
+                ? Described(topic)
+                : new Found(null, id, KafkaError.UnknownTopicId);
+        }
+        catch (ApiException)
+        {
+            // Clients ask again.
+            return new Found(null, id, KafkaError.LeaderNotAvailable);
+        }
     }
 
     private async Task<Found> FindAsync(string name, bool mayCreate, CancellationToken ct)
@@ -89,14 +111,17 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Catal
         }
     }
 
-    private sealed record Found(string Name, KafkaError Error, int Partitions)
+    private sealed record Found(string? Name, Guid Id, KafkaError Error, int Partitions = 0, int ReplicationFactor = 0)
     {
+        // The cluster is one broker, so that broker holds every replica. More broker ids at the same address would not do: clients send
+        // ListGroups to each broker, and librdkafka and kafkajs would list every group once for each id. All replicas count as in sync,
+        // since an acknowledged write is in the storage account and any of them can take over without loss.
         public TopicMetadata LedBy(int broker)
         {
-            int[] only = [broker];
+            int[] replicas = [.. Enumerable.Repeat(broker, ReplicationFactor)];
             var partitions = Enumerable.Range(0, Partitions)
-                .Select(i => new PartitionMetadata(KafkaError.None, i, broker, 0, only, only, []));
-            return new TopicMetadata(Error, Name, false, [.. partitions]);
+                .Select(i => new PartitionMetadata(KafkaError.None, i, broker, 0, replicas, replicas, []));
+            return new TopicMetadata(Error, Name, Id, false, [.. partitions]);
         }
     }
 }

@@ -17,7 +17,11 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     private const string Path = "/metadata/topics";
 
     private readonly ConcurrentDictionary<string, KnownTopic> _known = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Guid, KnownTopic> _byId = new();
+    private readonly Lock _lock = new();
     private volatile bool _hasListed;
+    private Task _listing = Task.CompletedTask;
+    private Task? _nextListing;
 
     /// <summary>A partition; null where it is not there.</summary>
     /// <exception cref="ApiException">The catalogue gave no answer in time.</exception>
@@ -25,6 +29,21 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         _known.TryGetValue(topic, out var known) && known.Find(partition) is { } found && routes.Find(found.Channel) is not null
             ? ValueTask.FromResult<KnownPartition?>(found)
             : new ValueTask<KnownPartition?>(LookUpAsync(topic, partition, ct));
+
+    /// <summary>
+    /// The topics with these ids, as last seen; an id that no topic has is left out. A topic that is found may be gone, or be replaced by
+    /// another of its name: compare the id after any lookup by name.
+    /// </summary>
+    /// <exception cref="ApiException">The metadata leader did not respond in time.</exception>
+    public async ValueTask<IReadOnlyDictionary<Guid, KnownTopic>> ByIdAsync(IEnumerable<Guid> ids, CancellationToken ct)
+    {
+        if (!ids.All(_byId.ContainsKey))
+        {
+            await ListAgainAsync().WaitAsync(ct);
+        }
+
+        return _byId;
+    }
 
     /// <summary>A topic as it is now; null where there is none. While the catalogue does not answer, as it was.</summary>
     /// <exception cref="ApiException">The catalogue gave no answer in time, and never did.</exception>
@@ -55,30 +74,14 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     /// <exception cref="ApiException">The catalogue gave no answer in time, and never did.</exception>
     public async Task<IReadOnlyList<KnownTopic>> AllAsync(CancellationToken ct)
     {
-        var all = new List<KnownTopic>();
-        string? after = null;
         try
         {
-            do
-            {
-                var page = await catalogue.ReadAsync(Path, after is null ? QueryString.Empty : QueryString.Create("after", after), ct);
-                all.AddRange((page?.Topics ?? []).Select(Remember));
-                after = page?.Next;
-            }
-            while (after is not null);
+            return await ListAsync(ct);
         }
         catch (ApiException) when (_hasListed)
         {
             return [.. _known.Values];
         }
-
-        foreach (var gone in _known.Keys.Except(all.Select(t => t.Name), StringComparer.Ordinal))
-        {
-            Forget(gone);
-        }
-
-        _hasListed = true;
-        return all;
     }
 
     /// <summary>The id that Kafka's clients know a topic by: the same on every cluster that mirrors it, and no other topic's.</summary>
@@ -109,7 +112,63 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     }
 
     /// <summary>Forgets a topic that is gone.</summary>
-    public void Forget(string name) => _known.TryRemove(name, out _);
+    public void Forget(string name)
+    {
+        lock (_lock)
+        {
+            if (_known.TryRemove(name, out var gone))
+            {
+                _byId.TryRemove(IdOf(gone), out _);
+            }
+        }
+    }
+
+    /// <summary>The topic as last seen, without a lookup; null where it was not.</summary>
+    public KnownTopic? Cached(string name) => _known.GetValueOrDefault(name);
+
+    // Nodes have no index by id, and all consumers of a deleted topic ask for its id at once. They share one listing, which starts after
+    // they asked so that it cannot miss a new topic. Every call of it ends within Gateway:HoldMs.
+    private Task ListAgainAsync()
+    {
+        lock (_lock)
+        {
+            return _nextListing ??= ListAfterAsync(_listing);
+        }
+
+        async Task ListAfterAsync(Task running)
+        {
+            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+            lock (_lock)
+            {
+                (_listing, _nextListing) = (_nextListing!, null);
+            }
+
+            await ListAsync(CancellationToken.None);
+        }
+    }
+
+    private async Task<IReadOnlyList<KnownTopic>> ListAsync(CancellationToken ct)
+    {
+        // A topic that is created while the pages are read may be missing from them, and is not gone.
+        var before = _known.Keys;
+        var all = new List<KnownTopic>();
+        string? after = null;
+        do
+        {
+            var page = await catalogue.ReadAsync(Path, after is null ? QueryString.Empty : QueryString.Create("after", after), ct);
+            all.AddRange((page?.Topics ?? []).Select(Remember));
+            after = page?.Next;
+        }
+        while (after is not null);
+
+        foreach (var gone in before.Except(all.Select(t => t.Name), StringComparer.Ordinal))
+        {
+            Forget(gone);
+        }
+
+        _hasListed = true;
+        return all;
+    }
 
     private async Task<KnownPartition?> LookUpAsync(string topic, int partition, CancellationToken ct) =>
         (await LookUpAsync(topic, ct))?.Find(partition);
@@ -120,7 +179,15 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         var partitions = view.Partitions.Select(
             p => before?.Find(p.Partition) is { } same && same.Channel == p.Channel ? same : new KnownPartition(p.Channel));
         var topic = new KnownTopic(view, [.. partitions]);
-        _known[topic.Name] = topic;
-        return topic;
+        var id = IdOf(topic);
+        lock (_lock)
+        {
+            if (_known.TryGetValue(topic.Name, out var replaced) && IdOf(replaced) is var old && old != id)
+            {
+                _byId.TryRemove(old, out _);
+            }
+
+            return _known[topic.Name] = _byId[id] = topic;
+        }
     }
 }
