@@ -1928,6 +1928,9 @@ components:
         lastLsn: {type: integer, format: int64}
         timeTick: {type: integer, format: int64}
         term: {type: integer, format: int64}
+        startLsn: {type: integer, format: int64, description: 'For a Kafka batch: the first LSN that can be read.'}
+        appendTimeMs: {type: integer, format: int64, description: 'For a Kafka batch in a topic with LogAppendTime: the
+          timestamp of its records, in Unix milliseconds.'}
     AssignPartition:
       description: 'Where a partition is: its first place, and every later change of its replica set.'
       type: object
@@ -3178,6 +3181,8 @@ components:
             PayloadTooLarge, RangeNotSatisfiable, NotLeader, Overloaded, Internal, Unavailable,
             OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, CorruptMessage]
         leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: where to go.'}
+        records: {type: array, items: {$ref: '#/components/schemas/RejectedRecord'}, description: 'With InvalidArgument for
+          a Kafka batch: the first 10,000 records that break the topic''s policy.'}
         firstAvailable: {type: integer, format: int64, description: 'With RangeNotSatisfiable: the first LSN that can be
           read.'}
         departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With ReplicateViolation to a former
@@ -3368,6 +3373,13 @@ components:
         incarnation: {type: integer, format: int64, description: Raised at every join.}
         zone: {type: string, description: 'Its failure domain, if it has one.'}
         capacity: {type: integer, format: int32}
+    RejectedRecord:
+      description: A record for which its Kafka batch is rejected.
+      type: object
+      required: [index, fault]
+      properties:
+        index: {type: integer, format: int32, description: 'Its place in the batch, from 0.'}
+        fault: {type: string, enum: [nullKey, timestamp]}
     RelayedCommit:
       type: object
       required: [kafka]

@@ -42,6 +42,9 @@ public enum KafkaError : short
     /// <summary>A name that no topic can have.</summary>
     InvalidTopicException = 17,
 
+    /// <summary>A producer's <c>acks</c> is not 0, 1 or -1.</summary>
+    InvalidRequiredAcks = 21,
+
     /// <summary>Another generation of the group.</summary>
     IllegalGeneration = 22,
 
@@ -62,6 +65,9 @@ public enum KafkaError : short
 
     /// <summary>The client may not do that.</summary>
     ClusterAuthorizationFailed = 31,
+
+    /// <summary>A record's timestamp is outside the topic's limits.</summary>
+    InvalidTimestamp = 32,
 
     /// <summary>No such way of logging in.</summary>
     UnsupportedSaslMechanism = 33,

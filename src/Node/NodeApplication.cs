@@ -218,6 +218,7 @@ internal static class NodeApplication
     {
         services.AddSingleton<MetadataCopy>();
         services.AddSingleton<TopicPolicies>();
+        services.AddSingleton<BatchValidator>();
         services.AddSingleton<MetadataMetrics>();
         services.AddSingleton<PeerReports>();
         services.AddSingleton<PeerAnswers>();

@@ -106,6 +106,9 @@ public sealed record ApiError(ApiErrorCode Code, string Detail)
     /// </summary>
     public string? Primary { get; init; }
 
+    /// <summary>With <see cref="ApiErrorCode.InvalidArgument"/> for a Kafka batch: the records that break the topic's policy.</summary>
+    public IReadOnlyList<RejectedRecord>? Records { get; init; }
+
     /// <summary>A 400 with <paramref name="detail"/>.</summary>
     public static ApiError InvalidArgument(string detail) => new(ApiErrorCode.InvalidArgument, detail);
 
@@ -176,6 +179,9 @@ public sealed record Problem(
     /// <summary>With <c>ReplicateViolation</c> for a mirrored topic or a group: the cluster that takes the write.</summary>
     public string? Primary { get; init; }
 
+    /// <summary>With <c>InvalidArgument</c> for a Kafka batch: the records that break the topic's policy.</summary>
+    public IReadOnlyList<RejectedRecord>? Records { get; init; }
+
     /// <summary>The body that says <paramref name="error"/>.</summary>
     public static Problem From(ApiError error, LeaderHint? leader = null)
     {
@@ -185,6 +191,7 @@ public sealed record Problem(
         {
             HeldBy = error.HeldBy,
             Primary = error.Primary,
+            Records = error.Records,
         };
     }
 

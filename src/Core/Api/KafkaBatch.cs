@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Baton.Core.Api;
 
-/// <summary>A record batch of a Kafka client, checked and not unpacked.</summary>
+/// <summary>A record batch of a Kafka client, checked.</summary>
 /// <param name="Bytes">As the producer sent it. It may be a part of a larger buffer that is used again after the write.</param>
 /// <param name="Count">How many messages it has.</param>
 /// <param name="Stamp">What makes it idempotent; null where the producer does not ask for it.</param>
@@ -22,6 +22,40 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// How long a leader lets a batch that is ahead wait for the one before it: the error that it would get at once ends its producer.
     /// </summary>
     public static readonly TimeSpan SequenceWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>What the check of its records found; null where they unpack to too much to be checked.</summary>
+    public RecordSummary? Summary { get; init; }
+
+    /// <summary>Why its topic's policy rejects it. A repeat of a batch that was written is acknowledged all the same.</summary>
+    public ApiError? Rejection { get; init; }
+
+    /// <summary>Its topic replaces the producer's timestamps with the time of the append.</summary>
+    public bool UsesAppendTime { get; init; }
+}
+
+/// <summary>What a topic's policy needs to know of the records of a batch.</summary>
+/// <param name="MinTimestamp">The lowest timestamp; <see cref="long.MaxValue"/> where no record has one.</param>
+/// <param name="MaxTimestamp">The highest; <see cref="NoTimestamp"/> where no record has one.</param>
+/// <param name="HasNullKey">A record has no key.</param>
+public readonly record struct RecordSummary(long MinTimestamp, long MaxTimestamp, bool HasNullKey)
+{
+    /// <summary>The timestamp of a record that has none.</summary>
+    public const long NoTimestamp = -1;
+}
+
+/// <summary>A record for which its batch is rejected.</summary>
+/// <param name="Index">Its place in the batch, from 0.</param>
+/// <param name="Fault">What is wrong with it.</param>
+public sealed record RejectedRecord(int Index, RecordFault Fault);
+
+/// <summary>How a record breaks its topic's policy.</summary>
+public enum RecordFault
+{
+    /// <summary>It has no key, and the topic is compacted.</summary>
+    NullKey,
+
+    /// <summary>Its timestamp is too far from the leader's clock.</summary>
+    Timestamp,
 }
 
 /// <summary>The stamp of an idempotent Kafka producer on one batch.</summary>

@@ -42,7 +42,14 @@ public sealed record MessageBody(ReadOnlyMemory<byte>? Payload, [property: JsonP
 public sealed record ProducerStamp(string Id, long? Sequence = null);
 
 /// <summary>A write that is durable.</summary>
-public sealed record AppendResponse(long FirstLsn, long LastLsn, long TimeTick, long Term);
+public sealed record AppendResponse(long FirstLsn, long LastLsn, long TimeTick, long Term)
+{
+    /// <summary>For a Kafka batch: the first LSN that can be read.</summary>
+    public long? StartLsn { get; init; }
+
+    /// <summary>For a Kafka batch in a topic with <c>LogAppendTime</c>: the timestamp of its records, in Unix milliseconds.</summary>
+    public long? AppendTimeMs { get; init; }
+}
 
 /// <summary>What a read sees.</summary>
 public enum Isolation

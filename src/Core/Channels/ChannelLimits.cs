@@ -10,7 +10,7 @@ namespace Baton.Core.Channels;
 /// <param name="MaxMessages">Messages, or replicated records, of one request.</param>
 /// <param name="MaxPayloadBytes">Payload of one message.</param>
 /// <param name="MaxKeyLength">Characters of a message's key.</param>
-/// <param name="MaxKafkaBatchBytes">Bytes of a Kafka client's record batch: what brokers take whose operator has set nothing.</param>
+/// <param name="MaxKafkaBatchBytes">Bytes of a Kafka client's record batch, whatever its topic allows.</param>
 public sealed record ChannelLimits(
     TransactionLimits Transactions,
     int Producers = 10_000,
@@ -19,10 +19,15 @@ public sealed record ChannelLimits(
     int MaxMessages = 1_000,
     int MaxPayloadBytes = 1 << 20,
     int MaxKeyLength = 1_024,
-    int MaxKafkaBatchBytes = ChannelLimits.KafkaBatchBytes)
+    int MaxKafkaBatchBytes = ChannelLimits.LargestKafkaBatchBytes)
 {
     /// <summary>The default of Kafka's <c>message.max.bytes</c>, by which clients choose theirs.</summary>
     public const int KafkaBatchBytes = (1 << 20) + 12;
+
+    /// <summary>
+    /// The highest <c>max.message.bytes</c>. Replication of channels sends a batch in base64, a third longer, in a body of 8 MiB at most.
+    /// </summary>
+    public const int LargestKafkaBatchBytes = 6_000_000;
 
     /// <summary>The limits of a node that sets none.</summary>
     public static ChannelLimits Default { get; } = new(new TransactionLimits());

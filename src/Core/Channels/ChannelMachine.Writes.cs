@@ -109,7 +109,7 @@ public sealed partial class ChannelMachine
                 $"the record batch is {batch.Bytes.Length} bytes, at most {_limits.MaxKafkaBatchBytes} are taken")
         : batch.Count is < 1 or > WalRecord.MaxPositions
             ? ApiError.InvalidArgument($"the record batch has {batch.Count} records, 1 to {WalRecord.MaxPositions} are taken")
-        : null;
+        : batch.Rejection;
 
     private Prepared<WriteAnswer> PrepareMessages(AppendRequest request, long? txnId, Moment now)
     {

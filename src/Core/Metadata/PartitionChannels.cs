@@ -82,6 +82,14 @@ public static class PartitionChannels
             : null;
     }
 
+    /// <summary>Whether <paramref name="channel"/> has the name of a partition whose topic was deleted or retired.</summary>
+    public static bool IsOfFormerTopic(this MetadataState state, string channel)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return OwnerOf(channel) is var (name, _, generation)
+            && generation < (state.Topics.TryGetValue(name, out var topic) ? topic.Generation : state.NextGeneration(name));
+    }
+
     /// <summary>Whether a partition could have a channel of this name.</summary>
     public static bool MayBePartition(string channel) => OwnerOf(channel) is not null;
 

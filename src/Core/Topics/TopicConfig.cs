@@ -65,11 +65,18 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
         _ => long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n >= Min && n <= Max,
     };
 
-    /// <summary>The topic's own value; null where it has none, or an invalid one, which earlier versions stored unchecked.</summary>
+    /// <summary>
+    /// The topic's own value; null where it has none, or an invalid one, which earlier versions stored unchecked. An applied limit above
+    /// <see cref="Max"/> counts as <see cref="Max"/>, which is nearer to what was asked for than the default.
+    /// </summary>
     public string? Own(IReadOnlyDictionary<string, string> config)
     {
         ArgumentNullException.ThrowIfNull(config);
-        return config.TryGetValue(Name, out var value) && Accepts(value) ? value.Trim() : null;
+        return !config.TryGetValue(Name, out var value) ? null
+            : Accepts(value) ? value.Trim()
+            : Effect is not null && long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n > Max
+                ? Max.ToString(CultureInfo.InvariantCulture)
+                : null;
     }
 
     /// <summary>The value in force.</summary>

@@ -33,7 +33,10 @@ public static class TopicConfigTable
         new("max.compaction.lag.ms", Integer64, Is(long.MaxValue), "an older record is compacted, whatever the dirty ratio") { Min = 1 },
         new("min.cleanable.dirty.ratio", Ratio, _ => "0.5", "the share of a partition that is uncompacted when compaction starts"),
         new("segment.ms", Integer64, Is(Day), "compaction waits this long at most for 256 KiB of new records") { Min = 1 },
-        new("max.message.bytes", Integer32, Is(ChannelLimits.KafkaBatchBytes), "the largest record batch"),
+        new("max.message.bytes", Integer32, Is(ChannelLimits.KafkaBatchBytes), "the largest record batch")
+        {
+            Max = ChannelLimits.LargestKafkaBatchBytes,
+        },
         new("message.timestamp.type", Text, _ => "CreateTime", "`LogAppendTime` replaces the producer's timestamps with the leader's")
         {
             Words = ["CreateTime", "LogAppendTime"],

@@ -75,7 +75,7 @@ internal sealed class NodeAnswer : IDisposable
             var error = new ApiError(
                 Enum.TryParse<ApiErrorCode>(problem?.Code, out var code) ? code : ApiErrorCode.Internal,
                 problem?.Detail ?? $"the node answered {(int)Status}");
-            throw new ApiException(error with { Primary = problem?.Primary });
+            throw new ApiException(error with { Primary = problem?.Primary, Records = problem?.Records });
         }
     }
 

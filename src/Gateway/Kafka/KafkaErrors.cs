@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Kafka;
+using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka;
 
@@ -10,12 +11,21 @@ internal static class KafkaErrors
     public static KafkaError ToPartitionError(this ApiException refusal) =>
         refusal.Error.Primary is null ? refusal.ToKafka() : KafkaError.NotLeaderOrFollower;
 
+    /// <summary>The records for which a batch was rejected; null where it was rejected as a whole.</summary>
+    public static RecordError[]? ToRecordErrors(this ApiException refusal) => refusal.Error.Records?
+        .Select(r => new RecordError(r.Index, r.Fault == RecordFault.NullKey
+            ? "a compacted topic takes no record without a key"
+            : "the timestamp is outside the topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms"))
+        .ToArray();
+
     /// <summary>What a client is told where Baton says <paramref name="refusal"/>.</summary>
     public static KafkaError ToKafka(this ApiException refusal) => refusal.Error.Code switch
     {
         ApiErrorCode.NotFound => KafkaError.UnknownTopicOrPartition,
         ApiErrorCode.PayloadTooLarge => KafkaError.MessageTooLarge,
         ApiErrorCode.CorruptMessage => KafkaError.CorruptMessage,
+        ApiErrorCode.InvalidArgument when refusal.Error.Records?.Any(r => r.Fault == RecordFault.Timestamp) == true =>
+            KafkaError.InvalidTimestamp,
         ApiErrorCode.InvalidArgument => KafkaError.InvalidRecord,
         ApiErrorCode.OutOfOrderSequence => KafkaError.OutOfOrderSequenceNumber,
         ApiErrorCode.DuplicateSequence => KafkaError.DuplicateSequenceNumber,

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Baton.Core.Api;
 using Baton.Core.Wal;
 
 namespace Baton.Kafka.Records;
@@ -11,6 +12,9 @@ public readonly struct RecordBatch
 {
     /// <summary>Bytes before the records.</summary>
     public const int HeaderBytes = 61;
+
+    /// <summary>The most that a producer's records are unpacked to in order to be checked.</summary>
+    public const int MaxCheckedBytes = 32 * 1024 * 1024;
 
     /// <summary>Bytes before those that the length counts.</summary>
     internal const int UncountedBytes = 12;
@@ -63,16 +67,18 @@ public readonly struct RecordBatch
 
     private int Attributes => BinaryPrimitives.ReadInt16BigEndian(Bytes.Span[21..]);
 
-    /// <summary>
-    /// The batch that a producer sent: whole, alone, undamaged, and one that a log may take. Its records are checked unless they are
-    /// packed: nothing is unpacked for that.
-    /// </summary>
+    /// <inheritdoc cref="FromProducer(ReadOnlyMemory{byte}, out RecordSummary?)"/>
+    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes) => FromProducer(bytes, out _);
+
+    /// <summary>The batch that a producer sent: whole, alone, undamaged, and one that a log may take.</summary>
+    /// <param name="bytes">What was sent.</param>
+    /// <param name="summary">What its records are; null where they unpack to more than <see cref="MaxCheckedBytes"/>.</param>
     /// <exception cref="KafkaFormatException">What is wrong, with the error that the producer is to get.</exception>
-    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes)
+    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes, out RecordSummary? summary)
     {
         var batch = First(bytes);
         var checksum = BinaryPrimitives.ReadUInt32BigEndian(bytes.Span[17..]);
-        return batch.Bytes.Length != bytes.Length ? throw Invalid("it is more than one batch")
+        summary = batch.Bytes.Length != bytes.Length ? throw Invalid("it is more than one batch")
             : checksum != Crc32C.Compute(batch.Bytes.Span[ChecksummedFrom..]) ? throw Corrupt("its checksum is another")
             : batch.IsControl ? throw Invalid("it is a control batch, which only a server writes")
             : batch.IsTransactional ? throw Invalid("it is of a transaction, which Kafka clients cannot have here")
@@ -82,9 +88,8 @@ public readonly struct RecordBatch
                 KafkaError.UnsupportedCompressionType, $"compression {(int)batch.Compression} is not known here")
             : batch.ProducerId >= 0 && (batch.ProducerEpoch < 0 || batch.FirstSequence < 0)
                 ? throw Invalid("its producer gives no sequence")
-            : batch.Compression == Compression.None && !RecordCheck.AreWhole(batch.Bytes.Span[HeaderBytes..], batch.Count)
-                ? throw Invalid($"its bytes are not {batch.Count} records, numbered from 0")
-            : batch;
+            : batch.Summarize();
+        return batch;
     }
 
     /// <summary>The first of the batches that <paramref name="bytes"/> are, one behind another; its checksum is not looked at.</summary>
@@ -111,6 +116,22 @@ public readonly struct RecordBatch
         BinaryPrimitives.WriteInt32BigEndian(batch[UncountedBytes..], 0);
     }
 
+    /// <summary>Sets the max timestamp and the timestamp type, and the checksum where either changes.</summary>
+    /// <param name="batch">A whole batch.</param>
+    /// <param name="maxTimestamp">In Unix milliseconds.</param>
+    /// <param name="isAppendTime">Readers take it for the timestamp of every record.</param>
+    public static void SetMaxTimestamp(Span<byte> batch, long maxTimestamp, bool isAppendTime)
+    {
+        var before = BinaryPrimitives.ReadInt16BigEndian(batch[21..]);
+        var attributes = (short)(isAppendTime ? before | AppendTimeBit : before & ~AppendTimeBit);
+        if (attributes != before || maxTimestamp != BinaryPrimitives.ReadInt64BigEndian(batch[35..]))
+        {
+            BinaryPrimitives.WriteInt16BigEndian(batch[21..], attributes);
+            BinaryPrimitives.WriteInt64BigEndian(batch[35..], maxTimestamp);
+            BinaryPrimitives.WriteUInt32BigEndian(batch[17..], Crc32C.Compute(batch[ChecksummedFrom..]));
+        }
+    }
+
     /// <summary>
     /// A batch of <paramref name="records"/>, not packed and of no producer. Their offsets rise, and may leave some out.
     /// </summary>
@@ -123,6 +144,29 @@ public readonly struct RecordBatch
     {
         var records = Unpacking.Unpack(Compression, Bytes[HeaderBytes..], maxUnpackedBytes);
         return RecordReader.Read(this, records, (Attributes & AppendTimeBit) != 0);
+    }
+
+    /// <summary>Checks the records of a producer's batch; null where they unpack to more than <see cref="MaxCheckedBytes"/>.</summary>
+    /// <param name="visit">Is given the index and the summary of each record.</param>
+    /// <exception cref="KafkaFormatException">They are not what the batch says.</exception>
+    public RecordSummary? Summarize(Action<int, RecordSummary>? visit = null)
+    {
+        ReadOnlyMemory<byte> records;
+        try
+        {
+            records = Unpacking.Unpack(Compression, Bytes[HeaderBytes..], MaxCheckedBytes);
+        }
+        catch (KafkaFormatException e) when (e.Error == KafkaError.MessageTooLarge)
+        {
+            return null;
+        }
+        catch (KafkaFormatException e)
+        {
+            // The checksum is right, so sending it again cannot help.
+            throw Invalid(e.Message);
+        }
+
+        return RecordCheck.Summarize(this, records.Span, visit) ?? throw Invalid($"its bytes are not {Count} records, numbered from 0");
     }
 
     private static KafkaFormatException Corrupt(string what) => new(KafkaError.CorruptMessage, $"the batch is damaged: {what}");

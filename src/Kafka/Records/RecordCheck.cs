@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Baton.Core.Api;
 using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Records;
@@ -9,32 +10,44 @@ namespace Baton.Kafka.Records;
 /// </summary>
 internal static class RecordCheck
 {
-    /// <summary>Whether <paramref name="bytes"/> are <paramref name="count"/> records at the offsets from 0, and nothing else.</summary>
-    public static bool AreWhole(ReadOnlySpan<byte> bytes, int count)
+    /// <summary>Null unless <paramref name="bytes"/> are the batch's records at the offsets from 0, and nothing else.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="bytes">Its records, unpacked.</param>
+    /// <param name="visit">Is given the index and the summary of each record.</param>
+    public static RecordSummary? Summarize(RecordBatch batch, ReadOnlySpan<byte> bytes, Action<int, RecordSummary>? visit)
     {
+        var (count, first) = (batch.Count, batch.FirstTimestamp);
+        var (min, max, hasNullKey) = (long.MaxValue, RecordSummary.NoTimestamp, false);
         for (var offset = 0; offset < count; offset++)
         {
-            if (!TryNumber(ref bytes, out var length) || length < 1 || length > bytes.Length || !IsWhole(bytes[1..(int)length], offset))
+            if (!TryNumber(ref bytes, out var length) || length < 1 || length > bytes.Length
+                || !IsWhole(bytes[1..(int)length], offset, out var timeDelta, out var isKeyNull))
             {
-                return false;
+                return null;
             }
 
+            var timestamp = first + timeDelta;
+            var lowest = timestamp == RecordSummary.NoTimestamp ? long.MaxValue : timestamp;
+            (min, max, hasNullKey) = (Math.Min(min, lowest), Math.Max(max, timestamp), hasNullKey | isKeyNull);
+            visit?.Invoke(offset, new RecordSummary(lowest, timestamp, isKeyNull));
             bytes = bytes[(int)length..];
         }
 
-        return bytes.IsEmpty;
+        return bytes.IsEmpty ? new RecordSummary(min, max, hasNullKey) : null;
     }
 
     // Behind its attributes: time, offset, key, value, headers.
-    private static bool IsWhole(ReadOnlySpan<byte> record, int offset)
+    private static bool IsWhole(ReadOnlySpan<byte> record, int offset, out long timeDelta, out bool isKeyNull)
     {
-        if (!TryNumber(ref record, out _) || !TryNumber(ref record, out var delta) || delta != offset
-            || !TrySkip(ref record, least: -1) || !TrySkip(ref record, least: -1) || !TryNumber(ref record, out var headers))
+        isKeyNull = false;
+        if (!TryNumber(ref record, out timeDelta) || !TryNumber(ref record, out var delta) || delta != offset
+            || !TrySkip(ref record, least: -1, out isKeyNull) || !TrySkip(ref record, least: -1, out _)
+            || !TryNumber(ref record, out var headers))
         {
             return false;
         }
 
-        while (headers > 0 && TrySkip(ref record, least: 0) && TrySkip(ref record, least: -1))
+        while (headers > 0 && TrySkip(ref record, least: 0, out _) && TrySkip(ref record, least: -1, out _))
         {
             headers--;
         }
@@ -43,9 +56,11 @@ internal static class RecordCheck
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static bool TrySkip(ref ReadOnlySpan<byte> bytes, int least)
+    private static bool TrySkip(ref ReadOnlySpan<byte> bytes, int least, out bool isNull)
     {
-        if (!TryNumber(ref bytes, out var length) || length < least || length > bytes.Length)
+        var isNumber = TryNumber(ref bytes, out var length);
+        isNull = length < 0;
+        if (!isNumber || length < least || length > bytes.Length)
         {
             return false;
         }

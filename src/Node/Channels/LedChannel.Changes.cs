@@ -43,37 +43,6 @@ internal sealed partial class LedChannel
         };
     }
 
-    /// <summary>A batch that has overtaken the one before it waits for that.</summary>
-    private async Task<AppendResponse> AppendKafkaAsync(AppendRequest request)
-    {
-        var started = _around.Time.GetTimestamp();
-        while (true)
-        {
-            var taken = _batchTaken.Moved;
-            try
-            {
-                return Written(await WriteAsync(Prepare));
-            }
-            catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence
-                && KafkaBatch.SequenceWait - _around.Time.GetElapsedTime(started) is { Ticks: > 0 } left)
-            {
-                await taken.WaitAsync(left, _around.Time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        Prepared<WriteAnswer> Prepare(Moment now)
-        {
-            var prepared = _machine.PrepareAppend(request, now);
-            if (prepared.Error is null)
-            {
-                // Who is woken has the channel's turn after this one.
-                _batchTaken.Pulse();
-            }
-
-            return prepared;
-        }
-    }
-
     /// <summary>
     /// What a client asks for, unless the cluster's standing keeps clients out; then repeats too, so that none is told that its write is safe. What is heard later counts
     /// from the next change on: one that is decided already goes on.

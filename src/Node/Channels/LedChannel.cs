@@ -177,8 +177,8 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
     /// <summary>Messages outside any transaction.</summary>
     public async Task<AppendResponse> AppendAsync(AppendRequest request) =>
-        request.Kafka?.Stamp is not null
-            ? await AppendKafkaAsync(request)
+        request.Kafka is { } batch
+            ? await AppendKafkaAsync(request, batch)
             : Written(await WriteAsync(now => _machine.PrepareAppend(request, now)));
 
     /// <summary>Begins a transaction.</summary>

@@ -15,11 +15,11 @@ internal static class KafkaBodies
     {
         try
         {
-            var batch = RecordBatch.FromProducer(body);
+            var batch = RecordBatch.FromProducer(body, out var summary);
             var stamp = batch.ProducerId >= 0 ? new KafkaStamp(batch.ProducerId, batch.ProducerEpoch, batch.FirstSequence)
                 : KafkaStamp.TryRead(header, out var given) ? given
                 : null;
-            return new AppendRequest([]) { Kafka = new KafkaBatch(body, batch.Count, stamp) };
+            return new AppendRequest([]) { Kafka = new KafkaBatch(body, batch.Count, stamp) { Summary = summary } };
         }
         catch (KafkaFormatException e)
         {

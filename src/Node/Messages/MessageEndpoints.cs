@@ -4,6 +4,7 @@ using Baton.Edge.Queries;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
+using Baton.Node.Kafka;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
 using Baton.Node.Replicas;
@@ -31,7 +32,8 @@ internal static class MessageEndpoints
             context, async ct => Results.Json(await channels.Led(channel).ChecksumAsync(from, through, ct), BatonJson.Options));
     }
 
-    private static async Task<IResult> AppendAsync(string channel, HttpRequest request, ChannelTable channels, PartitionForwarder partitions, Drain drain)
+    private static async Task<IResult> AppendAsync(
+        string channel, HttpRequest request, ChannelTable channels, PartitionForwarder partitions, BatchValidator validator, Drain drain)
     {
         ChannelNames.Check(channel);
         if (channels.Find(channel) is null ? partitions.Takes(request, channel) : partitions.MaySendOn(request, channel))
@@ -48,7 +50,16 @@ internal static class MessageEndpoints
 
         return await AppendHereAsync(await AppendBody.ReadAsync(request));
 
-        async Task<IResult> AppendHereAsync(AppendRequest write) => Results.Json(await channels.Led(channel).AppendAsync(write), BatonJson.Options);
+        async Task<IResult> AppendHereAsync(AppendRequest write)
+        {
+            var led = channels.Led(channel);
+            if (write.Kafka is { } batch)
+            {
+                write = write with { Kafka = await validator.ValidateAsync(channel, batch, request.HttpContext.RequestAborted) };
+            }
+
+            return Results.Json(await led.AppendAsync(write), BatonJson.Options);
+        }
     }
 
     private static async Task<IResult> ReadAsync(string channel, HttpContext context, ChannelTable channels, ReplicaTable replicas, WaitingReaders readers, Drain drain)

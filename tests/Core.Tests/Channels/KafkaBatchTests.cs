@@ -108,10 +108,10 @@ public sealed class KafkaBatchTests
     [Fact]
     public void One_above_the_limit_of_bytes_is_too_large()
     {
-        var batch = new AppendRequest([]) { Kafka = new KafkaBatch(new byte[ChannelLimits.KafkaBatchBytes + 1], 1) };
+        var batch = new AppendRequest([]) { Kafka = new KafkaBatch(new byte[ChannelLimits.LargestKafkaBatchBytes + 1], 1) };
 
         Assert.Equal(ApiErrorCode.PayloadTooLarge, _channel.Append(batch).Error!.Code);
-        Assert.Null(_channel.Append(batch with { Kafka = batch.Kafka with { Bytes = new byte[ChannelLimits.KafkaBatchBytes] } }).Error);
+        Assert.Null(_channel.Append(batch with { Kafka = batch.Kafka with { Bytes = batch.Kafka.Bytes[1..] } }).Error);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Topics of two real clusters through changes, switchovers, promotions and failbacks. Each test has topics of its own.</summary>
 [Collection(nameof(KafkaAlone))]
-public sealed class MirroredTopicsTests(MirroredPair pair) : IClassFixture<MirroredPair>
+public sealed partial class MirroredTopicsTests(MirroredPair pair) : IClassFixture<MirroredPair>
 {
     private LocalCluster Primary => pair.Primary;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Channels;
 using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Tests.Kafka;
@@ -41,7 +42,9 @@ internal sealed class MemoryLog
     /// <summary>Appends a batch once, however often it comes; refuses one whose producer has left out another.</summary>
     public AppendResponse Append(ReadOnlyMemory<byte> body, string? stamp)
     {
-        var batch = RecordBatch.FromProducer(body);
+        var batch = body.Length <= ChannelLimits.KafkaBatchBytes
+            ? RecordBatch.FromProducer(body)
+            : throw new ApiException(ApiErrorCode.PayloadTooLarge, "above the default of max.message.bytes");
         var given = stamp?[1..].Split(';').Select(
             n => long.Parse(n, CultureInfo.InvariantCulture)).ToArray() ?? [batch.ProducerId, batch.ProducerEpoch, batch.FirstSequence];
         var (producer, sequence) = ((given[0], (short)given[1]), (int)given[2]);

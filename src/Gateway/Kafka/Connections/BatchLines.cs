@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Baton.Core.Api;
+using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Connections;
 
@@ -26,13 +27,13 @@ internal sealed class BatchLines
         lock (_lock)
         {
             var key = (topic, partition);
-            var line = _lines.GetValueOrDefault(key) ?? (_lines[key] = new Line(key, Task.FromResult(true)));
+            var line = _lines.GetValueOrDefault(key) ?? (_lines[key] = new Line(key, Task.FromResult(KafkaError.None)));
             return line.Enter(this, records);
         }
     }
 
     // The numbers behind a batch that was not written lead on from nothing: the next ones begin anew, behind all that are under way.
-    private void Break(Line line, Task<bool> left)
+    private void Break(Line line, Task<KafkaError> left)
     {
         lock (_lock)
         {
@@ -58,10 +59,10 @@ internal sealed class BatchLines
     }
 
     // What comes behind the last one comes from a client that has been told.
-    private static async Task<bool> KnownAsync(Task<bool> left)
+    private static async Task<KafkaError> KnownAsync(Task<KafkaError> left)
     {
         await left;
-        return true;
+        return KafkaError.None;
     }
 
     /// <summary>
@@ -75,13 +76,13 @@ internal sealed class BatchLines
     /// <param name="before">Ends when all batches before it have their answers.</param>
     /// <param name="ready">Ends when it may be sent.</param>
     /// <param name="sequence">Number of its first record.</param>
-    internal sealed class Place(BatchLines lines, Line line, Task<bool> before, Task ready, int sequence) : IDisposable
+    internal sealed class Place(BatchLines lines, Line line, Task<KafkaError> before, Task ready, int sequence) : IDisposable
     {
-        private readonly TaskCompletionSource<bool> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private bool _hasFailed;
+        private readonly TaskCompletionSource<KafkaError> _left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private KafkaError _failure;
 
-        /// <summary>Ends when all batches before it have their answers: whether the last of them was written.</summary>
-        public Task<bool> Before => before;
+        /// <summary>Ends when all batches before it have their responses: the error for which the client sends one of them again.</summary>
+        public Task<KafkaError> Before => before;
 
         /// <summary>Ends when it may be sent.</summary>
         public Task Ready => ready;
@@ -92,14 +93,17 @@ internal sealed class BatchLines
         /// <summary>Its number, for a batch that has none.</summary>
         public string Stamp => new KafkaStamp(line.ProducerId, 0, sequence).ToHeader();
 
-        /// <summary>Ends when it and all before it have their answers: whether it was written.</summary>
-        public Task<bool> Left => _left.Task;
+        /// <summary><see cref="Before"/> of the next batch.</summary>
+        public Task<KafkaError> Left => _left.Task;
 
-        /// <summary>The batch was not written.</summary>
-        public void Fail()
+        /// <summary>The batch is not written under its number, so the numbers of later ones are void.</summary>
+        public void Break() => lines.Break(line, Left);
+
+        /// <summary>The batch gets an error for which its client sends it again. Later ones must not be written before that.</summary>
+        public void Fail(KafkaError error)
         {
-            _hasFailed = true;
-            lines.Break(line, Left);
+            _failure = error;
+            Break();
         }
 
         // One that is refused may have its answer before others that came earlier, and those behind it must not overtake them.
@@ -107,13 +111,13 @@ internal sealed class BatchLines
 
         private async Task LeaveAsync()
         {
-            await before;
-            _left.TrySetResult(!_hasFailed);
+            var earlier = await before;
+            _left.TrySetResult(earlier == KafkaError.None ? _failure : earlier);
         }
     }
 
     /// <summary>The batches for one partition.</summary>
-    internal sealed class Line((string Topic, int Partition) key, Task<bool> last)
+    internal sealed class Line((string Topic, int Partition) key, Task<KafkaError> last)
     {
         private readonly Task?[] _latest = new Task?[AtOnce];
         private volatile bool _isBroken;
@@ -134,7 +138,7 @@ internal sealed class BatchLines
         }
 
         /// <summary>Ends when the latest batch has its answer.</summary>
-        public Task<bool> Last { get; private set; } = last;
+        public Task<KafkaError> Last { get; private set; } = last;
 
         // A leader takes any number of a producer that it does not know yet: the first batch goes alone.
         public Place Enter(BatchLines lines, int records)

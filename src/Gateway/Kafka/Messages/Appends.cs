@@ -46,53 +46,81 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
             failed.Error, $"a batch that it wants no answer for was not written: {failed.Error} {failed.ErrorMessage}");
     }
 
+    // The rest is for the leader to check, which knows the topic's policy.
+    private static RecordBatch BatchOf(ProducePartition partition, ProduceRequest request)
+    {
+        if (request.TransactionalId is not null)
+        {
+            throw new KafkaFormatException(KafkaError.TransactionalIdAuthorizationFailed, "Baton has no transactions of Kafka's producers");
+        }
+
+        if (request.Acks is not (0 or 1 or -1))
+        {
+            throw new KafkaFormatException(KafkaError.InvalidRequiredAcks, $"acks is {request.Acks}: set it to 0, 1 or -1 (all)");
+        }
+
+        var records = partition.Records.GetValueOrDefault();
+        if (records.Length > ChannelLimits.LargestKafkaBatchBytes)
+        {
+            throw new KafkaFormatException(
+                KafkaError.MessageTooLarge,
+                $"the batch has {records.Length} bytes, and no topic's max.message.bytes is above {ChannelLimits.LargestKafkaBatchBytes}");
+        }
+
+        var batch = RecordBatch.First(records);
+        return batch.Bytes.Length == records.Length
+            ? batch
+            : throw new KafkaFormatException(KafkaError.InvalidRecord, "more than one batch for a partition");
+    }
+
     private async Task<ProducedPartition> AppendAsync(string topic, ProducePartition partition, ProduceRequest request, KafkaCall call)
     {
-        BatchLines.Place? place = null;
+        RecordBatch batch;
         try
         {
-            if (request.TransactionalId is not null)
-            {
-                throw new KafkaFormatException(
-                    KafkaError.TransactionalIdAuthorizationFailed, "Baton has no transactions of Kafka's producers");
-            }
-
-            var records = partition.Records.GetValueOrDefault();
-            if (records.Length > ChannelLimits.KafkaBatchBytes)
-            {
-                throw new KafkaFormatException(
-                    KafkaError.MessageTooLarge,
-                    $"the batch has {records.Length} bytes, at most {ChannelLimits.KafkaBatchBytes} are taken");
-            }
-
-            // The rest is for the leader to check.
-            var batch = RecordBatch.First(records);
-            if (batch.Bytes.Length != records.Length)
-            {
-                throw new KafkaFormatException(KafkaError.InvalidRecord, "more than one batch for a partition");
-            }
-
-            place = call.Client.Lines.Enter(topic, partition.Index, batch.Count);
-
-            // Who wants no answer may go at once, and takes the batch for sent.
-            var written = await AppendAsync(topic, partition.Index, batch, place, request.Acks == 0 ? default : call.Aborted);
-            return new ProducedPartition(partition.Index, KafkaError.None, written.FirstLsn - 1);
+            batch = BatchOf(partition, request);
         }
         catch (KafkaFormatException e)
         {
             return new ProducedPartition(partition.Index, e.Error, ErrorMessage: e.Message);
         }
+
+        using var place = call.Client.Lines.Enter(topic, partition.Index, batch.Count);
+        try
+        {
+            // Who wants no answer may go at once, and takes the batch for sent.
+            var written = await AppendAsync(topic, partition.Index, batch, place, request.Acks == 0 ? default : call.Aborted);
+            return new ProducedPartition(
+                partition.Index, KafkaError.None, written.FirstLsn - 1, written.AppendTimeMs ?? -1, written.StartLsn - 1 ?? -1);
+        }
+        catch (KafkaFormatException e)
+        {
+            place.Fail(e.Error);
+            return new ProducedPartition(partition.Index, e.Error, ErrorMessage: e.Message);
+        }
         catch (ApiException e)
         {
-            place?.Fail();
-            return new ProducedPartition(partition.Index, e.ToPartitionError(), ErrorMessage: e.Message);
-        }
-        finally
-        {
-            place?.Dispose();
+            var error = e.ToPartitionError();
+            if (error is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower or KafkaError.UnknownTopicOrPartition)
+            {
+                place.Fail(error);
+            }
+            else if (error == KafkaError.CorruptMessage && batch.ProducerId >= 0)
+            {
+                // A leader that does not know the producer yet would take the next batch, and then never this one.
+                place.Fail(KafkaError.RequestTimedOut);
+            }
+            else
+            {
+                place.Break();
+            }
+
+            return new ProducedPartition(partition.Index, error, RecordErrors: e.ToRecordErrors(), ErrorMessage: e.Message);
         }
     }
 
+    /// <exception cref="ApiException">The batch has failed.</exception>
+    /// <exception cref="KafkaFormatException">An earlier batch has failed, which the client sends again.</exception>
     private async Task<AppendResponse> AppendAsync(
         string topic, int partition, RecordBatch batch, BatchLines.Place place, CancellationToken ct)
     {
@@ -102,25 +130,14 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
         // An idempotent producer has numbered it.
         var stamp = batch.ProducerId >= 0 ? null : place.Stamp;
         var mayBeWritten = false;
-        KnownPartition? missing = null;
         while (true)
         {
-            var known = await topics.FindAsync(topic, partition, ct);
-            if (known is null || known.Channel == missing?.Channel)
+            var known = await topics.FindAsync(topic, partition, ct)
+                ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {partition} of topic {topic}");
+            if (!mayBeWritten && (place.IsBroken || place.Before.IsCompleted))
             {
-                throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {partition} of topic {topic}");
-            }
-
-            if (place.IsBroken && stamp is null && !mayBeWritten)
-            {
-                // A leader that does not know the producer yet would take it, and never the one before it.
-                throw NotBehind();
-            }
-
-            if (place.IsBroken && !mayBeWritten && stamp == place.Stamp)
-            {
-                await place.Before.WaitAsync(ct);
-                stamp = BatchLines.SingleStamp();
+                ThrowIfOvertaking(await place.Before.WaitAsync(ct));
+                stamp = place.IsBroken && stamp == place.Stamp ? BatchLines.SingleStamp() : stamp;
             }
 
             var hasFollowed = place.Before.IsCompleted;
@@ -130,9 +147,7 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
             {
-                // The topic may have been created anew, with other channels.
-                missing = known;
-                await topics.LookUpAsync(topic, ct);
+                await AwaitCreationAsync(topic, partition, known, began, ct);
             }
             catch (ApiException e) when (e.ToKafka() == KafkaError.RequestTimedOut && LeftSince(began) > LastTry)
             {
@@ -149,23 +164,43 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && stamp == place.Stamp)
             {
                 // What is missing was not written, and its client knows. No later batch can follow it either.
-                place.Fail();
+                place.Break();
                 mayBeWritten = false;
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence)
             {
-                if (await place.Before)
-                {
-                    throw;
-                }
-
-                throw NotBehind();
+                ThrowIfOvertaking(await place.Before);
+                throw;
             }
         }
     }
 
-    // Its producer sends the one before it again, and then this one: it must not take it for lost.
-    private static ApiException NotBehind() => new(ApiErrorCode.Unavailable, "the batch before it was not written");
+    // With the same error the client sends both again, in their order.
+    private static void ThrowIfOvertaking(KafkaError earlier)
+    {
+        if (earlier != KafkaError.None)
+        {
+            throw new KafkaFormatException(earlier, "the batch before it was not written");
+        }
+    }
+
+    // A channel that no node has was deleted, or is still being created: a partition is in the metadata before it has a channel.
+    private async Task AwaitCreationAsync(string topic, int partition, KnownPartition missing, long began, CancellationToken ct)
+    {
+        if ((await topics.LookUpAsync(topic, ct))?.Find(partition)?.Channel != missing.Channel)
+        {
+            return;
+        }
+
+        if (LeftSince(began) <= LastTry)
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"partition {partition} of topic {topic} has no leader yet after {settings.Value.HoldMs} ms (Kafka:HoldMs): send it again");
+        }
+
+        await Task.Delay(Pause, time, ct);
+    }
 
     private TimeSpan LeftSince(long began) =>
         TimeSpan.FromMilliseconds(settings.Value.HoldMs) - time.GetElapsedTime(began) is var left && left > LastTry ? left : LastTry;

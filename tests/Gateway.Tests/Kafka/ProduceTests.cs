@@ -1,0 +1,170 @@
+using System.Buffers.Binary;
+using Baton.Core.Api;
+using Baton.Core.Wal;
+using Baton.Gateway.Tests.Harness;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
+using Baton.Node.Tests.Harness;
+using Microsoft.AspNetCore.Http;
+
+namespace Baton.Gateway.Tests.Kafka;
+
+/// <summary>What Produce responds, and what becomes of the batches behind one that fails.</summary>
+public sealed class ProduceTests : IAsyncLifetime
+{
+    private const string Appends = "/channels/t-0/messages";
+
+    private KafkaScene _scene = null!;
+    private RawClient _client = null!;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        _client.Dispose();
+        await _scene.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Acks_other_than_0_1_and_all_are_rejected_and_nothing_is_written()
+    {
+        await StartAsync();
+        foreach (var acks in new short[] { 2, -2 })
+        {
+            await _client.SendAsync(Produce(Batch(1)) with { Acks = acks });
+            Assert.Equal(KafkaError.InvalidRequiredAcks, (await ProducedAsync()).Error);
+        }
+
+        Assert.Empty(_scene.Logs["t-0"].Batches);
+    }
+
+    [Fact]
+    public async Task A_partition_that_is_in_the_metadata_and_has_no_channel_yet_is_waited_for()
+    {
+        await StartAsync();
+        var attempts = 0;
+        Refuse(_ => Interlocked.Increment(ref attempts) <= 3, ApiErrorCode.NotFound);
+
+        await _client.SendAsync(Produce(Batch(1)));
+
+        Assert.Equal(KafkaError.None, (await ProducedAsync()).Error);
+    }
+
+    [Fact]
+    public async Task A_partition_that_never_gets_its_channel_times_out()
+    {
+        await StartAsync(("Kafka:HoldMs", "100"));
+        Refuse(_ => true, ApiErrorCode.NotFound);
+
+        await _client.SendAsync(Produce(Batch(1)));
+
+        Assert.Equal(KafkaError.RequestTimedOut, (await ProducedAsync()).Error);
+    }
+
+    [Theory]
+    [InlineData(ApiErrorCode.Internal, KafkaError.RequestTimedOut, KafkaError.RequestTimedOut, 0)]
+    [InlineData(ApiErrorCode.InvalidArgument, KafkaError.InvalidRecord, KafkaError.None, 1)]
+    public async Task A_batch_without_idempotence_does_not_overtake_one_that_its_client_sends_again(
+        ApiErrorCode refusal, KafkaError first, KafkaError second, int written)
+    {
+        await StartAsync(("Kafka:HoldMs", "100"));
+        var isQueued = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Refuse(batch => batch.FirstTimestamp == 1, refusal, isQueued.Task);
+
+        // Requests are begun in their order: when the third is at the node, the second is in its line.
+        await _client.SendAsync(Produce(Batch(1)));
+        await _client.SendAsync(Produce(Batch(2)));
+        await _client.SendAsync(Produce(Batch(3), partition: 1));
+        await Eventually.HoldsAsync(() => _scene.Logs["t-1"].Batches.Count == 1, "the third is written");
+        isQueued.SetResult();
+
+        Assert.Equal((first, second), ((await ProducedAsync()).Error, (await ProducedAsync()).Error));
+        Assert.Equal(written, _scene.Logs["t-0"].Batches.Count);
+    }
+
+    [Fact]
+    public async Task Behind_a_rejected_batch_an_idempotent_producer_is_out_of_order_until_it_fills_the_gap()
+    {
+        await StartAsync();
+        Refuse(batch => batch.FirstTimestamp == 2, ApiErrorCode.InvalidArgument);
+
+        await _client.SendAsync(Produce(Batch(1, sequence: 0)));
+        await _client.SendAsync(Produce(Batch(2, sequence: 1)));
+        await _client.SendAsync(Produce(Batch(3, sequence: 2)));
+
+        Assert.Equal(
+            (KafkaError.None, KafkaError.InvalidRecord, KafkaError.OutOfOrderSequenceNumber),
+            ((await ProducedAsync()).Error, (await ProducedAsync()).Error, (await ProducedAsync()).Error));
+        await _client.SendAsync(Produce(Batch(3, sequence: 1)));
+        Assert.Equal(1, (await ProducedAsync()).BaseOffset);
+    }
+
+    [Fact]
+    public async Task The_response_has_the_append_time_the_log_start_and_the_rejected_records()
+    {
+        await StartAsync();
+        _scene.Fault = async (context, request) =>
+        {
+            if (request.Path == Appends && RecordBatch.First(request.Body).FirstTimestamp == 1)
+            {
+                var written = new AppendResponse(10, 10, 1, 1) { StartLsn = 4, AppendTimeMs = 4_711 };
+                await context.Response.WriteAsJsonAsync(written, BatonJson.Options);
+            }
+            else if (request.Path == Appends)
+            {
+                var error = ApiError.InvalidArgument("no") with { Records = [new(0, RecordFault.NullKey), new(2, RecordFault.Timestamp)] };
+                context.Response.StatusCode = StatusCodes.Status400BadRequest;
+                await context.Response.WriteAsJsonAsync(Problem.From(error), BatonJson.Options, Problem.MediaType);
+            }
+
+            return request.Path == Appends;
+        };
+
+        await _client.SendAsync(Produce(Batch(1)));
+        await _client.SendAsync(Produce(Batch(2)));
+
+        var (taken, rejected) = (await ProducedAsync(), await ProducedAsync());
+        Assert.Equal((9, 4_711, 3), (taken.BaseOffset, taken.LogAppendTimeMs, taken.LogStartOffset));
+        Assert.Equal(KafkaError.InvalidTimestamp, rejected.Error);
+        Assert.Equal([0, 2], rejected.RecordErrors!.Select(r => r.BatchIndex));
+    }
+
+    private static byte[] Batch(long timestamp, int? sequence = null)
+    {
+        var batch = RecordBatch.Of([new KafkaRecord(0, timestamp, null, new byte[1], [])]);
+        if (sequence is { } first)
+        {
+            BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(43), 7);
+            BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(51), 0);
+            BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(53), first);
+            BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(17), Crc32C.Compute(batch.AsSpan(21)));
+        }
+
+        return batch;
+    }
+
+    private static ProduceRequest Produce(byte[] batch, int partition = 0) => new(null, -1, 30_000, [new("t", [new(partition, batch)])]);
+
+    private async Task StartAsync(params (string Key, string Value)[] settings)
+    {
+        _scene = await KafkaScene.StartAsync(settings);
+        _client = await RawClient.ConnectAsync(_scene.Port);
+        await _client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new([new("t", 2, -1, [], [])], 60_000, false));
+    }
+
+    private void Refuse(Func<RecordBatch, bool> isRefused, ApiErrorCode code, Task? at = null) => _scene.Fault = async (context, request) =>
+    {
+        if (request.Path != Appends || !isRefused(RecordBatch.First(request.Body)))
+        {
+            return false;
+        }
+
+        await (at ?? Task.CompletedTask);
+        await FakeNode.Refused(context, code);
+        return true;
+    };
+
+    private async Task<ProducedPartition> ProducedAsync() =>
+        (await _client.ReadAsync<ProduceRequest, ProduceResponse>()).Topics[0].Partitions[0];
+}
