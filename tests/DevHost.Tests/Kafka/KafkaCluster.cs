@@ -1,3 +1,5 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.Testing;
@@ -8,6 +10,21 @@ namespace Baton.DevHost.Tests.Kafka;
 public class KafkaCluster() : OneCluster("kafka")
 {
     public override Task InitializeAsync() => StartAsync();
+
+    /// <summary>Kills the leader of a partition, or that of the groups; starts it again when all have gone on without it.</summary>
+    internal async Task KillLeaderAsync(int? partition, KafkaLoad load)
+    {
+        var topic = await Cluster.Client.NodeAsync<MetadataAnswer>(
+            Cluster.Gateway, HttpMethod.Get, $"metadata/topics/{load.Topic}", null, false, CancellationToken.None);
+        var channel = partition is { } index ? topic.Value.Topic!.Partitions[index].Channel : MetadataChannel.Name;
+        var topology = await Cluster.Client.TopologyAsync(CancellationToken.None);
+        var leader = Cluster.NodeIndex(topology.Channels.Single(c => c.Name == channel).Leader!);
+
+        await Cluster.KillNodeAsync(leader);
+        await load.MoreAsync();
+        await Cluster.StartNodeAsync(leader, CancellationToken.None);
+        await Cluster.Client.WaitForNodesAsync(Cluster.NodeCount, Patience, CancellationToken.None);
+    }
 
     protected override LocalClusterOptions Options(LocalClusterOptions options) => options with
     {

@@ -1,8 +1,5 @@
 using System.Diagnostics;
-using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
-using Baton.DevHost.Tests.EndToEnd;
 using Baton.Gateway.Tests.Kafka;
 using Baton.Testing;
 using Confluent.Kafka.Admin;
@@ -39,7 +36,7 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
         var killing = Stopwatch.StartNew();
         for (var kill = 0; kill < Kills; kill++)
         {
-            await KillLeaderAsync(kill % 2 == 0 ? null : kill / 2 % Partitions, load);
+            await fixture.KillLeaderAsync(kill % 2 == 0 ? null : kill / 2 % Partitions, load);
         }
 
         output.WriteLine($"{Kills} kills in {killing.Elapsed.TotalSeconds:0} s");
@@ -74,6 +71,11 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
             Add("python", Installed.Python, [Scripts.PathOf("python-load.py"), gateways[1], Topic]);
         }
 
+        if (JavaClient.Missing is null)
+        {
+            Add("java", JavaClient.Program, JavaClient.Arguments("JavaLoad.java", gateways[0], Topic));
+        }
+
         if (Path.Exists(Installed.Kcat))
         {
             string[] both = ["-b", gateways[0], "-X", "socket.timeout.ms=300000"];
@@ -90,20 +92,5 @@ public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutput
             var reader = load.NewReader(name);
             load.Add(new RunningClient(load, reader, program, [.. arguments, reader.Group]));
         }
-    }
-
-    /// <summary>Kills the leader of a partition, or that of the groups; starts it again when all have gone on without it.</summary>
-    private async Task KillLeaderAsync(int? partition, KafkaLoad load)
-    {
-        var topic = await Cluster.Client.NodeAsync<MetadataAnswer>(
-            Cluster.Gateway, HttpMethod.Get, $"metadata/topics/{Topic}", null, false, CancellationToken.None);
-        var channel = partition is { } index ? topic.Value.Topic!.Partitions[index].Channel : MetadataChannel.Name;
-        var topology = await Cluster.Client.TopologyAsync(CancellationToken.None);
-        var leader = Cluster.NodeIndex(topology.Channels.Single(c => c.Name == channel).Leader!);
-
-        await Cluster.KillNodeAsync(leader);
-        await load.MoreAsync();
-        await Cluster.StartNodeAsync(leader, CancellationToken.None);
-        await Cluster.Client.WaitForNodesAsync(Cluster.NodeCount, OneCluster.Patience, CancellationToken.None);
     }
 }

@@ -1,0 +1,180 @@
+import java.time.Duration;
+import java.util.*;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Future;
+import java.util.logging.Level;
+import java.util.logging.Logger;
+import org.apache.kafka.clients.admin.*;
+import org.apache.kafka.clients.consumer.*;
+import org.apache.kafka.clients.producer.*;
+import org.apache.kafka.common.*;
+import org.apache.kafka.common.acl.AclBindingFilter;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringDeserializer;
+import org.apache.kafka.common.serialization.StringSerializer;
+
+/** Arguments: servers, and the name of a scenario. Prints each result that is not Kafka's. Compiles with clients 3.6 and 4. */
+@SuppressWarnings({"deprecation", "removal"})
+public class JavaChecks {
+    private static String servers;
+    private static Admin admin;
+
+    public static void main(String[] args) throws Exception {
+        Logger.getLogger("").setLevel(Level.OFF);
+        servers = args[0];
+        try (var client = Admin.create(Map.<String, Object>of("bootstrap.servers", servers))) {
+            admin = client;
+            JavaChecks.class.getDeclaredMethod(args[1]).invoke(null);
+        }
+    }
+
+    static void records() throws Exception {
+        var partition = create("records", Map.of());
+        var codecs = List.of("none", "gzip", "snappy", "lz4", "zstd");
+        for (var i = 0; i < codecs.size(); i++) {
+            try (var producer = producer(Map.of("compression.type", codecs.get(i)))) {
+                producer.send(new ProducerRecord<>("records", 0, i == 3 ? 9_000L : 1_000L * i, "k", codecs.get(i))).get();
+            }
+        }
+
+        expect("values", codecs, () -> readAll(partition).stream().map(ConsumerRecord::value).toList());
+        expect("offset by time", 2L, () -> offset(partition, OffsetSpec.forTimestamp(1_001)));
+        expect("offset of the max timestamp", 3L, () -> offset(partition, OffsetSpec.maxTimestamp()));
+        expect("latest offset", 5L, () -> offset(partition, OffsetSpec.latest()));
+        admin.deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(2))).all().get();
+        expect("earliest offset", 2L, () -> offset(partition, OffsetSpec.earliest()));
+    }
+
+    static void policies() throws Exception {
+        var stamped = create("stamped", Map.of("message.timestamp.type", "LogAppendTime"));
+        var strict = create("strict", Map.of(
+            "cleanup.policy", "compact", "max.message.bytes", "1000", "message.timestamp.after.max.ms", "60000"));
+        try (var producer = producer(Map.of())) {
+            var written = producer.send(new ProducerRecord<>("stamped", 0, 1L, "k", "v")).get();
+            expect("append time", "LogAppendTime " + written.timestamp(), () ->
+                readAll(stamped).stream().map(r -> r.timestampType() + " " + r.timestamp()).findFirst().get());
+
+            producer.send(new ProducerRecord<>("strict", "k", "first")).get();
+            expectError("null key", "InvalidRecordException", producer.send(new ProducerRecord<>("strict", "v")));
+            expectError("size", "RecordTooLargeException", producer.send(new ProducerRecord<>("strict", "k", "v".repeat(1_000))));
+            expectError("time", "InvalidTimestampException", producer.send(new ProducerRecord<>("strict", 0, 1L << 50, "k", "v")));
+            producer.send(new ProducerRecord<>("strict", "other", "last")).get();
+        }
+
+        expect("values", List.of("first", "last"), () -> readAll(strict).stream().map(ConsumerRecord::value).toList());
+    }
+
+    static void groups() throws Exception {
+        var partition = create("grouped", Map.of());
+        try (var producer = producer(Map.of())) {
+            producer.send(new ProducerRecord<>("grouped", "v")).get();
+        }
+
+        try (var consumer = consumer(Map.of("group.id", "g", "auto.offset.reset", "earliest"))) {
+            consumer.subscribe(List.of("grouped"));
+            until("the member reads", () -> !consumer.poll(Duration.ofSeconds(1)).isEmpty());
+            consumer.commitSync();
+            var group = admin.describeConsumerGroups(List.of("g")).all().get().get("g");
+            expect("state", "Stable", () -> group.state().toString());
+            expect("assignment", Set.of(partition), () -> group.members().iterator().next().assignment().topicPartitions());
+            expect("listed", true, () -> admin.listConsumerGroups().all().get().stream().anyMatch(g -> g.groupId().equals("g")));
+            expectError("deletion with a member", "GroupNotEmptyException", admin.deleteConsumerGroups(List.of("g")).all());
+        }
+
+        Callable<OffsetAndMetadata> committed =
+            () -> admin.listConsumerGroupOffsets("g").partitionsToOffsetAndMetadata().get().get(partition);
+        expect("committed", 1L, () -> committed.call().offset());
+        admin.alterConsumerGroupOffsets("g", Map.of(partition, new OffsetAndMetadata(0, "reset"))).all().get();
+        expect("reset", 0L, () -> committed.call().offset());
+        admin.deleteConsumerGroups(List.of("g")).all().get();
+        expect("deleted", null, committed);
+    }
+
+    static void topics() throws Exception {
+        var created = admin.createTopics(List.of(new NewTopic("managed", 2, (short) 3).configs(Map.of("retention.ms", "60000"))));
+        created.all().get();
+        expectError("second creation", "TopicExistsException", admin.createTopics(List.of(new NewTopic("managed", 1, (short) 1))).all());
+        admin.createPartitions(Map.of("managed", NewPartitions.increaseTo(3))).all().get();
+        var topic = admin.describeTopics(List.of("managed")).allTopicNames().get().get("managed");
+        expect("partitions", 3, () -> topic.partitions().size());
+        expect("listed", true, () -> admin.listTopics().names().get().contains("managed"));
+        expect("controller", true, () -> admin.describeCluster().nodes().get().contains(admin.describeCluster().controller().get()));
+
+        var resource = new ConfigResource(ConfigResource.Type.TOPIC, "managed");
+        var compact = new AlterConfigOp(new ConfigEntry("cleanup.policy", "compact"), AlterConfigOp.OpType.SET);
+        admin.incrementalAlterConfigs(Map.of(resource, List.of(compact))).all().get();
+        expect("altered config", "compact", () -> config(resource, "cleanup.policy").value());
+        expect("config source", "DYNAMIC_TOPIC_CONFIG", () -> config(resource, "retention.ms").source().name());
+
+        admin.deleteTopics(List.of("managed")).all().get();
+        expectError("deleted", "UnknownTopicOrPartitionException", admin.describeTopics(List.of("managed")).allTopicNames());
+    }
+
+    private static TopicPartition create(String topic, Map<String, String> config) throws Exception {
+        admin.createTopics(List.of(new NewTopic(topic, Optional.of(1), Optional.empty()).configs(config))).all().get();
+        return new TopicPartition(topic, 0);
+    }
+
+    private static ConfigEntry config(ConfigResource resource, String name) throws Exception {
+        return admin.describeConfigs(List.of(resource)).all().get().get(resource).get(name);
+    }
+
+    private static long offset(TopicPartition partition, OffsetSpec spec) throws Exception {
+        return admin.listOffsets(Map.of(partition, spec)).partitionResult(partition).get().offset();
+    }
+
+    private static KafkaProducer<String, String> producer(Map<String, Object> config) {
+        return new KafkaProducer<>(withServers(config), new StringSerializer(), new StringSerializer());
+    }
+
+    private static KafkaConsumer<String, String> consumer(Map<String, Object> config) {
+        return new KafkaConsumer<>(withServers(config), new StringDeserializer(), new StringDeserializer());
+    }
+
+    private static Map<String, Object> withServers(Map<String, Object> config) {
+        var all = new HashMap<>(config);
+        all.put("bootstrap.servers", servers);
+        return all;
+    }
+
+    private static List<ConsumerRecord<String, String>> readAll(TopicPartition partition) throws Exception {
+        try (var consumer = consumer(Map.of("auto.offset.reset", "earliest"))) {
+            consumer.assign(List.of(partition));
+            var end = consumer.endOffsets(List.of(partition)).get(partition);
+            var read = new ArrayList<ConsumerRecord<String, String>>();
+            until("the end of " + partition + " is reached", () -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(read::add);
+                return consumer.position(partition) >= end;
+            });
+            return read;
+        }
+    }
+
+    private static void until(String what, Callable<Boolean> holds) throws Exception {
+        for (var deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos(); !holds.call(); ) {
+            if (System.nanoTime() > deadline) {
+                throw new IllegalStateException("not within a minute: " + what);
+            }
+        }
+    }
+
+    private static void expect(String what, Object expected, Callable<?> call) {
+        Object actual;
+        try {
+            actual = call.call();
+        } catch (ExecutionException e) {
+            actual = e.getCause().getClass().getSimpleName();
+        } catch (Exception e) {
+            actual = e;
+        }
+
+        if (!Objects.equals(expected, actual)) {
+            System.out.println(what + ": expected " + expected + ", got " + actual);
+        }
+    }
+
+    private static void expectError(String what, String error, Future<?> call) {
+        expect(what, error, call::get);
+    }
+}

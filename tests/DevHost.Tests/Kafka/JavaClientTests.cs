@@ -1,0 +1,59 @@
+using Baton.DevHost.Clusters;
+using Baton.Gateway.Tests.Kafka;
+using Confluent.Kafka.Admin;
+
+namespace Baton.DevHost.Tests.Kafka;
+
+/// <summary>Three nodes, started only where Java's client is.</summary>
+public sealed class JavaCluster : KafkaCluster
+{
+    public override Task InitializeAsync() => JavaClient.Missing is null ? StartAsync() : Task.CompletedTask;
+
+    protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
+}
+
+/// <summary>Java's producer, consumer and admin client. The expected results are in <c>JavaChecks.java</c>.</summary>
+[Collection(nameof(KafkaAlone))]
+public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaCluster>
+{
+    private string Servers => $"{fixture.Cluster.Kafka}";
+
+    [JavaFact]
+    public Task Records_in_every_compression_are_read_back_found_by_time_and_deleted() => CheckAsync("records");
+
+    [JavaFact]
+    public Task A_producer_gets_the_append_time_and_the_errors_of_the_topic_s_policy_and_goes_on() => CheckAsync("policies");
+
+    [JavaFact]
+    public Task A_group_reads_commits_and_is_described_reset_and_deleted() => CheckAsync("groups");
+
+    [JavaFact]
+    public Task Topics_are_created_described_altered_and_deleted() => CheckAsync("topics");
+
+    [JavaFact]
+    public async Task Killed_leaders_cost_no_error_no_rebalance_and_no_record_lost_twice_or_out_of_order()
+    {
+        const string Topic = "killed";
+        using var admin = new Clients(Servers).Admin();
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = 3 }]);
+        await using var load = new KafkaLoad(Topic);
+        var reader = load.NewReader("java");
+        load.Add(new RunningClient(load, reader, JavaClient.Program, JavaClient.Arguments("JavaLoad.java", Servers, Topic, reader.Group)));
+        load.Add(new ProgramWriter(load, "java", JavaClient.Program, JavaClient.Arguments("JavaLoad.java", Servers, Topic)));
+        await load.MoreAsync();
+        var joins = reader.Joins;
+
+        await fixture.KillLeaderAsync(partition: 0, load);
+        await fixture.KillLeaderAsync(partition: null, load);
+
+        await load.FinishAsync();
+        Assert.Empty(reader.Disorder);
+        Assert.Equal(joins, reader.Joins);
+    }
+
+    private async Task CheckAsync(string scenario)
+    {
+        var wrong = await ClientProgram.RunAsync(JavaClient.Program, "", JavaClient.Arguments("JavaChecks.java", Servers, scenario));
+        Assert.True(wrong.Length == 0, wrong);
+    }
+}
