@@ -1569,6 +1569,8 @@ paths:
       summary: Keeps how far a group has read.
       tags: [catalogue]
       security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producer'}
       requestBody:
         description: Kafka's request in its highest version here.
         required: true
@@ -1637,6 +1639,8 @@ paths:
       summary: Deletes groups.
       tags: [catalogue]
       security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producer'}
       requestBody:
         description: Kafka's request in its highest version here.
         required: true
@@ -1654,6 +1658,8 @@ paths:
       summary: Deletes offsets of a group.
       tags: [catalogue]
       security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producer'}
       requestBody:
         description: Kafka's request in its highest version here.
         required: true

@@ -87,8 +87,8 @@ public static class MetadataViews
         withOffsets
             ?
             [
-                .. group.Offsets.SelectMany(
-                    t => t.Value.Select(o => new GroupOffsetView(t.Key, o.Key, o.Value.Offset, o.Value.Note, o.Value.At))),
+                .. group.Offsets.SelectMany(t => t.Value.Select(
+                    o => new GroupOffsetView(t.Key, o.Key, o.Value.Offset, OffsetNote.Decode(o.Value.Note).Text, o.Value.At))),
             ]
             : null)
     {

@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Kafka;
@@ -67,7 +68,7 @@ internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter wr
         return new LeaveGroupResponse(0, KafkaError.None, left);
     }
 
-    public async Task<DeleteGroupsResponse> DeleteAsync(LedChannel led, DeleteGroupsRequest r, CancellationToken ct)
+    public async Task<DeleteGroupsResponse> DeleteAsync(LedChannel led, DeleteGroupsRequest r, ProducerStamp? stamp, CancellationToken ct)
     {
         var results = new List<DeletedGroup>();
         foreach (var name in r.Groups)
@@ -78,7 +79,7 @@ internal sealed class GroupCalls(GroupCoordinator coordinator, MetadataWriter wr
                 : GroupError.None;
             if (error == GroupError.None)
             {
-                await writer.WriteAsync(led, [new DeleteConsumerGroup(groupId)], producer: null, ct);
+                await writer.WriteAsync(led, [new DeleteConsumerGroup(groupId)], stamp.For(groupId), ct);
             }
 
             results.Add(new DeletedGroup(name, Of(error)));

@@ -9,6 +9,7 @@ using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
@@ -31,12 +32,12 @@ internal static class GroupEndpoints
         Map<SyncGroupRequest>(routes, "sync", async (c, led, r, ct) => await c.Groups.SyncAsync(led, r, ct));
         Map<HeartbeatRequest>(routes, "heartbeat", (c, led, r, _) => Task.FromResult<object>(c.Groups.Heartbeat(led, r)));
         Map<LeaveGroupRequest>(routes, "leave", (c, led, r, _) => Task.FromResult<object>(c.Groups.Leave(led, r)));
-        Map<OffsetCommitRequest>(routes, "commit", async (c, led, r, ct) => await c.Offsets.CommitAsync(led, r, ct));
+        MapWrite<OffsetCommitRequest>(routes, "commit", async (c, led, r, stamp, ct) => await c.Offsets.CommitAsync(led, r, stamp, ct));
         Map<OffsetFetchRequest>(routes, "offsets", (c, _, r, _) => Task.FromResult<object>(c.Offsets.Fetch(r)));
-        Map<OffsetDeleteRequest>(routes, "forget", async (c, led, r, ct) => await c.Offsets.DeleteAsync(led, r, ct));
+        MapWrite<OffsetDeleteRequest>(routes, "forget", async (c, led, r, stamp, ct) => await c.Offsets.DeleteAsync(led, r, stamp, ct));
         Map<DescribeGroupsRequest>(routes, "describe", (c, led, r, _) => Task.FromResult<object>(c.Groups.Describe(led, r)));
         Map<ListGroupsRequest>(routes, "list", (c, led, r, _) => Task.FromResult<object>(c.Groups.List(led, r)));
-        Map<DeleteGroupsRequest>(routes, "delete", async (c, led, r, ct) => await c.Groups.DeleteAsync(led, r, ct));
+        MapWrite<DeleteGroupsRequest>(routes, "delete", async (c, led, r, stamp, ct) => await c.Groups.DeleteAsync(led, r, stamp, ct));
         routes.MapPost("/mirror/commit", CommitRelayedAsync).Takes(Caller.Replication);
     }
 
@@ -54,7 +55,7 @@ internal static class GroupEndpoints
             throw new ApiException(ApiErrorCode.InvalidArgument, "only a primary takes a relayed commit, and only a group member's");
         }
 
-        var response = await offsets.CommitAsync(channels.Led(MetadataChannel.Name), request, context.RequestAborted);
+        var response = await offsets.CommitAsync(channels.Led(MetadataChannel.Name), request, stamp: null, context.RequestAborted);
         var body = MessageCodec.WriteBody(KafkaApi.Of<OffsetCommitRequest>(), response);
         return Results.Json(new RelayedCommit(body.ToArray()), BatonJson.Options);
     }
@@ -79,6 +80,16 @@ internal static class GroupEndpoints
             $"/groups/{call}",
             (HttpContext context, Calls calls) => calls.AnswerAsync<TRequest>(context, (led, r, ct) => answer(calls, led, r, ct)))
             .Takes(Caller.Client);
+
+    private static void MapWrite<TRequest>(
+        IEndpointRouteBuilder routes,
+        string call,
+        Func<Calls, LedChannel, TRequest, ProducerStamp?, CancellationToken, Task<object>> answer) =>
+        routes.MapPost($"/groups/{call}", (HttpContext context, Calls calls) =>
+        {
+            var stamp = ProducerHeader.Read(context.Request);
+            return calls.AnswerAsync<TRequest>(context, (led, r, ct) => answer(calls, led, r, stamp, ct));
+        }).Takes(Caller.Client);
 
     private static GroupClient ClientOf(IQueryCollection query) => new(
         query["clientId"].ToString(),

@@ -17,7 +17,7 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
     private const string OfConsumers = "consumer";
 
     /// <summary>Writes the offsets of all partitions that there are, in one.</summary>
-    public async Task<OffsetCommitResponse> CommitAsync(LedChannel led, OffsetCommitRequest r, CancellationToken ct)
+    public async Task<OffsetCommitResponse> CommitAsync(LedChannel led, OffsetCommitRequest r, ProducerStamp? stamp, CancellationToken ct)
     {
         var refused = r.GroupId.Length == 0
             ? GroupError.InvalidGroupId
@@ -47,7 +47,7 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
                             known!.Name,
                             partition.Index,
                             partition.Offset < 0 ? NoOffset : partition.Offset + 1,
-                            string.IsNullOrEmpty(partition.Metadata) ? null : partition.Metadata,
+                            new OffsetNote(partition.Metadata, partition.LeaderEpoch).Encode(),
                             known.TopicId));
                 }
             }
@@ -62,7 +62,7 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
                 commands.Insert(0, new SetGroupMembership(groupId, r.GroupId, new GroupMembership(0, null, null, null, [])));
             }
 
-            await writer.WriteAsync(led, commands, producer: null, ct);
+            await writer.WriteAsync(led, commands, stamp.For(groupId), ct);
         }
 
         return new OffsetCommitResponse(0, errors);
@@ -71,7 +71,7 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
     public OffsetFetchResponse Fetch(OffsetFetchRequest r) => new(0, [], KafkaError.None, [.. r.Groups.Select(Fetch)]);
 
     /// <summary>Forgets offsets in topics that no member reads.</summary>
-    public async Task<OffsetDeleteResponse> DeleteAsync(LedChannel led, OffsetDeleteRequest r, CancellationToken ct)
+    public async Task<OffsetDeleteResponse> DeleteAsync(LedChannel led, OffsetDeleteRequest r, ProducerStamp? stamp, CancellationToken ct)
     {
         var state = copy.State;
         if (state.Groups.GetValueOrDefault(KafkaNames.GroupOf(r.GroupId)) is not { } group)
@@ -101,7 +101,7 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
 
         if (commands.Count > 0)
         {
-            await writer.WriteAsync(led, commands, producer: null, ct);
+            await writer.WriteAsync(led, commands, stamp.For(group.GroupId), ct);
         }
 
         return new OffsetDeleteResponse(KafkaError.None, 0, errors);
@@ -137,8 +137,8 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
                 .. topics.Select(t => new FetchedOffsets(t.Name, [.. t.Partitions.Select(p =>
                 {
                     var found = offsets?.GetValueOrDefault(KafkaNames.TopicOf(t.Name))?.GetValueOrDefault(p);
-                    var lsn = found?.Offset ?? NoOffset;
-                    return new FetchedOffset(p, lsn - 1, lsn == NoOffset ? -1 : 0, found?.Note ?? "", KafkaError.None);
+                    var (lsn, note) = (found?.Offset ?? NoOffset, OffsetNote.Decode(found?.Note));
+                    return new FetchedOffset(p, lsn - 1, note.LeaderEpoch, note.Text ?? "", KafkaError.None);
                 })])),
             ],
             KafkaError.None);

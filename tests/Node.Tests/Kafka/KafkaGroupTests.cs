@@ -1,4 +1,5 @@
 using System.Text;
+using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -60,6 +61,55 @@ public sealed class KafkaGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         var deleted = await CallAsync<DeleteGroupsRequest, DeleteGroupsResponse>(scene.Leader, "delete", new([Group, "other"]));
         Assert.Equal([KafkaError.None, KafkaError.GroupIdNotFound], deleted.Results.Select(r => r.Error));
     }
+
+    [Fact]
+    public async Task A_late_attempt_does_not_overwrite_a_later_commit_of_its_connection_even_at_the_next_leader()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, 3);
+        await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("MyTopic", 2));
+        var asked = scene.Follower;
+        Assert.True(await TryCommitAsync(Group, sequence: 1));
+        Assert.True(await TryCommitAsync(Group, sequence: 4));
+
+        await scene.LoseAsync(scene.Leader.Id);
+
+        Assert.True(await TryCommitAsync(Group, sequence: 1));
+        Assert.False(await TryCommitAsync(Group, sequence: 2));
+        Assert.True(await TryCommitAsync("other", sequence: 3));
+        Assert.Equal(4, (await CommittedAsync(asked)).Offset);
+
+        async Task<bool> TryCommitAsync(string group, int sequence)
+        {
+            var commit = new OffsetCommitRequest(group, -1, "", null, -1, [new("MyTopic", [new(0, Offset: sequence)])]);
+            using var request = new HttpRequestMessage(HttpMethod.Post, "groups/commit");
+            request.Content = new ReadOnlyMemoryContent(MessageCodec.WriteBody(KafkaApi.Of<OffsetCommitRequest>(), commit));
+            request.Headers.Add(BatonHeaders.Producer, $"connection;{sequence}");
+            using var response = await asked.Client.SendAsync(request);
+            return response.IsSuccessStatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task A_leader_epoch_and_metadata_read_back_as_they_were_committed()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, 1);
+        await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("MyTopic", 2));
+
+        foreach (var metadata in new[] { "", "text", "like a stored one\0epoch=3" })
+        {
+            foreach (var epoch in new[] { -1, 0, 7, int.MaxValue })
+            {
+                await CallAsync<OffsetCommitRequest, OffsetCommitResponse>(
+                    scene.Leader, "commit", new(Group, -1, "", null, -1, [new("MyTopic", [new(0, 5, epoch, metadata)])]));
+
+                Assert.Equal(new FetchedOffset(0, 5, epoch, metadata, KafkaError.None), await CommittedAsync(scene.Leader));
+            }
+        }
+    }
+
+    private static async Task<FetchedOffset> CommittedAsync(TestNode node) =>
+        (await CallAsync<OffsetFetchRequest, OffsetFetchResponse>(node, "offsets", new("", null, [new(Group, null)], false)))
+        .Groups.Single().Topics.Single().Partitions.Single();
 
     private static Task<JoinGroupResponse> JoinAsync(TestNode node, string memberId) => CallAsync<JoinGroupRequest, JoinGroupResponse>(
         node,
