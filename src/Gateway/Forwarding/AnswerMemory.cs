@@ -1,22 +1,82 @@
 namespace Baton.Gateway.Forwarding;
 
-/// <summary>Bounds what the answers under way take together. Nobody waits for room: an answer without it is passed on while it comes.</summary>
+/// <summary>
+/// Bounds the memory of the node responses in flight. A response to an HTTP client that finds no room is streamed. A Kafka fetch cannot be
+/// streamed, so it waits for room, in the order of arrival.
+/// </summary>
 internal sealed class AnswerMemory(long maxBytes)
 {
+    private readonly Lock _lock = new();
+    private readonly LinkedList<(int Bytes, TaskCompletionSource Granted)> _waiting = [];
     private long _takenBytes;
 
-    /// <summary>Takes <paramref name="bytes"/>, where there is room for them.</summary>
+    /// <summary>Takes <paramref name="bytes"/>, where there is room for them and nobody waits.</summary>
     public bool TryTake(int bytes)
     {
-        if (Interlocked.Add(ref _takenBytes, bytes) <= maxBytes)
+        lock (_lock)
         {
-            return true;
+            var fits = _waiting.Count == 0 && _takenBytes + bytes <= maxBytes;
+            _takenBytes += fits ? bytes : 0;
+            return fits;
+        }
+    }
+
+    /// <summary>Counts <paramref name="bytes"/> whether or not there is room.</summary>
+    public void Take(int bytes)
+    {
+        lock (_lock)
+        {
+            _takenBytes += bytes;
+        }
+    }
+
+    /// <summary>
+    /// Waits for room and takes <paramref name="bytes"/>; false where <paramref name="giveUp"/> came first. More than the whole budget is
+    /// granted when nothing else is taken, so that every batch can be read.
+    /// </summary>
+    public async Task<bool> TakeAsync(int bytes, CancellationToken giveUp)
+    {
+        var granted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        LinkedListNode<(int, TaskCompletionSource)> place;
+        lock (_lock)
+        {
+            place = _waiting.AddLast((bytes, granted));
+            Grant();
         }
 
-        GiveBack(bytes);
-        return false;
+        await granted.Task.WaitAsync(giveUp).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            if (place.List is not null)
+            {
+                _waiting.Remove(place);
+                Grant();
+            }
+
+            return granted.Task.IsCompleted;
+        }
     }
 
     /// <summary>Gives back what was taken.</summary>
-    public void GiveBack(int bytes) => Interlocked.Add(ref _takenBytes, -bytes);
+    public void GiveBack(int bytes)
+    {
+        if (bytes > 0)
+        {
+            lock (_lock)
+            {
+                _takenBytes -= bytes;
+                Grant();
+            }
+        }
+    }
+
+    private void Grant()
+    {
+        while (_waiting.First?.Value is var (bytes, granted) && (_takenBytes == 0 || _takenBytes + bytes <= maxBytes))
+        {
+            _waiting.RemoveFirst();
+            _takenBytes += bytes;
+            granted.SetResult();
+        }
+    }
 }

@@ -124,7 +124,7 @@ internal sealed class Attempts : IDisposable
                 return AttemptResult.Of(RetryReason.Stranger, $"at the address of node {leader.NodeId} {stranger} answers");
             }
 
-            var answer = await NodeAnswer.ReadAsync(response, _memory, attempt);
+            var answer = await NodeAnswer.ReadAsync(response, _memory, attempt, _timeout);
             if (answer.Status is not (HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable))
             {
                 (response, attempt) = (null, null);

@@ -27,22 +27,25 @@ internal sealed class NodeAnswer : IDisposable
     private readonly HttpResponseMessage _response;
     private readonly AnswerMemory _memory;
     private readonly CancellationTokenSource _attempt;
+    private readonly TimeSpan _timeout;
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(FirstBuffer);
     private int _length;
     private int _takenBytes;
     private Stream? _rest;
 
-    private NodeAnswer(HttpResponseMessage response, AnswerMemory memory, CancellationTokenSource attempt) => (_response, _memory, _attempt) = (response, memory, attempt);
+    private NodeAnswer(HttpResponseMessage response, AnswerMemory memory, CancellationTokenSource attempt, TimeSpan timeout) =>
+        (_response, _memory, _attempt, _timeout) = (response, memory, attempt, timeout);
 
     public HttpStatusCode Status => _response.StatusCode;
 
     /// <summary>Reads an answer as far as it is kept. From then on it owns the response and the attempt; before, when this throws, the caller does.</summary>
-    public static async Task<NodeAnswer> ReadAsync(HttpResponseMessage response, AnswerMemory memory, CancellationTokenSource attempt)
+    public static async Task<NodeAnswer> ReadAsync(
+        HttpResponseMessage response, AnswerMemory memory, CancellationTokenSource attempt, TimeSpan timeout)
     {
-        var answer = new NodeAnswer(response, memory, attempt);
+        var answer = new NodeAnswer(response, memory, attempt, timeout);
         try
         {
-            await answer.FillAsync(attempt.Token);
+            await answer.FillAsync(await response.Content.ReadAsStreamAsync(attempt.Token), isWhole: false, attempt.Token);
             return answer;
         }
         catch
@@ -79,18 +82,44 @@ internal sealed class NodeAnswer : IDisposable
         }
     }
 
-    /// <summary>All of the body, until this is disposed of.</summary>
-    public async ValueTask<ReadOnlyMemory<byte>> BodyAsync(CancellationToken ct)
+    /// <summary>Waits for memory for the whole body, at most for <c>Gateway:AttemptTimeoutMs</c>; false where there is none.</summary>
+    public async ValueTask<bool> TryReserveAsync(CancellationToken giveUp)
     {
         if (_rest is null)
         {
-            return _buffer.AsMemory(0, _length);
+            return true;
         }
 
-        using var whole = new MemoryStream((int)Math.Min(_response.Content.Headers.ContentLength ?? 2 * _length, Array.MaxLength));
-        whole.Write(_buffer, 0, _length);
-        await _rest.CopyToAsync(whole, ct);
-        return whole.GetBuffer().AsMemory(0, (int)whole.Length);
+        // Two responses that each held a part would wait for each other.
+        _memory.GiveBack(_takenBytes);
+        var bytes = (int)Math.Min(_response.Content.Headers.ContentLength ?? MaxBuffered, Array.MaxLength);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(giveUp);
+        end.CancelAfter(_timeout);
+        _takenBytes = await _memory.TakeAsync(bytes, end.Token) ? bytes : 0;
+        return _takenBytes > 0;
+    }
+
+    /// <summary>All of the body, until this is disposed of. What was not reserved is counted, but does not wait for room.</summary>
+    /// <exception cref="ApiException">The rest broke off, or did not come within <c>Gateway:AttemptTimeoutMs</c>.</exception>
+    public async ValueTask<ReadOnlyMemory<byte>> BodyAsync(CancellationToken ct)
+    {
+        if (_rest is not null)
+        {
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            end.CancelAfter(_timeout);
+            try
+            {
+                await FillAsync(_rest, isWhole: true, end.Token);
+                _rest = null;
+            }
+            catch (Exception e) when (e is OperationCanceledException or IOException or HttpRequestException)
+            {
+                ct.ThrowIfCancellationRequested();
+                throw new ApiException(ApiErrorCode.Unavailable, $"the node's response ended after {_length} bytes: {e.Message}");
+            }
+        }
+
+        return _buffer.AsMemory(0, _length);
     }
 
     /// <summary>Passes it on to the client.</summary>
@@ -145,12 +174,11 @@ internal sealed class NodeAnswer : IDisposable
         }
     }
 
-    private async Task FillAsync(CancellationToken ct)
+    private async Task FillAsync(Stream stream, bool isWhole, CancellationToken ct)
     {
-        var stream = await _response.Content.ReadAsStreamAsync(ct);
         while (_length < (_response.Content.Headers.ContentLength ?? long.MaxValue))
         {
-            if (_length == _buffer.Length && !TryGrow())
+            if (_length == _buffer.Length && !TryGrow(isWhole))
             {
                 // It takes what its client takes to take it.
                 _attempt.CancelAfter(Timeout.InfiniteTimeSpan);
@@ -168,17 +196,22 @@ internal sealed class NodeAnswer : IDisposable
         }
     }
 
-    private bool TryGrow()
+    private bool TryGrow(bool isWhole)
     {
-        var announced = (int)Math.Min(_response.Content.Headers.ContentLength ?? 0, MaxBuffered);
-        var more = Math.Max(_buffer.Length, announced - _buffer.Length);
-        if (_buffer.Length + more > MaxBuffered || !_memory.TryTake(more))
+        var announced = (int)Math.Min(_response.Content.Headers.ContentLength ?? 0, isWhole ? Array.MaxLength : MaxBuffered);
+        var size = announced > _buffer.Length ? announced : checked(2 * _buffer.Length);
+        var more = Math.Max(0, size - FirstBuffer - _takenBytes);
+        if (isWhole)
+        {
+            _memory.Take(more);
+        }
+        else if (size > MaxBuffered || !_memory.TryTake(more))
         {
             return false;
         }
 
         _takenBytes += more;
-        var larger = ArrayPool<byte>.Shared.Rent(_buffer.Length + more);
+        var larger = ArrayPool<byte>.Shared.Rent(size);
         _buffer.AsSpan(0, _length).CopyTo(larger);
         ArrayPool<byte>.Shared.Return(_buffer);
         _buffer = larger;
