@@ -13,6 +13,7 @@ namespace Baton.Gateway.Kafka;
 /// <summary>Reads a request, has it answered by the part that it is for, and writes the answer in the request's version.</summary>
 internal sealed class RequestAnswers(
     Brokers brokers,
+    TopicDirectory directory,
     TopicAnswers topics,
     TopicChanges changes,
     TopicConfigs configs,
@@ -53,7 +54,9 @@ internal sealed class RequestAnswers(
 
         var request = MessageCodec.ReadRequest(api, header.Version, body);
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest;
-        var answer = await AnswerAsync(request, call);
+        var order = call.Client.Order;
+        var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
+        var answer = await order.RunAsync(request, footprint, call, r => AnswerAsync(r, call));
         return answer is null ? [] : MessageCodec.WriteResponse(api, header.Version, header.CorrelationId, answer);
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Gateway.Tests.Harness;
@@ -79,14 +80,16 @@ public sealed class ConfluentFaultTests : ConfluentTests
                 : Task.FromResult(false);
         };
         using var producer = Clients.Producer(c => c.BatchNumMessages = 10);
-        var delivered = new List<string>();
+
+        // Flush runs delivery handlers on its own thread, beside the producer's.
+        var delivered = new ConcurrentQueue<string>();
         for (var i = 0; i < 500; i++)
         {
             producer.Produce("picky", Message($"{i:D3}"), report =>
             {
                 if (!report.Error.IsError)
                 {
-                    delivered.Add(Encoding.UTF8.GetString(report.Message.Value!));
+                    delivered.Enqueue(Encoding.UTF8.GetString(report.Message.Value!));
                 }
             });
         }

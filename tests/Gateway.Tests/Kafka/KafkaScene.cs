@@ -153,6 +153,7 @@ internal sealed class KafkaScene : IAsyncDisposable
             var head = JsonSerializer.SerializeToUtf8Bytes(new FetchHead([.. found.Select(f => f.Channel)]), BatonJson.Options);
             var length = new byte[sizeof(int)];
             BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
+            context.Response.ContentLength = length.Length + head.Length + found.Sum(f => f.Batches.Length);
             await context.Response.Body.WriteAsync((byte[])[.. length, .. head, .. found.SelectMany(f => f.Batches)]);
             return;
         }

@@ -10,6 +10,7 @@ namespace Baton.Gateway.Kafka.Connections;
 internal sealed class KafkaCall(RequestHeader header, KafkaClient client, RequestBuffer buffer, CancellationToken aborted) : IDisposable
 {
     private readonly List<IDisposable> _kept = [buffer];
+    private readonly TaskCompletionSource _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public RequestHeader Header => header;
 
@@ -19,6 +20,12 @@ internal sealed class KafkaCall(RequestHeader header, KafkaClient client, Reques
 
     /// <summary>The answer; nothing where the client wants none.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> Answer { get; set; } = [];
+
+    /// <summary>Completes when a later request of the connection waits for this one. A long poll then ends early.</summary>
+    public Task Hurried => _hurried.Task;
+
+    /// <summary>Completes <see cref="Hurried"/>.</summary>
+    public void Hurry() => _hurried.TrySetResult();
 
     /// <summary>Disposes of <paramref name="used"/> when the answer, which has parts of it, has been sent.</summary>
     public void Keep(IDisposable used)

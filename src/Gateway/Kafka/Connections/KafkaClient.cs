@@ -1,3 +1,4 @@
+using System.Globalization;
 using Baton.Gateway.Kafka.Login;
 
 namespace Baton.Gateway.Kafka.Connections;
@@ -7,6 +8,9 @@ namespace Baton.Gateway.Kafka.Connections;
 /// <param name="login">How far it has logged in.</param>
 internal sealed class KafkaClient(string host, ClientLogin login)
 {
+    private readonly Guid _id = Guid.NewGuid();
+    private long _sequence;
+
     public string Host => host;
 
     public ClientLogin Login => login;
@@ -16,4 +20,13 @@ internal sealed class KafkaClient(string host, ClientLogin login)
 
     /// <summary>Its batches under way.</summary>
     public BatchLines Lines { get; } = new();
+
+    /// <summary>Its requests in flight.</summary>
+    public RequestOrder Order { get; } = new();
+
+    /// <summary>
+    /// A producer id and sequence for its next write of a group's offsets. With it the coordinator skips an attempt that it has written,
+    /// and rejects one that arrives behind a later write, also after a failover.
+    /// </summary>
+    public string NextGroupStamp() => string.Create(CultureInfo.InvariantCulture, $"kafka-{_id:N};{Interlocked.Increment(ref _sequence)}");
 }

@@ -15,8 +15,8 @@ using Microsoft.AspNetCore.Connections.Features;
 namespace Baton.Gateway.Kafka.Connections;
 
 /// <summary>
-/// Connections of Kafka's clients. Requests of one are begun in the order in which they come, worked on together, and answered in that
-/// order again. A request that cannot be read ends its connection, behind the answers to those before it.
+/// Connections of Kafka's clients. The requests of one take effect in the order sent (<see cref="RequestOrder"/>), and their responses
+/// leave in that order. A request that cannot be read ends its connection, behind the responses to those before it.
 /// </summary>
 internal sealed partial class KafkaConnections(
     RequestAnswers answers,
@@ -74,7 +74,7 @@ internal sealed partial class KafkaConnections(
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
         while (await RequestBuffer.ReadAsync(connection.Transport.Input, client.Login.IsDone, budget, end.Token) is { } request)
         {
-            // Begun here, so that batches keep their order.
+            // Begun here, so that it takes its place in the order before the next one is read.
             var answered = AnswerAsync(request, client, gone);
             await underWay.WriteAsync(answered, CancellationToken.None);
             begun.Enqueue((answered, request.Bytes.Length));

@@ -42,6 +42,9 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
         var forwarded = new ForwardedRequest(HttpMethod.Post, null, Paths[request.GetType()], QueryOf(request, call), body)
         {
             Wait = WaitOf(request),
+            ClientStamp = request is OffsetCommitRequest or OffsetDeleteRequest or DeleteGroupsRequest
+                ? call.Client.NextGroupStamp()
+                : null,
         };
         try
         {

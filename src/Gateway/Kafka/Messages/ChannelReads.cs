@@ -16,6 +16,24 @@ internal sealed class ChannelReads(RouteTable routes, RouteDemand demand, Attemp
     /// <summary>How long those that answer are waited for while others have no leader.</summary>
     private static readonly TimeSpan WaitBesideMissing = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long the route of a new channel is waited for.</summary>
+    private static readonly TimeSpan RouteWait = TimeSpan.FromSeconds(1);
+
+    /// <summary>Waits briefly until the route knows all <paramref name="channels"/>. A write may reach a new one sooner.</summary>
+    public async Task AwaitRoutesAsync(IEnumerable<string> channels, CancellationToken ct)
+    {
+        var (began, newer) = (time.GetTimestamp(), routes.Superseded);
+        while (channels.Any(c => routes.Find(c) is null) && Left(began, RouteWait) is { Ticks: > 0 } left)
+        {
+            using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, newer);
+            demand.Enter();
+            await Task.Delay(left, time, end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            demand.Leave();
+            ct.ThrowIfCancellationRequested();
+            newer = routes.Superseded;
+        }
+    }
+
     /// <summary>Asks until there is enough, or the time is over.</summary>
     /// <param name="wanted">What is asked for.</param>
     /// <param name="channelOf">The channel that it is in.</param>

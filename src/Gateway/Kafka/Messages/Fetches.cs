@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Topics;
@@ -31,17 +32,7 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
         }
 
         var wanted = await FindAsync(request, call.Header.Version >= FetchTopic.FirstVersionById, call.Aborted);
-        var known = wanted.Where(w => w.Partition is not null).ToArray();
-        var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, (int)MaxWait.TotalMilliseconds));
-        await reads.AskAsync(
-            known,
-            w => w.Partition!.Channel,
-            (leader, left, ct) => AskAsync(leader, request, left, call, ct),
-            () => wanted.Any(w => w.Error != KafkaError.None || w.HasMore)
-                || wanted.Sum(w => w.Records.Length) >= Math.Max(1, request.MinBytes),
-            request.MinBytes > 0 && wanted.All(w => w.Error == KafkaError.None) ? wait : TimeSpan.Zero,
-            call.Aborted);
-
+        await ReadAsync(request, wanted, call);
         Fit(wanted, request.MaxBytes);
 
         // In the request's order, and each of its partitions: clients drop an answer that lacks one.
@@ -49,6 +40,48 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
         var topicAnswers = request.Topics.Select(
             t => new FetchedTopic(t.Name, t.TopicId, [.. t.Partitions.Select(_ => answers.Dequeue())]));
         return new FetchResponse(0, KafkaError.None, 0, [.. topicAnswers]);
+    }
+
+    private async Task ReadAsync(FetchRequest request, List<Wanted> wanted, KafkaCall call)
+    {
+        var known = wanted.FindAll(w => w.Partition is not null);
+        if (call.Client.HasWritten)
+        {
+            await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
+        }
+
+        using var hasRecords = new CancellationTokenSource();
+        if (request.MinBytes > 0 && !call.Hurried.IsCompleted && wanted.TrueForAll(w => w.Error == KafkaError.None))
+        {
+            using var poll = CancellationTokenSource.CreateLinkedTokenSource(call.Aborted);
+            var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.MaxWaitMs, 0, (int)MaxWait.TotalMilliseconds));
+            var polling = PollAsync(wait, poll.Token);
+            if (await Task.WhenAny(polling, call.Hurried) != polling && wait > TimeSpan.Zero)
+            {
+                await poll.CancelAsync();
+            }
+
+            try
+            {
+                await polling;
+                return;
+            }
+            catch (OperationCanceledException) when (!call.Aborted.IsCancellationRequested)
+            {
+                // A later request waits for this one, which now returns what there is.
+            }
+        }
+
+        await PollAsync(TimeSpan.Zero, call.Aborted);
+
+        Task PollAsync(TimeSpan wait, CancellationToken ct) => reads.AskAsync(
+            known,
+            w => w.Partition!.Channel,
+            (leader, left, end) => AskAsync(leader, request, left, call, hasRecords, end),
+            () => wanted.Any(w => w.Error != KafkaError.None || w.HasMore)
+                || wanted.Sum(w => w.Records.Length) >= Math.Max(1, request.MinBytes),
+            wait,
+            ct);
     }
 
     // Each leader has kept to the bound by itself, and has given its first batch whole.
@@ -99,7 +132,13 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
         static Wanted Refused(FetchPartition asked, KafkaError error) => new(asked, null) { Error = error };
     }
 
-    private async Task AskAsync(LeaderAsked<Wanted> leader, FetchRequest request, TimeSpan wait, KafkaCall call, CancellationToken ct)
+    private async Task AskAsync(
+        LeaderAsked<Wanted> leader,
+        FetchRequest request,
+        TimeSpan wait,
+        KafkaCall call,
+        CancellationTokenSource hasRecords,
+        CancellationToken ct)
     {
         var channels = leader.Wanted.Select(w => new ChannelToFetch(
             w.What.Partition!.Channel, w.What.Asked.Offset + 1, w.Term, Math.Clamp(w.What.Asked.MaxBytes, 0, MaxBytes)));
@@ -115,8 +154,12 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
             return;
         }
 
-        call.Keep(answer);
-        var all = await answer.BodyAsync(ct);
+        if (await BufferAsync(answer, call, hasRecords.Token, ct) is not { } all)
+        {
+            leader.Wanted.ForEach(w => w.What.Defer());
+            return;
+        }
+
         var batchesAt = sizeof(int) + BinaryPrimitives.ReadInt32LittleEndian(all.Span);
         var head = JsonSerializer.Deserialize<FetchHead>(all.Span[sizeof(int)..batchesAt], BatonJson.Options)!;
         var batches = all[batchesAt..];
@@ -125,11 +168,54 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
             what.Take(found, batches[..found.Bytes]);
             batches = batches[found.Bytes..];
         }
+
+        if (all.Length > batchesAt)
+        {
+            await hasRecords.CancelAsync();
+        }
+    }
+
+    /// <summary>
+    /// A leader's response, held until the client has been sent its own; null where it gets no memory in time, or breaks off. A fetch that
+    /// has records from another leader does not wait for memory, since it might be waiting for what it holds itself.
+    /// </summary>
+    private static async Task<ReadOnlyMemory<byte>?> BufferAsync(
+        NodeAnswer answer, KafkaCall call, CancellationToken hasRecords, CancellationToken ct)
+    {
+        var isKept = false;
+        try
+        {
+            using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(hasRecords, ct);
+            if (!await answer.TryReserveAsync(giveUp.Token))
+            {
+                ct.ThrowIfCancellationRequested();
+                return null;
+            }
+
+            var body = await answer.BodyAsync(ct);
+            call.Keep(answer);
+            isKept = true;
+            return body;
+        }
+        catch (ApiException)
+        {
+            // The client fetches these partitions again.
+            return null;
+        }
+        finally
+        {
+            if (!isKept)
+            {
+                answer.Dispose();
+            }
+        }
     }
 
     /// <summary>A partition that a client asks for, and what there is of it.</summary>
     private sealed class Wanted(FetchPartition asked, KnownPartition? partition)
     {
+        private bool _isDeferred;
+
         public FetchPartition Asked => asked;
 
         public KnownPartition? Partition => partition;
@@ -156,8 +242,11 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
 
             partition!.Ends = found;
             Error = found.Error is null ? KafkaError.None : KafkaError.OffsetOutOfRange;
-            (Records, HasMore) = (records, found.HasMore);
+            (Records, HasMore, _isDeferred) = (records, found.HasMore, false);
         }
+
+        /// <summary>Its leader sent something that is left for the next fetch.</summary>
+        public void Defer() => (HasMore, _isDeferred) = (true, true);
 
         /// <summary>Keeps the batches that fit; their bytes.</summary>
         public int CutTo(long maxBytes)
@@ -175,7 +264,9 @@ internal sealed class Fetches(TopicDirectory topics, ChannelReads reads, Brokers
         public FetchedPartition Answer()
         {
             // Where nothing is known of the end, it is not said that the client is there.
-            var ends = partition?.Ends ?? new FetchedChannel("", null, 0, asked.Offset + 2, asked.Offset + 2);
+            var ends = partition?.Ends is { } last && !(_isDeferred && last.StableLsn <= asked.Offset + 1)
+                ? last
+                : new FetchedChannel("", null, partition?.Ends?.FirstLsn ?? 0, asked.Offset + 2, asked.Offset + 2);
             return new FetchedPartition(asked.Index, Error, ends.EndLsn - 1, ends.StableLsn - 1, ends.FirstLsn - 1, [], -1, Records);
         }
     }

@@ -6,7 +6,7 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Messages;
 
 /// <summary>Moves the beginnings of partitions on, for admin clients and for stream processors that clear what they have read.</summary>
-internal sealed class RecordDeletions(TopicDirectory topics, LeaderCalls leaders)
+internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets, LeaderCalls leaders)
 {
     /// <summary>The offset that stands for a partition's end.</summary>
     private const long End = -1;
@@ -43,7 +43,15 @@ internal sealed class RecordDeletions(TopicDirectory topics, LeaderCalls leaders
                 return Refused(KafkaError.UnknownTopicOrPartition);
             }
 
-            var body = new DeleteMessagesRequest(asked.Offset == End ? DeleteMessagesRequest.All : asked.Offset + 1);
+            // The end is fixed first. An attempt that reached the leader late would otherwise delete what the client has produced since.
+            var before = asked.Offset != End ? new ListedOffset(asked.Index, KafkaError.None, Offset: asked.Offset)
+                : (await offsets.AnswerAsync(new(-1, 0, [new(topic, [new(asked.Index, -1, End)])]), ct)).Topics[0].Partitions[0];
+            if (before.Error != KafkaError.None)
+            {
+                return Refused(before.Error);
+            }
+
+            var body = new DeleteMessagesRequest(before.Offset + 1);
             var deleted = await leaders.PostAsync<DeletedMessages>(
                 channel, $"/channels/{channel}/messages/delete", body, isAppend: false, ct);
             return new DeletedRecordsPartition(asked.Index, deleted.FirstLsn - 1, KafkaError.None);

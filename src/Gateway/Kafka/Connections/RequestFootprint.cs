@@ -1,0 +1,82 @@
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Connections;
+
+/// <summary>The kinds of state that requests read and write.</summary>
+[Flags]
+internal enum State
+{
+    None = 0,
+
+    /// <summary>Which topics exist, their partitions and their configs.</summary>
+    Topics = 1,
+
+    /// <summary>The logs.</summary>
+    Records = 2,
+
+    /// <summary>A group's committed offsets.</summary>
+    Offsets = 4,
+
+    /// <summary>A group's members and generation.</summary>
+    Members = 8,
+
+    All = Topics | Records | Offsets | Members,
+}
+
+/// <summary>
+/// What a request reads and writes. The requests of one connection take effect in the order sent, by one rule: a request waits for the
+/// response to each earlier one that writes what it reads or writes, or reads what it writes. All others run concurrently.
+/// </summary>
+/// <param name="Reads">What it reads.</param>
+/// <param name="Writes">What it writes.</param>
+/// <param name="Group">The group whose offsets and members it touches; null for any group.</param>
+/// <param name="IsPipelined">
+/// Requests with this footprint start in order, but do not wait for each other. Batches are kept in order by their sequences, and topics
+/// that are created on demand come out the same in any order.
+/// </param>
+internal readonly record struct RequestFootprint(State Reads, State Writes = State.None, string? Group = null, bool IsPipelined = false)
+{
+    /// <summary>The footprint of <paramref name="request"/>.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="mayBeMissing">Whether a topic may not exist when the request runs.</param>
+    public static RequestFootprint Of(object request, Func<string, bool> mayBeMissing) => request switch
+    {
+        ProduceRequest => new(State.Topics, Writes: State.Records, IsPipelined: true),
+        FetchRequest or ListOffsetsRequest or DescribeLogDirsRequest => new(State.Topics | State.Records),
+        DeleteRecordsRequest => new(State.Topics, Writes: State.Records),
+
+        MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when topics.Any(t => t.Name is { } n && mayBeMissing(n)) =>
+            new(State.None, Writes: State.Topics, IsPipelined: true),
+        MetadataRequest or DescribeConfigsRequest or ElectLeadersRequest => new(State.Topics),
+        CreateTopicsRequest or DeleteTopicsRequest or CreatePartitionsRequest or AlterConfigsRequest or IncrementalAlterConfigsRequest =>
+            new(State.None, Writes: State.Topics),
+
+        OffsetCommitRequest r => new(State.Topics | State.Members, Writes: State.Offsets, r.GroupId),
+        OffsetDeleteRequest r => new(State.Topics | State.Members, Writes: State.Offsets, r.GroupId),
+        OffsetFetchRequest r =>
+            new(State.Topics | State.Offsets, Group: r.Groups.Count == 0 ? r.GroupId : Only([.. r.Groups.Select(g => g.GroupId)])),
+
+        JoinGroupRequest r => new(State.None, Writes: State.Members, r.GroupId),
+        SyncGroupRequest r => new(State.None, Writes: State.Members, r.GroupId),
+        LeaveGroupRequest r => new(State.None, Writes: State.Members, r.GroupId),
+        HeartbeatRequest r => new(State.Members, Group: r.GroupId),
+        DescribeGroupsRequest r => new(State.Members | State.Offsets, Group: Only(r.Groups)),
+        ListGroupsRequest => new(State.Members | State.Offsets),
+        DeleteGroupsRequest r => new(State.None, Writes: State.Members | State.Offsets, Only(r.Groups)),
+
+        ApiVersionsRequest or SaslHandshakeRequest or SaslAuthenticateRequest or FindCoordinatorRequest or InitProducerIdRequest
+            or DescribeClusterRequest or DescribeAclsRequest or CreateAclsRequest or DeleteAclsRequest or DescribeClientQuotasRequest
+            or ListPartitionReassignmentsRequest => new(State.None),
+        _ => new(State.None, Writes: State.All),
+    };
+
+    /// <summary>Whether this request starts only when <paramref name="earlier"/> has its response.</summary>
+    public bool WaitsFor(RequestFootprint earlier)
+    {
+        var shared = Group is null || earlier.Group is null || Group == earlier.Group ? State.All : State.Topics | State.Records;
+        var conflicts = (earlier.Writes & (Reads | Writes)) | (earlier.Reads & Writes);
+        return (conflicts & shared) != State.None && !(IsPipelined && this == earlier);
+    }
+
+    private static string? Only(IReadOnlyList<string> groups) => groups is [var only] ? only : null;
+}

@@ -1,0 +1,106 @@
+using System.Buffers.Binary;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
+using Microsoft.AspNetCore.Http;
+using FetchRequest = Baton.Kafka.Messages.FetchRequest;
+
+namespace Baton.Gateway.Tests.Kafka;
+
+/// <summary>Fetches that meet a damaged batch, a stalled node, or a gateway without memory for them.</summary>
+public sealed class FetchFaultTests : IAsyncLifetime
+{
+    private const string Topic = "t";
+    private const int BatchBytes = 200_000;
+
+    private KafkaScene _scene = null!;
+    private RawClient _client = null!;
+
+    public async Task InitializeAsync()
+    {
+        _scene = await KafkaScene.StartAsync(("Gateway:MaxAnswerBytesInFlight", $"{BatchBytes / 2}"), ("Gateway:AttemptTimeoutMs", "2000"));
+        _client = await RawClient.ConnectAsync(_scene.Port);
+        await _client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new([new(Topic, 2, -1, [], [])], 60_000, false));
+        var batch = RecordBatch.Of([new KafkaRecord(0, 1_000, null, new byte[BatchBytes], [])]);
+        await _client.AskAsync<ProduceRequest, ProduceResponse>(new(null, -1, 30_000, [new(Topic, [new(0, batch)])]));
+    }
+
+    public async Task DisposeAsync()
+    {
+        _client.Dispose();
+        await _scene.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_damaged_batch_is_reported_as_corrupt_and_is_not_read_again()
+    {
+        _scene.Fault = async (context, request) =>
+        {
+            var head = JsonSerializer.SerializeToUtf8Bytes(new FetchHead([new("t-0", ApiErrorCode.CorruptMessage)]), BatonJson.Options);
+            var length = new byte[sizeof(int)];
+            BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
+            await (request.Path switch
+            {
+                "/channels/fetch" => context.Response.Body.WriteAsync((byte[])[.. length, .. head]).AsTask(),
+                "/channels/offsets" =>
+                    context.Response.WriteAsJsonAsync(new OffsetsAnswer([new("t-0", ApiErrorCode.CorruptMessage)]), BatonJson.Options),
+                _ => Task.CompletedTask,
+            });
+            return context.Response.HasStarted;
+        };
+
+        var fetched = await FetchAsync(_client);
+        var listed = await _client.AskAsync<ListOffsetsRequest, ListOffsetsResponse>(new(-1, 0, [new(Topic, [new(0, -1, 5)])]));
+
+        Assert.Equal((KafkaError.CorruptMessage, KafkaError.CorruptMessage), (fetched.Error, listed.Topics[0].Partitions[0].Error));
+        Assert.Equal(2, _scene.Node.Received.Count(r => r.Path is "/channels/fetch" or "/channels/offsets"));
+    }
+
+    [Fact]
+    public async Task A_fetch_returns_no_records_while_another_holds_the_memory_and_all_of_them_afterwards()
+    {
+        // The second response cannot be sent before the first, a long poll of the empty partition.
+        using var holder = await RawClient.ConnectAsync(_scene.Port);
+        await holder.SendAsync(Fetch(partition: 1));
+        await holder.SendAsync(Fetch(partition: 0));
+
+        FetchedPartition starved = null!;
+        await Eventually.HoldsAsync(async () => (starved = await FetchAsync(_client)).Records.IsEmpty, "a fetch finds no memory");
+        Assert.Equal((KafkaError.None, 1), (starved.Error, starved.HighWatermark));
+
+        _scene.Logs["t-1"].Append(RecordBatch.Of([new KafkaRecord(0, 1_000, null, new byte[1], [])]), stamp: null);
+        await holder.ReadAsync();
+        Assert.True((await holder.ReadAsync())!.Length > BatchBytes);
+        Assert.True((await FetchAsync(_client)).Records.Length > BatchBytes);
+    }
+
+    [Fact]
+    public async Task A_response_over_the_budget_that_stalls_is_given_up_and_frees_its_memory()
+    {
+        _scene.Fault = async (context, request) =>
+        {
+            if (request.Path == "/channels/fetch")
+            {
+                context.Response.ContentLength = BatchBytes;
+                await context.Response.Body.WriteAsync(new byte[BatchBytes / 2]);
+                await Task.Delay(Timeout.Infinite, context.RequestAborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            return context.Response.HasStarted;
+        };
+
+        var stalled = await FetchAsync(_client);
+        _scene.Fault = (_, _) => Task.FromResult(false);
+
+        Assert.Equal((KafkaError.None, 0), (stalled.Error, stalled.Records.Length));
+        Assert.True((await FetchAsync(_client)).Records.Length > BatchBytes);
+    }
+
+    private static FetchRequest Fetch(int partition) =>
+        new(-1, 30_000, 1, 1_000_000, 0, 0, -1, [new(Topic, [new(partition, -1, 0, -1, -1, 1_000_000)])], [], "");
+
+    private static async Task<FetchedPartition> FetchAsync(RawClient client) =>
+        (await client.AskAsync<FetchRequest, FetchResponse>(Fetch(partition: 0))).Topics[0].Partitions[0];
+}
