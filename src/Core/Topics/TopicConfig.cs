@@ -60,7 +60,7 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
     {
         TopicConfigType.Flag => bool.TryParse(value, out _),
         TopicConfigType.Ratio => double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var r) && r is >= 0 and <= 1,
-        TopicConfigType.Text => Words?.Contains(value.Trim()) != false,
+        TopicConfigType.Text => Words?.Contains(value.Trim(), StringComparer.Ordinal) != false,
         TopicConfigType.List => Words is null || (Items(value) is { Length: > 0 } items && items.All(Words.Contains)),
         _ => long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n >= Min && n <= Max,
     };

@@ -16,7 +16,7 @@ internal sealed class BatchValidator(TopicPolicies policies, MetadataCopy copy, 
     /// <summary>Rejected records that an error lists: as many as a batch of librdkafka has by default.</summary>
     private const int MaxListed = 10_000;
 
-    private readonly TopicPolicy _default = TopicPolicy.Of(new Dictionary<string, string>(), policies.Defaults);
+    private readonly TopicPolicy _default = TopicPolicy.Of(new Dictionary<string, string>(StringComparer.Ordinal), policies.Defaults);
 
     /// <summary>The batch with the policy's verdict. Its header is corrected in the request's own buffer.</summary>
     /// <exception cref="ApiException">Unavailable: this node's copy of the metadata does not have the partition yet.</exception>

@@ -5,7 +5,6 @@ using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
-using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Gateway.Tests.Kafka;
