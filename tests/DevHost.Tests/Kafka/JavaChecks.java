@@ -86,7 +86,7 @@ public class JavaChecks {
             () -> admin.listConsumerGroupOffsets("g").partitionsToOffsetAndMetadata().get().get(partition);
         expect("committed", 1L, () -> committed.call().offset());
         admin.alterConsumerGroupOffsets("g", Map.of(partition, new OffsetAndMetadata(0, "reset"))).all().get();
-        expect("reset", 0L, () -> committed.call().offset());
+        expect("reset", new OffsetAndMetadata(0, "reset"), committed);
         admin.deleteConsumerGroups(List.of("g")).all().get();
         expect("deleted", null, committed);
     }
@@ -109,6 +109,27 @@ public class JavaChecks {
 
         admin.deleteTopics(List.of("managed")).all().get();
         expectError("deleted", "UnknownTopicOrPartitionException", admin.describeTopics(List.of("managed")).allTopicNames());
+    }
+
+    /** Internal topics as Streams and Connect create, verify and purge them. */
+    static void internalTopics() throws Exception {
+        var repartition = create("app-repartition", Map.of(
+            "cleanup.policy", "delete", "segment.bytes", "52428800", "retention.ms", "-1", "message.timestamp.type", "CreateTime"));
+        var windowed = Map.of("cleanup.policy", "compact,delete", "retention.ms", "172800000", "message.timestamp.type", "CreateTime");
+        var changelog = new ConfigResource(ConfigResource.Type.TOPIC, create("app-changelog", windowed).topic());
+        windowed.forEach((name, value) -> expect(name, value, () -> config(changelog, name).value()));
+        expect("retention.bytes", true, () -> config(changelog, "retention.bytes").value() != null);
+        var offsets = new NewTopic("connect-offsets", 25, (short) 3).configs(Map.of("cleanup.policy", "compact"));
+        admin.createTopics(List.of(offsets)).all().get();
+
+        var ends = new HashMap<TopicPartition, OffsetSpec>();
+        for (var i = 0; i < 25; i++) {
+            ends.put(new TopicPartition("connect-offsets", i), OffsetSpec.latest());
+        }
+
+        expect("ends", 25L, () -> admin.listOffsets(ends).all().get().values().stream().filter(end -> end.offset() == 0).count());
+        expect("purge of nothing", 0L, () -> admin.deleteRecords(Map.of(repartition, RecordsToDelete.beforeOffset(0)))
+            .lowWatermarks().get(repartition).get().lowWatermark());
     }
 
     private static TopicPartition create(String topic, Map<String, String> config) throws Exception {

@@ -31,6 +31,9 @@ public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaClu
     public Task Topics_are_created_described_altered_and_deleted() => CheckAsync("topics");
 
     [JavaFact]
+    public Task Streams_and_connect_can_create_verify_and_purge_their_internal_topics() => CheckAsync("internalTopics");
+
+    [JavaFact]
     public async Task Killed_leaders_cost_no_error_no_rebalance_and_no_record_lost_twice_or_out_of_order()
     {
         const string Topic = "killed";
