@@ -38,6 +38,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<Fetches>();
         builder.Services.AddSingleton<OffsetLists>();
         builder.Services.AddSingleton<RecordDeletions>();
+        builder.Services.AddSingleton<ConfigPropagation>();
         builder.Services.AddSingleton<GroupRequests>();
         builder.Services.AddSingleton<ElectLeadersHandler>();
         builder.Services.AddSingleton<RequestAnswers>();

@@ -21,6 +21,7 @@ internal sealed class RequestAnswers(
     Fetches fetches,
     OffsetLists offsets,
     RecordDeletions deletions,
+    ConfigPropagation propagation,
     GroupRequests groups,
     ElectLeadersHandler elections,
     GatewayMetrics metrics)
@@ -56,11 +57,22 @@ internal sealed class RequestAnswers(
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest;
         var order = call.Client.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
-        var answer = await order.RunAsync(request, footprint, call, r => AnswerAsync(r, call));
+        var answer = await order.RunAsync(request, footprint, call, r => HandleAsync(r, call));
         return answer is null ? [] : MessageCodec.WriteResponse(api, header.Version, header.CorrelationId, answer);
     }
 
     private static ApiVersionRange RangeOf(KafkaApi api) => new(api.Key, api.LowestTold, api.Highest);
+
+    private async Task<object?> HandleAsync(object request, KafkaCall call)
+    {
+        var response = await AnswerAsync(request, call);
+        if (response is AlterConfigsResponse altered)
+        {
+            await propagation.AwaitLeadersAsync(altered, call.Aborted);
+        }
+
+        return response;
+    }
 
     private async Task<object?> AnswerAsync(object request, KafkaCall call) => request switch
     {

@@ -137,6 +137,21 @@ public sealed class RequestOrderTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_produce_behind_a_config_change_is_sent_when_its_leader_was_asked_for_the_change()
+    {
+        await _client.AskAsync<ProduceRequest, ProduceResponse>(Produce(Topic, 0));
+        await _client.AskAsync<ListOffsetsRequest, ListOffsetsResponse>(new(-1, 0, [new(Topic, [new(0, -1, -1)])]));
+
+        await _client.SendAsync(new IncrementalAlterConfigsRequest([new(2, Topic, [new("max.message.bytes", 0, "5000")])], false));
+        await _client.SendAsync(Produce(Topic, 1));
+        await _client.ReadAsync();
+        await _client.ReadAsync();
+
+        Assert.Equal(["/metadata/nodes", "/channels/t-0/messages"], _arrived.TakeLast(2));
+        Assert.Contains("minLsn=2", _scene.Node.Received.Single(r => r.Path == "/metadata/nodes").Query, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_long_poll_ends_without_the_records_of_a_produce_that_waits_behind_it()
     {
         await _client.SendAsync(Fetch(Topic, maxWaitMs: 30_000));

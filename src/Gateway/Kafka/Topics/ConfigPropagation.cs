@@ -1,0 +1,50 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Gateway.Routing;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Topics;
+
+/// <summary>
+/// A partition's leader checks batches against its own replica of the metadata, which lags a little. The response to a config change waits
+/// for those leaders, so that the next produce meets the new config.
+/// </summary>
+internal sealed class ConfigPropagation(LeaderCalls leaders, RouteTable routes, ILogger<ConfigPropagation> log)
+{
+    private const sbyte OfTopic = 2;
+
+    /// <summary>The change is committed, so a leader that is slower than this must not make it fail.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>Waits until the leaders of the changed topics have the change, or <see cref="MaxWait"/> is over.</summary>
+    public async Task AwaitLeadersAsync(AlterConfigsResponse response, CancellationToken ct)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        end.CancelAfter(MaxWait);
+        try
+        {
+            var (channels, lsn) = (new List<string>(), 0L);
+            foreach (var changed in response.Responses.Where(r => r is { Type: OfTopic, Error: KafkaError.None }))
+            {
+                var path = $"/metadata/topics/{KafkaNames.TopicOf(changed.Name)}";
+                if (await leaders.GetAsync<MetadataAnswer>(null, path, QueryString.Empty, end.Token) is { Topic: { } topic } read)
+                {
+                    channels.AddRange(topic.Partitions.Select(p => p.Channel));
+                    lsn = Math.Max(lsn, read.Lsn);
+                }
+            }
+
+            // Any local read waits for the LSN; this one is short.
+            var query = QueryString.Create("local", "true").Add("max", "1").Add("minLsn", lsn.ToString(CultureInfo.InvariantCulture));
+            await Task.WhenAll(channels.GroupBy(c => routes.Find(c)?.Leader?.NodeId, StringComparer.Ordinal)
+                .Where(ofNode => ofNode.Key is not null)
+                .Select(ofNode => leaders.GetAsync<MetadataAnswer>(ofNode.First(), "/metadata/nodes", query, end.Token)));
+        }
+        catch (Exception e) when (e is ApiException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            log.LogInformation("Not every partition leader has confirmed a config change; each applies it later: {Reason}", e.Message);
+        }
+    }
+}
