@@ -2466,6 +2466,9 @@ components:
           rangeNotSatisfiable, notLeader, overloaded, internal, unavailable]}
         lsn: {type: integer, format: int64}
         timestamp: {type: integer, format: int64}
+        sizeBytes: {type: integer, format: int64, description: 'With timestamp -2: the bytes of its segments.'}
+        upgradedAt: {type: string, format: date-time, description: 'With timestamp -2, where a version that did not apply topic
+          configs wrote the log: when a later one first opened it.'}
     GatewayHealth:
       description: What a gateway says of itself.
       type: object

@@ -36,7 +36,7 @@ public sealed record FetchHead(IReadOnlyList<FetchedChannel> Channels);
 
 /// <summary>What there is of a channel.</summary>
 /// <param name="Channel">The channel.</param>
-/// <param name="Error">NotLeader, Unavailable, or RangeNotSatisfiable where it has no such LSN.</param>
+/// <param name="Error">NotLeader, Unavailable, CorruptMessage where it is damaged, or RangeNotSatisfiable where it has no such LSN.</param>
 /// <param name="FirstLsn">The first LSN that is retained.</param>
 /// <param name="EndLsn">Behind the last message.</param>
 /// <param name="StableLsn">Behind the last message that readers of what is committed are shown.</param>
@@ -64,10 +64,20 @@ public sealed record OffsetsAnswer(IReadOnlyList<FoundOffset> Channels);
 
 /// <summary>Where it begins.</summary>
 /// <param name="Channel">The channel.</param>
-/// <param name="Error">NotLeader or Unavailable.</param>
+/// <param name="Error">NotLeader, Unavailable or CorruptMessage.</param>
 /// <param name="Lsn">The LSN; 0 where no message is as late.</param>
 /// <param name="Timestamp">The time of that message, or −1.</param>
-public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn = 0, long Timestamp = -1);
+public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn = 0, long Timestamp = -1)
+{
+    /// <summary>With timestamp −2: the bytes of the channel's segments in the storage account.</summary>
+    public long? SizeBytes { get; init; }
+
+    /// <summary>
+    /// With timestamp −2, where a version that did not apply topic configs wrote the log: when a later one first opened it. The age of
+    /// older records counts from then.
+    /// </summary>
+    public DateTimeOffset? UpgradedAt { get; init; }
+}
 
 /// <summary><c>POST /channels/{channel}/messages/delete</c>.</summary>
 /// <param name="BeforeLsn">The first LSN that stays, or <see cref="All"/>.</param>

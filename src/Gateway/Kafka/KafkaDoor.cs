@@ -41,6 +41,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<ConfigPropagation>();
         builder.Services.AddSingleton<GroupRequests>();
         builder.Services.AddSingleton<ElectLeadersHandler>();
+        builder.Services.AddSingleton<DescribeLogDirsHandler>();
         builder.Services.AddSingleton<RequestAnswers>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

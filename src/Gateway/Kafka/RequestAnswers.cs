@@ -24,6 +24,7 @@ internal sealed class RequestAnswers(
     ConfigPropagation propagation,
     GroupRequests groups,
     ElectLeadersHandler elections,
+    DescribeLogDirsHandler logDirs,
     GatewayMetrics metrics)
 {
     private static readonly ApiVersionsResponse Versions = new(KafkaError.None, [.. KafkaApi.All.Select(RangeOf)]);
@@ -94,6 +95,7 @@ internal sealed class RequestAnswers(
         IncrementalAlterConfigsRequest r => await configs.ChangeAsync(r, call.Aborted),
         DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted), call.Client.HasWritten),
         ElectLeadersRequest r => await elections.HandleAsync(r, call.Aborted),
+        DescribeLogDirsRequest r => await logDirs.HandleAsync(r, call.Aborted),
         DescribeAclsRequest => AclsHandler.Describe(),
         CreateAclsRequest r => AclsHandler.Create(r),
         DeleteAclsRequest r => AclsHandler.Delete(r),

@@ -44,6 +44,7 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(31, 0, 3, 2, typeof(DeleteAclsRequest), typeof(DeleteAclsResponse)),
         new(32, 1, 4, 4, typeof(DescribeConfigsRequest), typeof(DescribeConfigsResponse)),
         new(33, 0, 2, 2, typeof(AlterConfigsRequest), typeof(AlterConfigsResponse)),
+        new(35, 0, 4, 2, typeof(DescribeLogDirsRequest), typeof(DescribeLogDirsResponse)),
         new(36, 0, 2, 2, typeof(SaslAuthenticateRequest), typeof(SaslAuthenticateResponse)),
         new(37, 0, 3, 2, typeof(CreatePartitionsRequest), typeof(CreatePartitionsResponse)),
         new(42, 0, 2, 2, typeof(DeleteGroupsRequest), typeof(DeleteGroupsResponse)),

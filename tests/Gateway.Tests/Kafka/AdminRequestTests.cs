@@ -75,6 +75,24 @@ public sealed class AdminRequestTests : ConfluentTests
     }
 
     [Fact]
+    public async Task The_log_directory_has_the_size_of_each_partition_that_is_asked_for_and_exists()
+    {
+        using var admin = Clients.Admin();
+        await admin.CreateTopicsAsync([new TopicSpecification { Name = Topic, NumPartitions = 2 }]);
+        using var producer = Clients.Producer();
+        await producer.ProduceAsync(new TopicPartition(Topic, 1), Clients.Message("some bytes"));
+        using var client = await RawClient.ConnectAsync(Scene.Port);
+        var size = Scene.Logs["t-1"].Batches.Single().Length;
+
+        Assert.Equal([new(0, 0), new(1, size)], await SizesAsync(null));
+        Assert.Equal([new(1, size)], await SizesAsync([new(Topic, [1, 2]), new("other", [0])]));
+
+        async Task<IEnumerable<LogDirPartition>> SizesAsync(TopicPartitions[]? asked) =>
+            (await client.AskAsync<DescribeLogDirsRequest, DescribeLogDirsResponse>(new(asked)))
+            .Results.Single().Topics.Single().Partitions;
+    }
+
+    [Fact]
     public async Task All_of_a_log_is_local_and_none_is_tiered()
     {
         using var client = await RawClient.ConnectAsync(Scene.Port);

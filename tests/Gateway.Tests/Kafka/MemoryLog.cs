@@ -109,7 +109,7 @@ internal sealed class MemoryLog
         {
             var at = _batches.Find(b => RecordBatch.First(b.Batch).MaxTimestamp >= wanted.Timestamp);
             return wanted.Timestamp == -1 ? new FoundOffset(wanted.Channel, null, _endLsn)
-                : wanted.Timestamp == -2 ? new FoundOffset(wanted.Channel, null, 1)
+                : wanted.Timestamp == -2 ? new FoundOffset(wanted.Channel, null, 1) { SizeBytes = _batches.Sum(b => b.Batch.Length) }
                 : at.Batch is null ? new FoundOffset(wanted.Channel, null)
                 : new FoundOffset(wanted.Channel, null, at.FirstLsn, RecordBatch.First(at.Batch).MaxTimestamp);
         }
