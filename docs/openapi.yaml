@@ -1455,10 +1455,11 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
 
   /channels/offsets:
-    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: findOffsets
       summary: Where several channels begin and end, or what they had at a time.
+      description: A gateway sends it to the leader of the first channel.
       tags: [messages]
       security: [clientSecret: []]
       requestBody:

@@ -87,6 +87,9 @@ public enum KafkaError : short
     /// <summary>As many copies as there cannot be.</summary>
     InvalidReplicationFactor = 38,
 
+    /// <summary>Replicas are assigned to brokers in a way that cannot be.</summary>
+    InvalidReplicaAssignment = 39,
+
     /// <summary>A setting that is not there, or cannot have that value.</summary>
     InvalidConfig = 40,
 

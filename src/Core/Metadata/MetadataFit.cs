@@ -10,7 +10,7 @@ internal static class MetadataFit
 {
     public static ApiError? Problem(MetadataState state, MetadataCommand command) => command switch
     {
-        CreateTopic c => state.Topics.ContainsKey(c.Name) ? ApiError.Conflict($"Topic '{c.Name}' exists. Use it, or delete it first.")
+        CreateTopic c => state.Topics.ContainsKey(c.Name) ? MetadataRules.TopicExists(c.Name)
             : state.NextGeneration(c.Name) > MetadataLimits.MaxGeneration ? ApiError.Conflict($"Topic '{c.Name}' has been created too often: use another name.")
             : null,
         GrowTopic c => Topic(state, c.Name, null, out var topic) ?? (c.Partitions > topic!.PartitionCount ? null

@@ -44,6 +44,11 @@ public static class MetadataRules
         ? c with { Partitions = c.Partitions ?? partitions, ReplicationFactor = c.ReplicationFactor ?? replicationFactor }
         : command;
 
+    /// <summary>
+    /// The refusal of a topic whose name is taken. Gateways tell it from other conflicts by its text, which all versions send.
+    /// </summary>
+    public static ApiError TopicExists(string name) => ApiError.Conflict($"Topic '{name}' exists. Use it, or delete it first.");
+
     private static ApiError? Bound(MetadataState state, MetadataCommand command) => command switch
     {
         CreateTopic when state.Topics.Count >= MetadataLimits.MaxTopics => Full($"{MetadataLimits.MaxTopics} topics"),

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Core.Api;
 
 namespace Baton.Core.Topics;
 
@@ -40,13 +41,23 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
     /// <summary>The words that a text or a list may have; null for any.</summary>
     public IReadOnlyList<string>? Words { get; init; }
 
+    /// <summary>A further rule for values, and what it allows in words.</summary>
+    public (Func<string, bool> Allows, string InWords)? Rule { get; init; }
+
+    /// <summary>The broker config that Kafka takes its default from; null where there is none.</summary>
+    public string? BrokerName { get; init; }
+
+    /// <summary>Its earlier name, whose value is in force where a topic has none under this name.</summary>
+    public string? EarlierName { get; init; }
+
     /// <summary>The valid values, for error messages and the docs.</summary>
-    public string Valid => Type switch
+    public string Valid => Rule?.InWords ?? Type switch
     {
         TopicConfigType.Flag => "true or false",
         TopicConfigType.Ratio => "a number from 0 to 1",
         TopicConfigType.Text => Words is null ? "any text" : $"one of {string.Join(", ", Words)}",
-        TopicConfigType.List => Words is null ? "any list" : $"one or more of {string.Join(", ", Words)}",
+        TopicConfigType.List => Words is null ? "any list" : $"a list of {string.Join(", ", Words)}",
+        _ when Min == long.MinValue => "an integer",
         _ when Max is int.MaxValue or long.MaxValue => FormattableString.Invariant($"an integer, {Min} or more"),
         _ => FormattableString.Invariant($"an integer from {Min} to {Max}"),
     };
@@ -56,14 +67,17 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
         (list ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     /// <summary>Whether <paramref name="value"/> is valid. White space around it is ignored, as in Kafka.</summary>
-    public bool Accepts(string value) => Type switch
+    public bool Accepts(string value) => Rule?.Allows(value) != false && Type switch
     {
         TopicConfigType.Flag => bool.TryParse(value, out _),
         TopicConfigType.Ratio => double.TryParse(value, NumberStyles.Float, CultureInfo.InvariantCulture, out var r) && r is >= 0 and <= 1,
         TopicConfigType.Text => Words?.Contains(value.Trim(), StringComparer.Ordinal) != false,
-        TopicConfigType.List => Words is null || (Items(value) is { Length: > 0 } items && items.All(Words.Contains)),
+        TopicConfigType.List => Words is null || Items(value).All(Words.Contains),
         _ => long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n >= Min && n <= Max,
     };
+
+    /// <summary>Why <paramref name="value"/> is not valid; null where it is.</summary>
+    public string? Problem(string value) => Accepts(value) ? null : $"Invalid value '{Names.Shown(value)}' for {Name}: give {Valid}.";
 
     /// <summary>
     /// The topic's own value; null where it has none, or an invalid one, which earlier versions stored unchecked. An applied limit above
@@ -73,12 +87,20 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
     {
         ArgumentNullException.ThrowIfNull(config);
         return !config.TryGetValue(Name, out var value) ? null
-            : Accepts(value) ? value.Trim()
+            : Accepts(value) ? Normalized(value)
             : Effect is not null && long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n > Max
                 ? Max.ToString(CultureInfo.InvariantCulture)
                 : null;
     }
 
     /// <summary>The value in force.</summary>
-    public string InForce(IReadOnlyDictionary<string, string> config, TopicDefaults defaults) => Own(config) ?? Default(defaults);
+    public string InForce(IReadOnlyDictionary<string, string> config, TopicDefaults defaults) =>
+        Own(config) ?? (EarlierName is null ? null : TopicConfigTable.Find(EarlierName)!.Own(config)) ?? Default(defaults);
+
+    private string Normalized(string value) => Type switch
+    {
+        TopicConfigType.List => string.Join(',', Items(value)),
+        TopicConfigType.Flag => value.Trim().ToLowerInvariant(),
+        _ => value.Trim(),
+    };
 }

@@ -1,16 +1,25 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Baton.Core.Channels;
 using static Baton.Core.Topics.TopicConfigType;
 
 namespace Baton.Core.Topics;
 
-/// <summary>Every topic config that Kafka knows. Validation, DescribeConfigs, <see cref="TopicPolicy"/> and the docs come from here.</summary>
-public static class TopicConfigTable
+/// <summary>
+/// Every topic config of Kafka 3.9 and 4.x, with the widest range that either accepts. Validation, DescribeConfigs,
+/// <see cref="TopicPolicy"/> and the docs come from here.
+/// </summary>
+public static partial class TopicConfigTable
 {
     private const long Day = 24L * 60 * 60 * 1_000;
+    private const string TimestampDifference = "message.timestamp.difference.max.ms";
 
     /// <summary>All rows, by name.</summary>
-    public static IReadOnlyList<TopicConfig> All { get; } = [.. Applied().Concat(Accepted()).OrderBy(c => c.Name, StringComparer.Ordinal)];
+    public static IReadOnlyList<TopicConfig> All { get; } =
+    [
+        .. Applied().Concat(Accepted()).Select(c => c with { BrokerName = BrokerNameOf(c.Name) })
+            .OrderBy(c => c.Name, StringComparer.Ordinal),
+    ];
 
     private static readonly Dictionary<string, TopicConfig> ByName = All.ToDictionary(c => c.Name, StringComparer.Ordinal);
 
@@ -27,7 +36,10 @@ public static class TopicConfigTable
         {
             Min = -1,
         },
-        new("retention.bytes", Integer64, d => Digits(d.RetentionBytes), "a partition keeps this many bytes; -1 for no limit") { Min = -1 },
+        new("retention.bytes", Integer64, d => Digits(d.RetentionBytes), "a partition keeps this many bytes; -1 for no limit")
+        {
+            Min = long.MinValue,
+        },
         new("delete.retention.ms", Integer64, Is(Day), "a tombstone is kept this long after it was first compacted"),
         new("min.compaction.lag.ms", Integer64, Is(0), "a younger record is not compacted"),
         new("max.compaction.lag.ms", Integer64, Is(long.MaxValue), "an older record is compacted, whatever the dirty ratio") { Min = 1 },
@@ -41,29 +53,43 @@ public static class TopicConfigTable
         {
             Words = ["CreateTime", "LogAppendTime"],
         },
-        new("message.timestamp.before.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be behind the leader's clock"),
-        new("message.timestamp.after.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be ahead of the leader's clock"),
-        new("message.timestamp.difference.max.ms", Integer64, Is(long.MaxValue), "the earlier name for both limits on timestamps"),
+        new("message.timestamp.before.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be behind the leader's clock")
+        {
+            EarlierName = TimestampDifference,
+        },
+        new("message.timestamp.after.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be ahead of the leader's clock")
+        {
+            EarlierName = TimestampDifference,
+        },
+        new(TimestampDifference, Integer64, Is(long.MaxValue), "the earlier name for both limits on timestamps"),
     ];
 
     private static TopicConfig[] Accepted() =>
     [
         new("compression.type", Text, _ => "producer") { Words = ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"] },
-        new("compression.gzip.level", Integer32, Is(-1)) { Min = -1, Max = 9 },
+        new("compression.gzip.level", Integer32, Is(-1))
+        {
+            Min = -1,
+            Max = 9,
+            Rule = (v => v.Trim() != "0", "an integer from 1 to 9, or -1"),
+        },
         new("compression.lz4.level", Integer32, Is(9)) { Min = 1, Max = 17 },
         new("compression.zstd.level", Integer32, Is(3)) { Min = -131_072, Max = 22 },
         new("file.delete.delay.ms", Integer64, Is(60_000)),
         new("flush.messages", Integer64, Is(long.MaxValue)) { Min = 1 },
         new("flush.ms", Integer64, Is(long.MaxValue)),
-        new("follower.replication.throttled.replicas", List, _ => ""),
-        new("leader.replication.throttled.replicas", List, _ => ""),
+        new("follower.replication.throttled.replicas", List, _ => "") { Rule = Replicas },
+        new("leader.replication.throttled.replicas", List, _ => "") { Rule = Replicas },
         new("index.interval.bytes", Integer32, Is(4_096)),
+        new("internal.segment.bytes", Integer32, Is(1L << 30)),
         new("local.retention.bytes", Integer64, Is(-2)) { Min = -2 },
         new("local.retention.ms", Integer64, Is(-2)) { Min = -2 },
         new("message.downconversion.enable", Flag, _ => "true"),
-        new("message.format.version", Text, _ => "3.0-IV1"),
+        new("message.format.version", Text, _ => "3.0-IV1") { Rule = (v => KafkaVersion().IsMatch(v), "a Kafka version, such as 2.8") },
         new("min.insync.replicas", Integer32, Is(1)) { Min = 1 },
         new("preallocate", Flag, _ => "false"),
+        new("remote.copy.lag.bytes", Integer64, Is(0)) { Min = -1 },
+        new("remote.copy.lag.ms", Integer64, Is(0)) { Min = -1 },
         new("remote.log.copy.disable", Flag, _ => "false"),
         new("remote.log.delete.on.disable", Flag, _ => "false"),
         new("remote.storage.enable", Flag, _ => "false"),
@@ -72,6 +98,34 @@ public static class TopicConfigTable
         new("segment.jitter.ms", Integer64, Is(0)),
         new("unclean.leader.election.enable", Flag, _ => "false"),
     ];
+
+    private static (Func<string, bool>, string) Replicas =>
+        (v => v.Trim() == "*" || TopicConfig.Items(v).All(ReplicaPair().IsMatch), "a list of partition:broker, or *");
+
+    private static string? BrokerNameOf(string name) => name switch
+    {
+        "delete.retention.ms" or "min.compaction.lag.ms" or "max.compaction.lag.ms" => $"log.cleaner.{name}",
+        "min.cleanable.dirty.ratio" => "log.cleaner.min.cleanable.ratio",
+        "max.message.bytes" => "message.max.bytes",
+        "segment.ms" => "log.roll.ms",
+        "segment.jitter.ms" => "log.roll.jitter.ms",
+        "segment.index.bytes" => "log.index.size.max.bytes",
+        "file.delete.delay.ms" => "log.segment.delete.delay.ms",
+        "flush.messages" => "log.flush.interval.messages",
+        "flush.ms" => "log.flush.interval.ms",
+        _ => name.Split('.')[0] switch
+        {
+            "compression" or "min" or "unclean" => name,
+            "follower" or "leader" or "internal" or "remote" => null,
+            _ => $"log.{name}",
+        },
+    };
+
+    [GeneratedRegex(@"^[0-9]+:[0-9]+\z", RegexOptions.None, 1_000)]
+    private static partial Regex ReplicaPair();
+
+    [GeneratedRegex(@"^\s*[0-9]+(\.[0-9]+){1,3}(-IV[0-9]+)?\s*\z", RegexOptions.ExplicitCapture, 1_000)]
+    private static partial Regex KafkaVersion();
 
     private static Func<TopicDefaults, string> Is(long value) => _ => Digits(value);
 

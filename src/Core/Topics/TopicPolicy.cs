@@ -46,7 +46,6 @@ public sealed record TopicPolicy
     {
         string Text(string name) => TopicConfigTable.Find(name)!.InForce(config, defaults);
         long Number(string name) => long.Parse(Text(name), CultureInfo.InvariantCulture);
-        long Skew(string name) => Number(TopicConfigTable.Find(name)!.Own(config) is null ? "message.timestamp.difference.max.ms" : name);
         var cleanup = TopicConfig.Items(Text("cleanup.policy"));
         long? Limit(string name) => cleanup.Contains("delete") && Number(name) is >= 0 and var limit ? limit : null;
         return new TopicPolicy
@@ -61,8 +60,8 @@ public sealed record TopicPolicy
             SegmentMs = Number("segment.ms"),
             MaxMessageBytes = (int)Number("max.message.bytes"),
             UsesAppendTime = Text("message.timestamp.type") == "LogAppendTime",
-            TimestampBeforeMaxMs = Skew("message.timestamp.before.max.ms"),
-            TimestampAfterMaxMs = Skew("message.timestamp.after.max.ms"),
+            TimestampBeforeMaxMs = Number("message.timestamp.before.max.ms"),
+            TimestampAfterMaxMs = Number("message.timestamp.after.max.ms"),
         };
     }
 }

@@ -7,6 +7,9 @@ namespace Baton.Gateway.Forwarding;
 /// <summary>The paths of the nodes that are for clients.</summary>
 internal static class ForwardEndpoints
 {
+    /// <summary>Bounds the only body that is parsed here. 1,000 channels take less than half of it.</summary>
+    private const int MaxOffsetsBytes = 512 * 1024;
+
     public static void MapForwarding(this IEndpointRouteBuilder routes)
     {
         routes.MapPost("/channels/{channel}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel, isAppend: true));
@@ -19,11 +22,28 @@ internal static class ForwardEndpoints
         // Beginning again leaves a transaction that nobody knows of, and that expires; ending again is answered as the first time.
         routes.MapPost("/channels/{channel}/transactions/{**rest}", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
 
+        routes.MapPost("/channels/offsets", ForwardOffsetsAsync);
+
         // Any node can say it, and their leader is asked first: all pages that are open ask one.
         routes.MapGet("/status/cluster", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
         routes.MapGet("/metadata/{**rest}", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
         routes.MapPost("/metadata/commands", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null, isAppend: true));
         routes.MapPost("/metadata/{**rest}", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
+    }
+
+    // Goes to the leader of the first channel, which reports NotLeader for those that it does not lead.
+    private static async Task ForwardOffsetsAsync(HttpContext context, Forwarder forwarder)
+    {
+        var body = await RequestBody.ReadAsync(context.Request);
+        var channels = body.Length <= MaxOffsetsBytes ? RequestJson.Parse<OffsetsRequest>(body.Span).Channels : null;
+        var first = channels is [{ Channel: { } channel }, ..]
+            ? channel
+            : throw new ApiException(ApiErrorCode.InvalidArgument, $"channels must be a list of 1 to {FetchRequest.MaxChannels}");
+        var content = new RepeatableBody(body, "application/json");
+        await forwarder.ForwardAsync(
+            new ForwardedRequest(HttpMethod.Post, first, "/channels/offsets", context.Request.QueryString, content),
+            context.Response,
+            context.RequestAborted);
     }
 
     private static async Task ForwardAsync(HttpContext context, Forwarder forwarder, string? channel, bool isAppend = false)

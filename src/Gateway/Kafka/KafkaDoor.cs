@@ -31,8 +31,12 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<Catalogue>();
         builder.Services.AddSingleton<TopicDirectory>();
         builder.Services.AddSingleton<TopicAnswers>();
-        builder.Services.AddSingleton<TopicChanges>();
-        builder.Services.AddSingleton<TopicConfigs>();
+        builder.Services.AddSingleton<TopicChangeRunner>();
+        builder.Services.AddSingleton<CreateTopicsHandler>();
+        builder.Services.AddSingleton<DeleteTopicsHandler>();
+        builder.Services.AddSingleton<CreatePartitionsHandler>();
+        builder.Services.AddSingleton<DescribeConfigsHandler>();
+        builder.Services.AddSingleton<AlterConfigsHandler>();
         builder.Services.AddSingleton<Appends>();
         builder.Services.AddSingleton<ChannelReads>();
         builder.Services.AddSingleton<Fetches>();

@@ -10,6 +10,15 @@ namespace Baton.Gateway.Kafka;
 /// <summary>Asks the leader of a channel, or without one that of the catalogue, as an HTTP client of this gateway does.</summary>
 internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings> settings)
 {
+    /// <summary>How long a call is held; null for <c>Gateway:HoldMs</c>.</summary>
+    private TimeSpan? Hold { get; init; }
+
+    /// <summary>How much longer than <c>Gateway:AttemptTimeoutMs</c> a node may work on a POST.</summary>
+    private TimeSpan Slack { get; init; }
+
+    /// <summary>The same calls for a request with a timeout of its own. A call is retried until then, with the same sequence.</summary>
+    public LeaderCalls Within(TimeSpan hold, TimeSpan slack) => new(forwarder, settings) { Hold = hold, Slack = slack };
+
     /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
     /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
     public async Task<T?> GetAsync<T>(string? channel, string path, QueryString query, CancellationToken ct)
@@ -25,13 +34,17 @@ internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings>
     public async Task<T> PostAsync<T>(string? channel, string path, object body, bool isAppend, CancellationToken ct)
     {
         var content = new RepeatableBody(JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options), "application/json");
-        var request = new ForwardedRequest(HttpMethod.Post, channel, path, QueryString.Empty, content) { IsAppend = isAppend };
+        var request = new ForwardedRequest(HttpMethod.Post, channel, path, QueryString.Empty, content)
+        {
+            IsAppend = isAppend,
+            Slack = Slack,
+        };
         using var answer = await AskAsync(request, ct);
         return await ReadAsync<T>(answer, ct);
     }
 
     private Task<NodeAnswer> AskAsync(ForwardedRequest request, CancellationToken ct) =>
-        forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
+        forwarder.AnswerAsync(request, Hold ?? TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
 
     private static async Task<T> ReadAsync<T>(NodeAnswer answer, CancellationToken ct)
     {

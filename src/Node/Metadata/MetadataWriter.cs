@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Topics;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Mirror;
@@ -22,11 +23,19 @@ internal sealed class MetadataWriter(
     IOptions<MetadataSettings> settings,
     IOptions<NodeSettings> node)
 {
+    private readonly Lock _gate = new();
+    private Task<IReadOnlySet<string>?>? _channels;
+
     /// <summary>Writes commands, all or none.</summary>
     /// <exception cref="ApiException">The state refuses one; or the log, a majority or the control plane is not there.</exception>
     public async Task<MetadataCommandsResponse> WriteAsync(LedChannel led, IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer, CancellationToken ct)
     {
         IReadOnlyList<MetadataCommand> whole = [.. commands.Select(c => MetadataRules.WithDefaults(c, settings.Value.DefaultPartitions, settings.Value.DefaultReplicationFactor))];
+        if (TopicConfigRules.CheckCommands(copy.State, whole) is { } invalid)
+        {
+            throw invalid.ToException();
+        }
+
         List<string> toPlace = [.. whole.Select(c => (c as CreateTopic)?.Name ?? (c as GrowTopic)?.Name).OfType<string>()];
         if (toPlace.Count > 0)
         {
@@ -63,7 +72,7 @@ internal sealed class MetadataWriter(
     {
         var state = copy.State;
         var wanted = NewChannels(state, commands).Take(PartitionInitializer.MaxChannels).ToList();
-        if (wanted.Count == 0 || await hints.AllThereAsync(ct) is not { } there)
+        if (wanted.Count == 0 || await ChannelsAsync().WaitAsync(ct) is not { } there)
         {
             return;
         }
@@ -78,6 +87,15 @@ internal sealed class MetadataWriter(
         if (PartitionInitializer.CheckRoom(there.Count, wanted.Count(w => !there.Contains(w.Channel))) is { } full)
         {
             throw full.ToException();
+        }
+    }
+
+    // Topics that are created together share one read of the route.
+    private Task<IReadOnlySet<string>?> ChannelsAsync()
+    {
+        lock (_gate)
+        {
+            return _channels = _channels is { IsCompleted: false } ? _channels : hints.AllThereAsync(CancellationToken.None);
         }
     }
 

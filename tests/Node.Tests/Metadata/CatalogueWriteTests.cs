@@ -32,6 +32,19 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         }
     }
 
+    [Theory]
+    [InlineData("retention.ms", HttpStatusCode.BadRequest)]
+    [InlineData("deadline", HttpStatusCode.OK)]
+    public async Task A_config_is_free_form_unless_it_is_applied(string key, HttpStatusCode status)
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
+        var config = new Dictionary<string, string>(StringComparer.Ordinal) { [key] = "soon" };
+
+        using var response = await CatalogueScene.SendAsync(scene.Leader, new CreateTopic("orders", Config: config));
+
+        Assert.Equal(status, response.StatusCode);
+    }
+
     [Fact]
     public async Task Of_two_topics_of_one_name_that_are_created_at_once_one_is_and_the_other_is_a_conflict()
     {

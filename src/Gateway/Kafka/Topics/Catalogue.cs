@@ -8,17 +8,29 @@ namespace Baton.Gateway.Kafka.Topics;
 /// <summary>The cluster's catalogue.</summary>
 internal sealed class Catalogue(LeaderCalls leader)
 {
-    /// <summary>What topics get where they have no value of their own, as of the last read of a topic.</summary>
-    public TopicDefaults Defaults { get; private set; } = TopicDefaults.Standard;
+    /// <summary>A node waits this long by default for the leaders of new partitions: <c>Metadata:ForwardTimeoutMs</c>.</summary>
+    private static readonly TimeSpan Placement = TimeSpan.FromSeconds(10);
+
+    /// <summary>The same calls, each held for <paramref name="hold"/> instead of <c>Gateway:HoldMs</c>.</summary>
+    public Catalogue Within(TimeSpan hold) => new(leader.Within(hold, Placement));
 
     /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
     /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
-    public async Task<MetadataAnswer?> ReadAsync(string path, QueryString query, CancellationToken ct)
-    {
-        var response = await leader.GetAsync<MetadataAnswer>(null, path, query, ct);
-        Defaults = response?.Defaults ?? Defaults;
-        return response;
-    }
+    public Task<MetadataAnswer?> ReadAsync(string path, QueryString query, CancellationToken ct) =>
+        leader.GetAsync<MetadataAnswer>(null, path, query, ct);
+
+    /// <summary>The topic that Kafka clients call <paramref name="name"/>, as it is now; null where there is none.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public async Task<(TopicView View, TopicDefaults Defaults)?> FindAsync(string name, CancellationToken ct) =>
+        KafkaNames.IsValid(name)
+        && await ReadAsync($"/metadata/topics/{KafkaNames.TopicOf(name)}", QueryString.Empty, ct) is { Topic: { } view } response
+            ? (view, response.Defaults ?? TopicDefaults.Standard)
+            : null;
+
+    /// <summary>What topics get where they have no value of their own. It comes with the empty page behind the last topic.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public async Task<TopicDefaults> DefaultsAsync(CancellationToken ct) =>
+        (await ReadAsync("/metadata/topics", QueryString.Create("after", "~"), ct))?.Defaults ?? TopicDefaults.Standard;
 
     /// <summary>Changes the catalogue.</summary>
     /// <exception cref="ApiException">As above.</exception>

@@ -173,7 +173,8 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     private async Task<KnownPartition?> LookUpAsync(string topic, int partition, CancellationToken ct) =>
         (await LookUpAsync(topic, ct))?.Find(partition);
 
-    private KnownTopic Remember(TopicView view)
+    /// <summary>Keeps a topic that the metadata leader has just described.</summary>
+    public KnownTopic Remember(TopicView view)
     {
         var before = _known.GetValueOrDefault(KafkaNames.Of(view));
         var partitions = view.Partitions.Select(

@@ -1,0 +1,148 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Topics;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>
+/// AlterConfigs, versions 0 to 2, and IncrementalAlterConfigs, versions 0 and 1. The first also removes every key that it does not name.
+/// The changes of one resource are made all or not at all.
+/// </summary>
+internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, IOptions<KafkaSettings> settings)
+{
+    private const sbyte Set = 0;
+    private const sbyte Delete = 1;
+    private const sbyte Append = 2;
+    private const sbyte Subtract = 3;
+
+    public Task<AlterConfigsResponse> HandleAsync(AlterConfigsRequest request, CancellationToken ct) => HandleAsync(
+        [.. request.Resources.Select(r => new Resource(r.Type, r.Name, [.. r.Configs.Select(c => new ConfigChange(c.Name, Set, c.Value))])
+        {
+            RemovesOthers = true,
+        })],
+        request.ValidateOnly,
+        ct);
+
+    public Task<AlterConfigsResponse> HandleAsync(IncrementalAlterConfigsRequest request, CancellationToken ct) =>
+        HandleAsync([.. request.Resources.Select(r => new Resource(r.Type, r.Name, r.Configs))], request.ValidateOnly, ct);
+
+    private static AdminResult? CheckForm(IReadOnlyList<ConfigChange> changes)
+    {
+        var seen = new HashSet<string>(StringComparer.Ordinal);
+        foreach (var change in changes)
+        {
+            var problem = !seen.Add(change.Name) ? "is named more than once: name it once"
+                : change.Operation is < Set or > Subtract ? $"has operation {change.Operation}: give SET, DELETE, APPEND or SUBTRACT"
+                : change.Value is null && change.Operation != Delete ? "has no value: give one, or delete the config"
+                : null;
+            if (problem is not null)
+            {
+                return new(KafkaError.InvalidRequest, $"Config '{Names.Shown(change.Name)}' {problem}.");
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The new value of each config that is named; or why there is none.</summary>
+    private static (Dictionary<string, string?> Values, string? Problem) Resolve(Resource resource, IEnumerable<DescribedConfig> inForce)
+    {
+        var lists = inForce.Where(c => c.Type == (sbyte)TopicConfigType.List)
+            .ToDictionary(c => c.Name, c => TopicConfig.Items(c.Value), StringComparer.Ordinal);
+        var values = new Dictionary<string, string?>(StringComparer.Ordinal);
+        foreach (var (name, operation, value) in resource.Changes)
+        {
+            if (operation is Append or Subtract && !lists.ContainsKey(name))
+            {
+                return (values, $"Config '{Names.Shown(name)}' is no list, so APPEND and SUBTRACT do not apply: use SET.");
+            }
+
+            values[name] = operation switch
+            {
+                Set => value,
+                Append => string.Join(',', lists[name].Union(TopicConfig.Items(value), StringComparer.Ordinal)),
+                Subtract => string.Join(',', lists[name].Except(TopicConfig.Items(value), StringComparer.Ordinal)),
+                _ => null,
+            };
+        }
+
+        return (values, null);
+    }
+
+    private async Task<AlterConfigsResponse> HandleAsync(IReadOnlyList<Resource> resources, bool validateOnly, CancellationToken ct)
+    {
+        var counts = resources.CountBy(r => (r.Type, r.Name)).ToDictionary();
+        return new(0, await ConfigResources.HandleAsync(
+            resources,
+            async (resource, end) =>
+            {
+                var result = counts[(resource.Type, resource.Name)] > 1
+                    ? AdminResult.Duplicate
+                    : CheckForm(resource.Changes) ?? await AlterAsync(resource, validateOnly, end);
+                return new AlteredConfigs(result.Error, result.Message, resource.Type, resource.Name);
+            },
+            ct));
+    }
+
+    private async Task<AdminResult> AlterAsync(Resource resource, bool validateOnly, CancellationToken ct)
+    {
+        try
+        {
+            return await ConfigResources.CheckAsync(resource.Type, resource.Name, brokers, ct)
+                ?? (resource.Type == ConfigResources.Topic
+                    ? await AlterTopicAsync(resource, validateOnly, ct)
+                    : await CheckBrokerAsync(resource, ct));
+        }
+        catch (ApiException e)
+        {
+            return AdminResult.Of(e, KafkaError.InvalidConfig);
+        }
+    }
+
+    private async Task<AdminResult> AlterTopicAsync(Resource resource, bool validateOnly, CancellationToken ct)
+    {
+        if (await catalogue.FindAsync(resource.Name, ct) is not var (topic, defaults))
+        {
+            return AdminResult.UnknownTopic(resource.Name);
+        }
+
+        var (values, problem) = Resolve(resource, ConfigDescriptions.OfTopic(topic.Config, defaults));
+        foreach (var key in topic.Config.Keys.Where(key => resource.RemovesOthers && key != KafkaNames.Setting))
+        {
+            values.TryAdd(key, null);
+        }
+
+        if ((problem ?? TopicConfigRules.Check(topic.Config, values)) is { } invalid)
+        {
+            return new(KafkaError.InvalidConfig, invalid);
+        }
+
+        if (!validateOnly && values.Count > 0)
+        {
+            await catalogue.WriteAsync(new UpdateTopicConfig(topic.Name, values), ct);
+        }
+
+        return AdminResult.Ok;
+    }
+
+    private async Task<AdminResult> CheckBrokerAsync(Resource resource, CancellationToken ct)
+    {
+        var described = ConfigDescriptions.OfBroker(resource.Name, await catalogue.DefaultsAsync(ct), settings.Value).ToList();
+        var inForce = described.ToDictionary(c => c.Name, c => c.Value!, StringComparer.Ordinal);
+        var (values, problem) = Resolve(resource, described);
+        problem ??= values.Select(v => BrokerConfigChanges.Problem(inForce, v.Key, v.Value)).FirstOrDefault(p => p is not null);
+
+        // Kafka has this code for a broker config that cannot change at run time.
+        return problem is null ? AdminResult.Ok : new(KafkaError.InvalidRequest, problem);
+    }
+
+    private sealed record Resource(sbyte Type, string Name, IReadOnlyList<ConfigChange> Changes)
+    {
+        public bool RemovesOthers { get; init; }
+    }
+}

@@ -1,0 +1,86 @@
+using System.Globalization;
+using Baton.Core.Metadata;
+using Baton.Core.Topics;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>
+/// The configs in force of topics and brokers, with Kafka's sources, types and synonyms. A broker shows the defaults of
+/// <see cref="TopicConfigTable"/> under their broker names, and the cluster's settings that tools read.
+/// </summary>
+internal static class ConfigDescriptions
+{
+    private const sbyte FromTopic = 1;
+    private const sbyte FromSettings = 4;
+    private const sbyte FromDefault = 5;
+    private const long HourMs = 60 * 60 * 1_000;
+    private const string NoEffect = "Accepted for compatibility with Kafka; has no effect";
+
+    /// <summary>Every known config, and the topic's free-form keys. An invalid stored value is not in force, and is not shown.</summary>
+    public static IEnumerable<DescribedConfig> OfTopic(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults) =>
+        TopicConfigTable.All.Select(c => OfTopic(c, stored, defaults)).Concat(
+            stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null).Select(c => Described(
+                c.Key, [new(c.Key, c.Value, FromTopic)], TopicConfigType.Text, "A free-form key; has no effect", isReadOnly: false)));
+
+    /// <summary>All are read-only: they follow from Baton's settings.</summary>
+    public static IEnumerable<DescribedConfig> OfBroker(string brokerId, TopicDefaults defaults, KafkaSettings settings) =>
+        TopicConfigTable.All.Where(c => c.BrokerName is not null)
+            .Select(c => Described(c.BrokerName!, Defaults(c, defaults), c.Type, c.Effect ?? NoEffect, isReadOnly: true))
+            .Concat(Settings(brokerId, defaults, settings))
+            .OrderBy(c => c.Name, StringComparer.Ordinal);
+
+    private static DescribedConfig OfTopic(TopicConfig config, IReadOnlyDictionary<string, string> stored, TopicDefaults defaults)
+    {
+        var own = new[] { config, config.EarlierName is null ? null : TopicConfigTable.Find(config.EarlierName) }
+            .Where(c => c?.Own(stored) is not null)
+            .Select(c => new ConfigSynonym(c!.Name, c.Own(stored), FromTopic));
+        return Described(config.Name, [.. own, .. Defaults(config, defaults)], config.Type, config.Effect ?? NoEffect, isReadOnly: false);
+    }
+
+    private static IEnumerable<DescribedConfig> Settings(string brokerId, TopicDefaults cluster, KafkaSettings settings)
+    {
+        var standard = TopicDefaults.Standard;
+        yield return Number("num.partitions", cluster.Partitions, standard.Partitions, "Metadata:DefaultPartitions");
+        yield return Number(
+            "default.replication.factor", cluster.ReplicationFactor, standard.ReplicationFactor, "Metadata:DefaultReplicationFactor");
+        if (cluster.RetentionMs % HourMs == 0 && cluster.RetentionMs / HourMs <= int.MaxValue)
+        {
+            yield return Number("log.retention.hours", cluster.RetentionMs / HourMs, standard.RetentionMs / HourMs, "Wal:RetainMs");
+        }
+
+        yield return Flag("auto.create.topics.enable", settings.CreatesTopics, "Kafka:CreatesTopics");
+        yield return Flag("delete.topic.enable", true, "Topics can be deleted");
+        yield return Flag("log.cleaner.enable", true, "Topics can be compacted");
+        yield return Number(
+            "offset.metadata.max.bytes", MetadataLimits.MaxNoteLength, MetadataLimits.MaxNoteLength, "The longest metadata of an offset");
+        yield return Setting("authorizer.class.name", "", "", TopicConfigType.Text, "Baton has no ACLs");
+        foreach (var name in brokerId.Length > 0 ? ["broker.id", "node.id"] : Array.Empty<string>())
+        {
+            yield return Setting(name, brokerId, "-1", TopicConfigType.Integer32, "This broker's id");
+        }
+    }
+
+    private static DescribedConfig Number(string name, long value, long standard, string documentation) => Setting(
+        name,
+        value.ToString(CultureInfo.InvariantCulture),
+        standard.ToString(CultureInfo.InvariantCulture),
+        TopicConfigType.Integer32,
+        documentation);
+
+    private static DescribedConfig Flag(string name, bool value, string documentation) =>
+        Setting(name, value ? "true" : "false", "true", TopicConfigType.Flag, documentation);
+
+    private static DescribedConfig Setting(string name, string value, string standard, TopicConfigType type, string documentation) =>
+        Described(name, Chain(name, value, standard), type, documentation, isReadOnly: true);
+
+    private static ConfigSynonym[] Defaults(TopicConfig config, TopicDefaults defaults) =>
+        Chain(config.BrokerName ?? config.Name, config.Default(defaults), config.Default(TopicDefaults.Standard));
+
+    private static ConfigSynonym[] Chain(string name, string value, string standard) =>
+        value == standard ? [new(name, standard, FromDefault)] : [new(name, value, FromSettings), new(name, standard, FromDefault)];
+
+    // Synonyms are in order of precedence, so the first is in force.
+    private static DescribedConfig Described(string name, ConfigSynonym[] synonyms, TopicConfigType type, string text, bool isReadOnly) =>
+        new(name, synonyms[0].Value, isReadOnly, synonyms[0].Source, false, synonyms, (sbyte)type, text);
+}

@@ -1,0 +1,79 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>CreatePartitions, versions 0 to 3.</summary>
+internal sealed class CreatePartitionsHandler(TopicChangeRunner runner, Catalogue catalogue, Brokers brokers)
+{
+    public async Task<CreatePartitionsResponse> HandleAsync(CreatePartitionsRequest request, CancellationToken ct)
+    {
+        var results = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(async named =>
+        {
+            var result = named.Skip(1).Any() ? AdminResult.Duplicate : await RunAsync(named.First(), request, ct);
+            return new TopicResult(named.Key, result.Error, result.Message);
+        });
+        return new CreatePartitionsResponse(0, await Task.WhenAll(results));
+    }
+
+    private static AdminResult? CheckCount(int count, TopicView topic) =>
+        count > topic.Partitions.Count && count <= MetadataLimits.MaxPartitionsPerTopic ? null : new(
+            KafkaError.InvalidPartitions,
+            $"Invalid partition count {count}: give more than the topic's {topic.Partitions.Count}, "
+                + $"and at most {MetadataLimits.MaxPartitionsPerTopic}.");
+
+    private static async Task<AdminResult> GrowAsync(GrowTopic command, Catalogue held, CancellationToken ct)
+    {
+        try
+        {
+            await held.WriteAsync(command, ct);
+            return AdminResult.Ok;
+        }
+        catch (ApiException e) when (e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.InvalidArgument)
+        {
+            return new(KafkaError.InvalidPartitions, e.Message);
+        }
+    }
+
+    private Task<AdminResult> RunAsync(MorePartitions asked, CreatePartitionsRequest request, CancellationToken ct)
+    {
+        var isWriting = false;
+        return runner.RunAsync(
+            asked.Name,
+            request.TimeoutMs,
+            async (held, end) =>
+            {
+                if (await held.FindAsync(asked.Name, end) is not { View: var topic })
+                {
+                    return AdminResult.UnknownTopic(asked.Name);
+                }
+
+                var problem = CheckCount(asked.Count, topic) ?? await CheckAssignmentsAsync(asked, topic, end);
+                isWriting = problem is null && !request.ValidateOnly;
+                return isWriting ? await GrowAsync(new GrowTopic(topic.Name, asked.Count), held, end) : problem ?? AdminResult.Ok;
+            },
+            async end => isWriting && (await catalogue.FindAsync(asked.Name, end))?.View.Partitions.Count >= asked.Count
+                ? AdminResult.Ok
+                : null,
+            ct);
+    }
+
+    private async Task<AdminResult?> CheckAssignmentsAsync(MorePartitions asked, TopicView topic, CancellationToken ct)
+    {
+        if (asked.Assignments is not [var first, ..] assignments)
+        {
+            return null;
+        }
+
+        var (added, factor) = (asked.Count - topic.Partitions.Count, topic.ReplicationFactor);
+        return assignments.Count != added
+                ? ReplicaAssignments.Invalid($"The request adds {added} partitions and assigns {assignments.Count}: assign each new one.")
+            : first.BrokerIds.Count > factor
+                ? ReplicaAssignments.Invalid($"A partition is assigned {first.BrokerIds.Count} replicas: the topic's factor is {factor}.")
+            : ReplicaAssignments.Check([.. assignments.Select(a => a.BrokerIds)], await brokers.ReadAsync(ct));
+    }
+}

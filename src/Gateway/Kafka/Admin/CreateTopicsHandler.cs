@@ -1,0 +1,180 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Topics;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>
+/// CreateTopics, versions 2 to 7. From version 5 on the response has the counts and configs in force, for <c>validate_only</c> too. A
+/// secondary validates a mirrored topic and has its primary create it.
+/// </summary>
+internal sealed class CreateTopicsHandler(TopicChangeRunner runner, Catalogue catalogue, TopicDirectory topics, Brokers brokers)
+{
+    private const int Default = -1;
+
+    public async Task<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, CancellationToken ct)
+    {
+        var view = request.Topics.Any(t => t.Assignments.Count > 0) ? await brokers.ReadAsync(ct) : null;
+        var defaults = new SharedDefaults();
+        var created = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(async named =>
+        {
+            var topic = named.First();
+            var result = named.Skip(1).Any() ? AdminResult.Duplicate : Validate(topic, view);
+            return Response(topic, result ?? await RunAsync(Wanted(topic), request, defaults, ct), defaults);
+        });
+        return new CreateTopicsResponse(0, await Task.WhenAll(created));
+    }
+
+    private static AdminResult? Validate(NewTopic topic, BrokerView? brokers) =>
+        AdminResult.InvalidName(topic.Name) ?? CheckConfigs(topic)
+        ?? (topic.Assignments.Count > 0 ? CheckAssignments(topic, brokers!) : null) ?? CheckCounts(Wanted(topic));
+
+    private static AdminResult? CheckConfigs(NewTopic topic)
+    {
+        var problem = topic.Configs.FirstOrDefault(c => c.Value is null) is { } empty
+            ? $"Config '{Names.Shown(empty.Name)}' has no value: give one, or leave it out."
+            : TopicConfigRules.Check(TopicConfigRules.None, ConfigOf(topic)!);
+        return problem is null ? null : new(KafkaError.InvalidConfig, problem);
+    }
+
+    private static AdminResult? CheckAssignments(NewTopic topic, BrokerView brokers) =>
+        topic.Partitions != Default || topic.ReplicationFactor != Default
+            ? new(KafkaError.InvalidRequest, "With a replica assignment, the partition count and the replication factor must be -1.")
+        : !topic.Assignments.Select(a => a.Partition).Order().SequenceEqual(Enumerable.Range(0, topic.Assignments.Count))
+            ? ReplicaAssignments.Invalid($"Assign each of the partitions 0 to {topic.Assignments.Count - 1} once.")
+        : ReplicaAssignments.Check([.. topic.Assignments.Select(a => a.BrokerIds)], brokers);
+
+    private static AdminResult? CheckCounts(WantedTopicRequest topic) =>
+        topic.ReplicationFactor is < 1 or > MetadataLimits.MaxReplicationFactor ? new(
+            KafkaError.InvalidReplicationFactor,
+            $"Invalid replication factor {topic.ReplicationFactor}: give 1 to {MetadataLimits.MaxReplicationFactor}, or -1.")
+        : topic.Partitions is < 1 or > MetadataLimits.MaxPartitionsPerTopic ? new(
+            KafkaError.InvalidPartitions,
+            $"Invalid partition count {topic.Partitions}: give 1 to {MetadataLimits.MaxPartitionsPerTopic}, or -1.")
+        : null;
+
+    // Of a config that is given twice, the last value counts, as in Kafka.
+    private static Dictionary<string, string> ConfigOf(NewTopic topic) =>
+        topic.Configs.GroupBy(c => c.Name, StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last().Value!, StringComparer.Ordinal);
+
+    private static WantedTopicRequest Wanted(NewTopic topic) => topic.Assignments is [var first, ..]
+        ? new(topic.Name, topic.Assignments.Count, first.BrokerIds.Count, ConfigOf(topic))
+        : new(
+            topic.Name,
+            topic.Partitions == Default ? null : topic.Partitions,
+            topic.ReplicationFactor == Default ? null : topic.ReplicationFactor,
+            ConfigOf(topic));
+
+    private static AdminResult Exists(string name) => new(KafkaError.TopicAlreadyExists, $"Topic '{name}' already exists.");
+
+    private static async Task<AdminResult> CreateAsync(WantedTopicRequest topic, Catalogue held, CancellationToken ct)
+    {
+        var name = KafkaNames.TopicOf(topic.Name);
+        var config = new Dictionary<string, string>(topic.Config!, StringComparer.Ordinal);
+        if (name != topic.Name)
+        {
+            config[KafkaNames.Setting] = topic.Name;
+        }
+
+        try
+        {
+            // Every retry of this write has the same producer sequence, so a retry that finds its own topic succeeds.
+            var command = new CreateTopic(name, topic.Partitions, topic.ReplicationFactor, config.Count > 0 ? config : null);
+            return AdminResult.Ok with { Topic = (await held.WriteAsync(command, ct)).Topics?.Single() };
+        }
+        catch (ApiException e) when (e.Error.Primary is not null)
+        {
+            // Applications create their topics when they start, at either cluster, and do not retry NOT_CONTROLLER.
+            return await CreateAtPrimaryAsync(topic, held, ct);
+        }
+        catch (ApiException e)
+        {
+            // Many clients take "already exists" for a success, so a topic that cannot get its channels must not say so.
+            return e.Error.Detail == MetadataRules.TopicExists(name).Detail
+                ? Exists(topic.Name)
+                : AdminResult.Of(e, KafkaError.PolicyViolation);
+        }
+    }
+
+    private static async Task<AdminResult> CreateAtPrimaryAsync(WantedTopicRequest topic, Catalogue held, CancellationToken ct)
+    {
+        var exists = MetadataRules.TopicExists(KafkaNames.TopicOf(topic.Name)).Detail;
+        try
+        {
+            await held.CreateAtPrimaryAsync(topic, ct);
+        }
+        catch (ApiException e) when (e.Message.Contains(exists, StringComparison.Ordinal))
+        {
+            // A forwarded creation has no sequence, so a retry can race with its own first attempt.
+        }
+
+        return AdminResult.Ok with { Topic = (await held.FindAsync(topic.Name, ct))?.View };
+    }
+
+    private Task<AdminResult> RunAsync(WantedTopicRequest topic, CreateTopicsRequest request, SharedDefaults defaults, CancellationToken ct)
+    {
+        var isWriting = false;
+        return runner.RunAsync(
+            topic.Name,
+            request.TimeoutMs,
+            async (held, end) =>
+            {
+                if (await held.FindAsync(topic.Name, end) is not null)
+                {
+                    return Exists(topic.Name);
+                }
+
+                await defaults.ReadAsync(held, end);
+                isWriting = !request.ValidateOnly;
+                return isWriting ? await CreateAsync(topic, held, end) : AdminResult.Ok;
+            },
+            async end => isWriting && await catalogue.FindAsync(topic.Name, end) is { } found
+                ? AdminResult.Ok with { Topic = found.View }
+                : null,
+            ct);
+    }
+
+    private CreatedTopic Response(NewTopic topic, AdminResult result, SharedDefaults shared)
+    {
+        if (result.Error != KafkaError.None)
+        {
+            return new CreatedTopic(topic.Name, Guid.Empty, result.Error, result.Message);
+        }
+
+        var (wanted, view, defaults) = (Wanted(topic), result.Topic, shared.Value!);
+        var configs = ConfigDescriptions.OfTopic(view?.Config ?? wanted.Config!, defaults)
+            .Select(c => new CreatedConfig(c.Name, c.Value, c.IsReadOnly, c.Source, c.IsSensitive));
+        return new CreatedTopic(
+            topic.Name,
+            view is null ? Guid.Empty : topics.IdOf(topics.Remember(view)),
+            KafkaError.None,
+            null,
+            view?.Partitions.Count ?? wanted.Partitions ?? defaults.Partitions,
+            (short)(view?.ReplicationFactor ?? wanted.ReplicationFactor ?? defaults.ReplicationFactor),
+            [.. configs]);
+    }
+
+    /// <summary>The cluster's defaults, read once for all topics of a request.</summary>
+    private sealed class SharedDefaults
+    {
+        private readonly Lock _gate = new();
+        private Task<TopicDefaults>? _reading;
+
+        public TopicDefaults? Value { get; private set; }
+
+        public async Task ReadAsync(Catalogue catalogue, CancellationToken ct)
+        {
+            lock (_gate)
+            {
+                _reading ??= catalogue.DefaultsAsync(ct);
+            }
+
+            Value = await _reading;
+        }
+    }
+}

@@ -1,0 +1,47 @@
+using Baton.Core.Api;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>DescribeConfigs, versions 1 to 4, for topics and brokers. Every request reads the metadata leader.</summary>
+internal sealed class DescribeConfigsHandler(Catalogue catalogue, Brokers brokers, IOptions<KafkaSettings> settings)
+{
+    public async Task<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, CancellationToken ct) =>
+        new(0, await ConfigResources.HandleAsync(request.Resources, (asked, end) => DescribeAsync(asked, request, end), ct));
+
+    private static DescribedConfigs Failed(DescribeConfigsResource asked, AdminResult result) =>
+        new(result.Error, result.Message, asked.Type, asked.Name, []);
+
+    // An empty list of keys asks for all, as in Kafka.
+    private static DescribedConfigs Found(DescribeConfigsResource asked, DescribeConfigsRequest request, IEnumerable<DescribedConfig> all)
+    {
+        var configs = all.Where(c => asked.Keys is not { Count: > 0 } keys || keys.Contains(c.Name, StringComparer.Ordinal))
+            .Select(c => c with
+            {
+                Synonyms = request.IncludeSynonyms ? c.Synonyms : [],
+                Documentation = request.IncludeDocumentation ? c.Documentation : null,
+            });
+        return new(KafkaError.None, null, asked.Type, asked.Name, [.. configs]);
+    }
+
+    private async Task<DescribedConfigs> DescribeAsync(DescribeConfigsResource asked, DescribeConfigsRequest request, CancellationToken ct)
+    {
+        try
+        {
+            return await ConfigResources.CheckAsync(asked.Type, asked.Name, brokers, ct) is { } problem ? Failed(asked, problem)
+                : asked.Type == ConfigResources.Broker
+                    ? Found(asked, request, ConfigDescriptions.OfBroker(asked.Name, await catalogue.DefaultsAsync(ct), settings.Value))
+                : await catalogue.FindAsync(asked.Name, ct) is { } topic
+                    ? Found(asked, request, ConfigDescriptions.OfTopic(topic.View.Config, topic.Defaults))
+                : Failed(asked, AdminResult.UnknownTopic(asked.Name));
+        }
+        catch (ApiException e)
+        {
+            return Failed(asked, AdminResult.Of(e));
+        }
+    }
+}

@@ -1,0 +1,157 @@
+using Baton.Core.Api;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Settings;
+using Baton.Kafka;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>
+/// Runs the changes of CreateTopics, DeleteTopics and CreatePartitions concurrently, within the request's <c>timeout_ms</c>. The metadata
+/// leader writes concurrent changes together and places their partitions together, and each change has its own outcome.
+/// <para>
+/// As in Kafka, a change goes on after its timeout and after its client has gone. A timeout of 0 or less does not wait for the leaders
+/// of new partitions: the change succeeds once the metadata has it.
+/// </para>
+/// </summary>
+internal sealed class TopicChangeRunner(
+    Catalogue catalogue,
+    IOptions<GatewaySettings> settings,
+    IHostApplicationLifetime lifetime,
+    TimeProvider time,
+    ILogger<TopicChangeRunner> log) : IDisposable
+{
+    /// <summary>Each running change takes a connection to the metadata leader.</summary>
+    private const int MaxRunning = 128;
+
+    /// <summary>Changes that run or wait. Kafka's controller has the same limit for one request.</summary>
+    private const int MaxPending = 10_000;
+
+    /// <summary>A change with a shorter timeout is retried for this long all the same.</summary>
+    private static readonly TimeSpan MinLifetime = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan MaxLifetime = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly SemaphoreSlim _running = new(MaxRunning);
+    private int _pending;
+
+    /// <summary>The outcome of one change, or REQUEST_TIMED_OUT.</summary>
+    /// <param name="topic">Names it in the log.</param>
+    /// <param name="timeoutMs">The request's timeout.</param>
+    /// <param name="change">Makes the change, with calls that are held long enough.</param>
+    /// <param name="findStored">For a change that waits for leaders: its outcome once the metadata has it, and null before.</param>
+    /// <param name="aborted">The client has gone.</param>
+    public async Task<AdminResult> RunAsync(
+        string topic,
+        int timeoutMs,
+        Func<Catalogue, CancellationToken, Task<AdminResult>> change,
+        Func<CancellationToken, Task<AdminResult?>>? findStored,
+        CancellationToken aborted)
+    {
+        if (Interlocked.Increment(ref _pending) > MaxPending)
+        {
+            Interlocked.Decrement(ref _pending);
+            return new(KafkaError.PolicyViolation, $"The gateway has {MaxPending} topic changes in flight: send fewer at once.");
+        }
+
+        var wait = TimeSpan.FromMilliseconds(Math.Min(timeoutMs > 0 ? timeoutMs : settings.Value.HoldMs, MaxLifetime.TotalMilliseconds));
+        using var timeout = new CancellationTokenSource(wait, time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, aborted);
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var running = ChangeAsync(change, wait > MinLifetime ? wait : MinLifetime, started);
+        try
+        {
+            await Task.WhenAny(started.Task, running).WaitAsync(end.Token);
+            var stored = timeoutMs > 0 || findStored is null ? null : await PollAsync(running, findStored, end.Token);
+            return stored ?? await running.WaitAsync(end.Token);
+        }
+        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
+        {
+            return TimedOut(wait);
+        }
+        finally
+        {
+            if (!running.IsCompleted)
+            {
+                _ = ReportAsync(topic, running);
+            }
+        }
+    }
+
+    public void Dispose() => _running.Dispose();
+
+    private static AdminResult TimedOut(TimeSpan wait) => new(
+        KafkaError.RequestTimedOut,
+        $"Not finished within {(long)wait.TotalMilliseconds} ms. The change may still take effect: describe the topic before you retry.");
+
+    private async Task<AdminResult> ChangeAsync(
+        Func<Catalogue, CancellationToken, Task<AdminResult>> change, TimeSpan limit, TaskCompletionSource started)
+    {
+        using var timeout = new CancellationTokenSource(limit, time);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, lifetime.ApplicationStopped);
+        try
+        {
+            await _running.WaitAsync(end.Token);
+            try
+            {
+                started.SetResult();
+                return await change(catalogue.Within(limit), end.Token);
+            }
+            finally
+            {
+                _running.Release();
+            }
+        }
+        catch (ApiException e)
+        {
+            return AdminResult.Of(e);
+        }
+        catch (OperationCanceledException) when (end.IsCancellationRequested)
+        {
+            return TimedOut(limit);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _pending);
+        }
+    }
+
+    /// <summary>Null once the change has ended by itself.</summary>
+    private async Task<AdminResult?> PollAsync(Task running, Func<CancellationToken, Task<AdminResult?>> findStored, CancellationToken ct)
+    {
+        while (await Task.WhenAny(running, Task.Delay(PollInterval, time, ct)) != running)
+        {
+            ct.ThrowIfCancellationRequested();
+            try
+            {
+                if (await findStored(ct) is { } stored && !running.IsCompleted)
+                {
+                    return stored;
+                }
+            }
+            catch (ApiException e)
+            {
+                log.LogDebug("Failed to read whether a topic change is stored; its own outcome is awaited: {Reason}", e.Message);
+                break;
+            }
+        }
+
+        return null;
+    }
+
+    // No client hears of this outcome.
+    private async Task ReportAsync(string topic, Task<AdminResult> running)
+    {
+        await ((Task)running).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var result = running.IsCompletedSuccessfully ? await running : null;
+        if (result?.Error != KafkaError.None)
+        {
+            log.LogWarning(
+                running.Exception,
+                "A change of topic {Topic} failed after its request had ended, and is not retried: {Reason}",
+                Names.Shown(topic),
+                result?.Message);
+        }
+    }
+}

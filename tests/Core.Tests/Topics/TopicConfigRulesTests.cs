@@ -1,0 +1,79 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Tests.Metadata;
+using Baton.Core.Topics;
+
+namespace Baton.Core.Tests.Topics;
+
+public sealed class TopicConfigRulesTests
+{
+    [Theory]
+    [InlineData("retention.ms=soon")]
+    [InlineData("retention.ms=-2")]
+    [InlineData("retention.ms=")]
+    [InlineData("retention.ms=1.5")]
+    [InlineData("retention.sm=1")]
+    [InlineData("cleanup.policy=compcat")]
+    [InlineData("cleanup.policy=Compact")]
+    [InlineData("compression.type=foo")]
+    [InlineData("compression.gzip.level=0")]
+    [InlineData("segment.bytes=2147483648")]
+    [InlineData("min.insync.replicas=0")]
+    [InlineData("min.cleanable.dirty.ratio=NaN")]
+    [InlineData("preallocate=yes")]
+    [InlineData("message.format.version=latest")]
+    [InlineData("leader.replication.throttled.replicas=1")]
+    [InlineData("kafka.name=other")]
+    [InlineData("min.compaction.lag.ms=2;max.compaction.lag.ms=1")]
+    public void An_invalid_config_is_rejected_by_its_name(string config) =>
+        Assert.Contains(config.Split('=')[0], TopicConfigRules.Check(TopicConfigRules.None, Changes(config)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("cleanup.policy=compact, delete;retention.ms= 5 ;retention.bytes=-2;preallocate=TRUE")]
+    [InlineData("segment.bytes=52428800;message.timestamp.type=CreateTime;min.insync.replicas=2;message.format.version=0.10.0.0")]
+    [InlineData("leader.replication.throttled.replicas=0:1,1:1;follower.replication.throttled.replicas=*")]
+    public void What_Kafka_accepts_is_accepted(string config) =>
+        Assert.Null(TopicConfigRules.Check(TopicConfigRules.None, Changes(config)));
+
+    [Fact]
+    public void Every_default_is_valid() =>
+        Assert.All(TopicConfigTable.All, c => Assert.Null(c.Problem(c.Default(TopicDefaults.Standard))));
+
+    [Theory]
+    [InlineData("segment.ms=5", true)]
+    [InlineData("owner", true)]
+    [InlineData("owner=me;min.compaction.lag.ms=2;max.compaction.lag.ms=1", true)]
+    [InlineData("owner=you", false)]
+    [InlineData("min.compaction.lag.ms=3", false)]
+    public void What_an_earlier_version_stored_blocks_nothing_and_can_be_removed_or_written_back(string changes, bool isAccepted)
+    {
+        var stored = Stored("retention.ms=soon;owner=me;min.compaction.lag.ms=2;max.compaction.lag.ms=1");
+
+        Assert.Equal(isAccepted, TopicConfigRules.Check(stored, Changes(changes)) is null);
+        Assert.Equal(TopicDefaults.Standard.RetentionMs, TopicPolicy.Of(stored, TopicDefaults.Standard).RetentionMs);
+    }
+
+    [Theory]
+    [InlineData("anything=goes;segment.bytes=large", true)]
+    [InlineData("retention.ms=soon", true)]
+    [InlineData("max.message.bytes=10485760", true)]
+    [InlineData("retention.ms=later", false)]
+    [InlineData("cleanup.policy=compcat", false)]
+    public void The_HTTP_API_takes_any_key_and_checks_new_values_of_applied_configs(string changes, bool isAccepted)
+    {
+        var state = Catalogue.Of(new CreateTopic("t", Config: Stored("retention.ms=soon")));
+
+        var error = TopicConfigRules.CheckCommands(state, [new UpdateTopicConfig("t", Changes(changes))]);
+
+        Assert.Equal(isAccepted ? null : ApiErrorCode.InvalidArgument, error?.Code);
+    }
+
+    [Fact]
+    public void A_topic_without_a_cleanup_policy_keeps_everything() => Assert.True(
+        TopicPolicy.Of(Stored("cleanup.policy="), TopicDefaults.Standard) is { Compacts: false, RetentionMs: null, RetentionBytes: null });
+
+    private static IReadOnlyDictionary<string, string> Stored(string text) => TopicConfigRules.After(TopicConfigRules.None, Changes(text));
+
+    private static Dictionary<string, string?> Changes(string text) =>
+        text.Split(';').Select(c => c.Split('=')).ToDictionary(c => c[0], c => c.ElementAtOrDefault(1), StringComparer.Ordinal);
+}
