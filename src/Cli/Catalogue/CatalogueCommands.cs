@@ -6,71 +6,15 @@ using Spectre.Console;
 
 namespace Baton.Cli.Catalogue;
 
-/// <summary><c>topics</c> and <c>groups</c>: what the cluster's catalogue says.</summary>
+/// <summary><c>groups</c>: what the cluster's catalogue says.</summary>
 internal static class CatalogueCommands
 {
-    private static readonly Argument<string?> Topic =
-        new("topic") { Description = "Only this one, with its partitions.", Arity = ArgumentArity.ZeroOrOne };
     private static readonly Argument<string?> Group =
         new("group") { Description = "Only this one, with its offsets.", Arity = ArgumentArity.ZeroOrOne };
-
-    /// <summary><c>topics</c>.</summary>
-    public static Command Topics() => ClusterCommand.Create("topics", "Show topics, or the partitions of one.", TopicsAsync, Topic);
 
     /// <summary><c>groups</c>.</summary>
     public static Command Groups() =>
         ClusterCommand.Create("groups", "Show consumer groups, or the members and offsets of one.", GroupsAsync, Group);
-
-    private static async Task<int> TopicsAsync(Asked asked, CancellationToken cancellationToken)
-    {
-        if (asked.Parsed.GetValue(Topic) is { } name)
-        {
-            var topic = await TopicAsync(asked.Cluster, name, cancellationToken)
-                ?? throw new RefusedException($"there is no topic '{Printable.Plain(name)}'.");
-            asked.Print(topic, () => Print(asked.Output, topic));
-            return ExitCode.Clean;
-        }
-
-        var topics = await MetadataClient.AllAsync(asked.Cluster, "topics", a => a.Topics, cancellationToken);
-        asked.Print(topics, () =>
-        {
-            var table = Lines.Columns("TOPIC", "PARTITIONS", "COPIES", "WITHOUT LEADER");
-            foreach (var topic in topics)
-            {
-                table.AddRow(
-                    Printable.Cell(topic.Name),
-                    Lines.Number(topic.Partitions.Count),
-                    Lines.Number(topic.ReplicationFactor),
-                    Lines.Number(topic.Partitions.Count(p => p.Leader is null)));
-            }
-
-            asked.Output.Rows(table, "topic");
-        });
-        return ExitCode.Clean;
-    }
-
-    private static void Print(Output output, TopicView topic)
-    {
-        output.Line(Printable.Plain($"{topic.Name}  id {topic.TopicId}, since {InWords.Time(topic.CreatedAt)}"));
-        foreach (var (key, value) in topic.Config)
-        {
-            output.Line(Printable.Plain($"  {key} = {value}"));
-        }
-
-        var table = Lines.Columns("PARTITION", "CHANNEL", "LEADER", "TERM", "IN SYNC", "READABLE TO");
-        foreach (var partition in topic.Partitions)
-        {
-            table.AddRow(
-                Lines.Number(partition.Partition),
-                Printable.Cell(partition.Channel),
-                partition.Leader is { } leader ? Printable.Cell(leader) : "[red]none[/]",
-                Lines.Number(partition.Term),
-                $"{Lines.Number(partition.Isr.Count)} of {Lines.Number(partition.Replicas.Count)}",
-                Lines.Number(partition.HighWatermark));
-        }
-
-        output.Console.Write(table);
-    }
 
     private static async Task<int> GroupsAsync(Asked asked, CancellationToken cancellationToken)
     {
@@ -122,7 +66,4 @@ internal static class CatalogueCommands
 
         output.Rows(table, "offset");
     }
-
-    private static async Task<TopicView?> TopicAsync(ClusterApi cluster, string name, CancellationToken cancellationToken) =>
-        (await MetadataClient.AskAsync(cluster, $"topics/{Uri.EscapeDataString(name)}", cancellationToken)).Topic;
 }

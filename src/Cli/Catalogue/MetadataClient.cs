@@ -1,9 +1,10 @@
 using Baton.Cli.Clusters;
 using Baton.Core.Api;
+using Baton.Core.Metadata;
 
 namespace Baton.Cli.Catalogue;
 
-/// <summary>Reads a cluster's metadata with the client secret.</summary>
+/// <summary>Reads and changes a cluster's metadata with the client secret.</summary>
 internal static class MetadataClient
 {
     /// <summary>Every page of a list.</summary>
@@ -25,11 +26,24 @@ internal static class MetadataClient
     }
 
     /// <summary>One read. The gateway finds a node by itself; without it, the nodes are asked until one responds.</summary>
-    public static async Task<MetadataAnswer> AskAsync(ClusterApi cluster, string path, CancellationToken cancellationToken)
+    public static async Task<MetadataAnswer> AskAsync(ClusterApi cluster, string path, CancellationToken cancellationToken) =>
+        (await FirstResponseAsync(cluster, path, cancellationToken)).Response;
+
+    /// <summary>Writes commands, all or none. They are sent once, to a server that has just responded.</summary>
+    public static async Task<MetadataCommandsResponse> WriteAsync(
+        ClusterApi cluster, IReadOnlyList<MetadataCommand> commands, CancellationToken cancellationToken)
+    {
+        var server = cluster.Cluster.Profile.Gateway ?? (await FirstResponseAsync(cluster, "nodes?max=1", cancellationToken)).Server;
+        return await cluster.PostAsync<MetadataCommandsResponse>(
+            server, "metadata/commands", new MetadataCommandsRequest(commands), cancellationToken);
+    }
+
+    private static async Task<(Uri Server, MetadataAnswer Response)> FirstResponseAsync(
+        ClusterApi cluster, string path, CancellationToken cancellationToken)
     {
         if (cluster.Cluster.Profile.Gateway is { } gateway)
         {
-            return await cluster.NodeAsync<MetadataAnswer>(gateway, $"metadata/{path}", cancellationToken);
+            return (gateway, await cluster.NodeAsync<MetadataAnswer>(gateway, $"metadata/{path}", cancellationToken));
         }
 
         var nodes = (await cluster.GetAsync<TopologyView>("api/topology", cancellationToken)).Nodes.Where(n => !n.Failed).ToList();
@@ -37,7 +51,8 @@ internal static class MetadataClient
         {
             try
             {
-                return await cluster.NodeAsync<MetadataAnswer>(nodes[i].Endpoint, $"metadata/{path}", cancellationToken);
+                var node = nodes[i].Endpoint;
+                return (node, await cluster.NodeAsync<MetadataAnswer>(node, $"metadata/{path}", cancellationToken));
             }
             catch (NoAnswerException) when (i + 1 < nodes.Count)
             {

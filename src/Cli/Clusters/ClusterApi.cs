@@ -65,6 +65,10 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     public Task<T> NodeAsync<T>(Uri node, string path, CancellationToken cancellationToken) =>
         ClientAsync(HttpMethod.Get, node, path, null, Parse<T>, cancellationToken);
 
+    /// <summary>Posts to a node, or the gateway, with the client secret.</summary>
+    public Task<T> PostAsync<T>(Uri node, string path, object body, CancellationToken cancellationToken) =>
+        ClientAsync(HttpMethod.Post, node, path, body, Parse<T>, cancellationToken);
+
     /// <summary>Speaks to the gateway as any client does.</summary>
     public Task<T> GatewayAsync<T>(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
         Cluster.Profile.Gateway is { } gateway

@@ -86,6 +86,11 @@ internal static class DoctorCommand
             yield return failed;
         }
 
+        foreach (var finding in await TopicFindings.ReadAsync(cluster, cancellationToken))
+        {
+            yield return finding;
+        }
+
         foreach (var link in sight.Mirror is { Problems: [] } mirror ? mirror.Links : [])
         {
             yield return new("mirroring", Verdict.Ok, MirrorTable.Summary(sight, sight.Mirror!, link));

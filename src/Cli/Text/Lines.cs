@@ -31,6 +31,14 @@ internal static class Lines
         _ => string.Create(CultureInfo.InvariantCulture, $"{milliseconds / 86_400_000:0} d"),
     };
 
+    /// <summary>A size as people say it: 512 B, 4.2 KiB, 64 GiB.</summary>
+    public static string Bytes(long bytes)
+    {
+        string[] units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"];
+        var unit = bytes < 1 ? 0 : (int)long.Log2(bytes) / 10;
+        return string.Create(CultureInfo.InvariantCulture, $"{bytes / Math.Pow(1_024, unit):0.#} {units[unit]}");
+    }
+
     /// <summary>The time since a moment: 4.2 s ago.</summary>
     public static string Ago(DateTimeOffset then, DateTimeOffset now) => $"{Span((now - then).TotalMilliseconds)} ago";
 

@@ -1,0 +1,77 @@
+using System.Collections.Concurrent;
+using Baton.Cli.Catalogue;
+using Baton.Cli.Clusters;
+using Baton.Core.Api;
+
+namespace Baton.Cli.Topics;
+
+/// <summary>What the leaders report of their partitions' logs: the size, and when the log was upgraded.</summary>
+internal sealed class PartitionLogs
+{
+    private const int Earliest = -2;
+    private const int MaxRunning = 8;
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
+
+    private readonly ConcurrentDictionary<string, FoundOffset> _byChannel = new(StringComparer.Ordinal);
+
+    /// <summary>Makes one call for each leader and 1,000 partitions. A call that fails leaves its partitions unknown.</summary>
+    public static async Task<PartitionLogs> ReadAsync(ClusterApi cluster, IEnumerable<TopicView> topics, CancellationToken ct)
+    {
+        var logs = new PartitionLogs();
+        var calls = topics.SelectMany(t => t.Partitions).Where(p => p.Leader is not null).GroupBy(p => p.Leader, StringComparer.Ordinal)
+            .SelectMany(led => led.Chunk(FetchRequest.MaxChannels));
+        await Parallel.ForEachAsync(
+            calls,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxRunning, CancellationToken = ct },
+            async (partitions, end) =>
+            {
+                foreach (var found in (await ReadAsync(cluster, partitions, end)).Where(f => f.Error is null))
+                {
+                    logs._byChannel[found.Channel] = found;
+                }
+            });
+        return logs;
+    }
+
+    /// <summary>Null where the partition's leader did not report.</summary>
+    public FoundOffset? Find(PartitionView partition) => _byChannel.GetValueOrDefault(partition.Channel);
+
+    /// <summary>The stored bytes of a topic; null where those of any partition are unknown.</summary>
+    public long? SizeOf(TopicView topic) => topic.Partitions.Aggregate((long?)0, (sum, partition) => sum + Find(partition)?.SizeBytes);
+
+    private static async Task<IReadOnlyList<FoundOffset>> ReadAsync(ClusterApi cluster, PartitionView[] partitions, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(Timeout);
+        try
+        {
+            var request = new OffsetsRequest([.. partitions.Select(p => new ChannelTime(p.Channel, Earliest))]);
+            return (await PostAsync(cluster, partitions[0].Leader!, request, limit.Token))?.Channels ?? [];
+        }
+        catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            // The caller shows these partitions as unknown.
+            return [];
+        }
+    }
+
+    private static async Task<OffsetsAnswer?> PostAsync(ClusterApi cluster, string leader, OffsetsRequest request, CancellationToken ct)
+    {
+        const string Path = "channels/offsets";
+        if (cluster.Cluster.Profile.Gateway is { } gateway)
+        {
+            try
+            {
+                return await cluster.PostAsync<OffsetsAnswer>(gateway, Path, request, ct);
+            }
+            catch (Exception e) when (e is RefusedException or CannotLookException and not NoAnswerException)
+            {
+                // A gateway of an earlier version has no such path. The node may be reachable from here.
+            }
+        }
+
+        return (await MetadataClient.AskAsync(cluster, $"nodes/{Uri.EscapeDataString(leader)}", ct)).Node is { } node
+            ? await cluster.PostAsync<OffsetsAnswer>(node.Endpoint, Path, request, ct)
+            : null;
+    }
+}
