@@ -2154,6 +2154,8 @@ components:
         records: {type: integer, format: int32, description: How many records are covered. A Kafka batch is one.}
         checksum: {type: string, description: 'SHA-256 of those records and their LSNs, in hex.'}
         firstLsn: {type: integer, format: int64, description: 'The first LSN of the first record; absent without one.'}
+        compactedLsn: {type: integer, format: int64, description: 'The last LSN that is compacted. Each cluster compacts by
+          itself, so checksums are equal only behind it. Absent where nothing is compacted.'}
     ChannelHistoryResponse:
       type: object
       required: [term, firstLsn, headLsn, committedLsn, snapshotLsn, snapshotVerified]
@@ -3098,6 +3100,7 @@ components:
         end: {$ref: '#/components/schemas/LogEnd'}
         durableLsn: {type: integer, format: int64}
         startLsn: {type: integer, format: int64}
+        compactedLsn: {type: integer, format: int64}
     PartitionView:
       description: A partition of a topic.
       type: object
@@ -3248,7 +3251,7 @@ components:
         lsn: {type: integer, format: int64, description: 'Its LSN; a message of a committed transaction keeps its own.'}
         timeTick: {type: integer, format: int64}
         type: {type: string, enum: [message, txnBegin, txnBody, txnCommit, txnRollback, broadcast, alterReplicateConfig,
-          timeTick, kafkaBatch, gap]}
+          timeTick, kafkaBatch, gap, hole]}
         vchannel: {type: string}
         key: {type: string}
         payload: {type: string, contentEncoding: base64, description: Content (base64 in JSON).}

@@ -33,4 +33,5 @@ root.Subcommands.Add(LeadershipBench.Command());
 root.Subcommands.Add(RebalanceBench.Command());
 root.Subcommands.Add(IdleBench.Command());
 root.Subcommands.Add(KafkaBench.Command());
+root.Subcommands.Add(CompactionBench.Command());
 return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) });

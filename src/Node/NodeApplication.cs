@@ -219,6 +219,8 @@ internal static class NodeApplication
         services.AddSingleton<MetadataCopy>();
         services.AddSingleton<TopicPolicies>();
         services.AddSingleton<BatchValidator>();
+        services.AddSingleton<CleanupLimits>();
+        services.AddHostedService<LogCleaner>();
         services.AddSingleton<MetadataMetrics>();
         services.AddSingleton<PeerReports>();
         services.AddSingleton<PeerAnswers>();

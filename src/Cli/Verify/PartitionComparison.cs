@@ -131,9 +131,10 @@ internal sealed class PartitionComparison(VerifyRun run, TopicPair topic, int pa
                     Printable.Plain($"The log of {topic.Name}-{partition} has become shorter during the comparison."), "Run it again.");
             }
 
-            if (Math.Max(a.StartLsn, b.StartLsn) is var start && start > from)
+            var compactedLsn = Math.Max(a.CompactedLsn ?? 0, b.CompactedLsn ?? 0);
+            if (Math.Max(Math.Max(a.StartLsn, b.StartLsn), compactedLsn + 1) is var start && start > from)
             {
-                // Retention or DeleteRecords has moved the start since it was read.
+                // Retention or DeleteRecords has moved the start since it was read, or one cluster has compacted these records.
                 from = start;
             }
             else if (a.ThroughLsn != b.ThroughLsn)

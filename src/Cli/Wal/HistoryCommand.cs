@@ -59,7 +59,8 @@ internal static class HistoryCommand
             return head;
         }
 
-        await foreach (var scanned in verifier.ScanAsync(manifest with { Segments = [tail], FirstLsn = tail.FirstLsn }, tail.FirstLsn, long.MaxValue, cancellationToken))
+        var open = manifest with { Segments = [tail], FirstLsn = tail.FirstLsn, Compacted = null };
+        await foreach (var scanned in verifier.ScanAsync(open, tail.FirstLsn, long.MaxValue, cancellationToken))
         {
             if (scanned.Damage is { } damage)
             {
@@ -78,7 +79,7 @@ internal static class HistoryCommand
         .AddRow("channel", Safe(manifest.Channel))
         .AddRow("term", Lines.Number(manifest.Term))
         .AddRow("owner", Safe(manifest.Owner))
-        .AddRow("first available LSN", Lines.Number(manifest.FirstLsn))
+        .AddRow("first available LSN", Lines.Number(manifest.FirstStoredLsn))
         .AddRow(
             "head LSN",
             head.Damages.Count == 0
@@ -90,7 +91,7 @@ internal static class HistoryCommand
     private static Table Segments(WalManifest manifest, Head head)
     {
         var table = new Table().Border(TableBorder.Rounded).AddColumns("segment", "term", "LSNs", "bytes", "state");
-        foreach (var segment in manifest.Segments)
+        foreach (var segment in manifest.AllSegments)
         {
             var last = segment.LastLsn ?? head.Lsn;
             table.AddRow(
@@ -98,7 +99,13 @@ internal static class HistoryCommand
                 Lines.Number(segment.Term),
                 last < segment.FirstLsn ? $"{Lines.Number(segment.FirstLsn)}-" : $"{Lines.Number(segment.FirstLsn)}-{Lines.Number(last)}",
                 segment.Sealed ? Lines.Number(segment.LengthBytes ?? 0) : Lines.Number(head.TailBytes),
-                segment switch { { Sealed: false } => "open", { SealedAt: { } at } => $"sealed {Time(at)}", _ => "sealed" });
+                segment switch
+                {
+                    { Pass: > 0 } => "compacted",
+                    { Sealed: false } => "open",
+                    { SealedAt: { } at } => $"sealed {Time(at)}",
+                    _ => "sealed",
+                });
         }
 
         return table;

@@ -10,4 +10,8 @@ namespace Baton.Core.Api;
 /// <param name="Records">How many records are covered. A Kafka batch is one.</param>
 /// <param name="Checksum">SHA-256 of those records and their LSNs, in hex.</param>
 /// <param name="FirstLsn">The first LSN of the first of them; null where there is none.</param>
-public sealed record ChannelChecksum(long StartLsn, long LastLsn, long ThroughLsn, int Records, string Checksum, long? FirstLsn = null);
+public sealed record ChannelChecksum(long StartLsn, long LastLsn, long ThroughLsn, int Records, string Checksum, long? FirstLsn = null)
+{
+    /// <summary>The last LSN that is compacted. Each cluster compacts by itself, so checksums are equal only behind it.</summary>
+    public long? CompactedLsn { get; init; }
+}

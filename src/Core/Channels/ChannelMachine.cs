@@ -113,6 +113,9 @@ public sealed partial class ChannelMachine
     /// <summary>The record of a broadcast on a vchannel of this channel, where it is in the log and still remembered.</summary>
     public BroadcastResult? FindBroadcast(long broadcastId, string vchannel) => _broadcasts.Find(broadcastId, vchannel);
 
+    /// <summary>The LSN of each known producer's last write.</summary>
+    public IReadOnlySet<long> ProducerLsns() => _producers.LastLsns();
+
     /// <summary>Takes in the next record of the log, just appended or read back.</summary>
     /// <param name="lsn">Its LSN.</param>
     /// <param name="record">The record.</param>

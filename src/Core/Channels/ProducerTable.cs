@@ -132,6 +132,9 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
     }
 
+    /// <summary>The LSN of each producer's last write.</summary>
+    public HashSet<long> LastLsns() => [.. _oldestFirst.Select(p => p.Writes[^1].Answer.LastLsn)];
+
     /// <summary>All that is remembered, in order of the last write.</summary>
     public IEnumerable<string> Describe() => _oldestFirst.Select(p => $"{p.Id}: {string.Join(", ", p.Writes)}");
 

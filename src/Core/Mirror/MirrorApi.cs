@@ -29,7 +29,8 @@ public sealed record TopicPositions(string Name, TopicOrigin Origin, IReadOnlyLi
 /// <param name="End">The end of its log, including what is being written.</param>
 /// <param name="DurableLsn">How far the log is durable.</param>
 /// <param name="StartLsn">Where it begins for readers.</param>
-public sealed record PartitionPosition(int Partition, LogEnd End, long DurableLsn, long StartLsn);
+/// <param name="CompactedLsn">Records through it may have replaced earlier ones, so they cannot be voided.</param>
+public sealed record PartitionPosition(int Partition, LogEnd End, long DurableLsn, long StartLsn, long CompactedLsn = 0);
 
 /// <summary>The partitions about which there is something to say. All others are equal on both clusters.</summary>
 public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts);

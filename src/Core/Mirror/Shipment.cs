@@ -3,7 +3,7 @@ using Baton.Core.Wal;
 namespace Baton.Core.Mirror;
 
 /// <summary>
-/// Turns the primary's records into the batches that one secondary appends unchanged. Gaps are fitted to the secondary's log. A batch never
+/// Turns the primary's records into the batches that one secondary appends unchanged. Gaps and holes are fitted to its log. A batch never
 /// ends inside a client's append, so a promotion finds each append whole or not at all.
 /// </summary>
 /// <param name="targetLsn">The secondary's last LSN.</param>
@@ -55,6 +55,7 @@ public sealed class Shipment(long targetLsn, long keptLsn, int maxBytes)
         Add(lsn, record switch
         {
             { Type: WalRecordType.Gap } => (LogGap.Of(record) with { KeptLsn = _keptLsn }).ToRecord(LastLsn, lsn, record.TimeTick),
+            { Type: WalRecordType.Hole } => record with { Positions = lsn - LastLsn },
             { Type: WalRecordType.Broadcast or WalRecordType.AlterReplicateConfig } or { Source: not null } =>
                 record with { IsInert = true },
             _ => record,

@@ -35,6 +35,9 @@ public enum WalRecordType : byte
 
     /// <summary>Skips LSNs, and ends every open transaction. The payload is a <see cref="Mirror.LogGap"/>. Readers never see it.</summary>
     Gap = 10,
+
+    /// <summary>Takes the LSNs of records that compaction has removed. It has no effect, and readers never see it.</summary>
+    Hole = 11,
 }
 
 /// <summary>
@@ -43,7 +46,7 @@ public enum WalRecordType : byte
 /// </summary>
 public sealed record WalRecord
 {
-    /// <summary>LSNs that one record takes at most, but for a gap.</summary>
+    /// <summary>LSNs that one record takes at most, but for a gap or a hole.</summary>
     public const int MaxPositions = 1_000_000;
 
     /// <summary>What it is.</summary>
@@ -55,7 +58,7 @@ public sealed record WalRecord
     /// </summary>
     public required long TimeTick { get; init; }
 
-    /// <summary>How many LSNs it takes: 1 but for a <see cref="WalRecordType.KafkaBatch"/> or a gap.</summary>
+    /// <summary>How many LSNs it takes: 1 but for a <see cref="WalRecordType.KafkaBatch"/>, a gap or a hole.</summary>
     public long Positions { get; init; } = 1;
 
     /// <summary>

@@ -9,7 +9,7 @@ internal static class WalRecordCodec
     public const int PositionsEndBytes = FixedSize + 8;
 
     private const int FixedSize = sizeof(byte) + sizeof(ushort) + sizeof(long);
-    private const WalRecordType LastType = WalRecordType.Gap;
+    private const WalRecordType LastType = WalRecordType.Hole;
 
     [Flags]
     private enum Fields : ushort
@@ -186,12 +186,14 @@ internal static class WalRecordCodec
         return value != 0 ? value : throw reader.Wrong($"{what} is flagged as present and is 0");
     }
 
-    private static long MaxPositionsOf(WalRecordType type) => type == WalRecordType.Gap ? Api.ExactNumbers.End : WalRecord.MaxPositions;
+    private static long MaxPositionsOf(WalRecordType type) =>
+        type is WalRecordType.Gap or WalRecordType.Hole ? Api.ExactNumbers.End : WalRecord.MaxPositions;
 
     private static long Positions(ref WireReader reader, WalRecordType type)
     {
         var positions = reader.Varint("positions");
-        return type is WalRecordType.KafkaBatch or WalRecordType.Gap && positions > 1 && positions <= (ulong)MaxPositionsOf(type)
+        return type is WalRecordType.KafkaBatch or WalRecordType.Gap or WalRecordType.Hole
+            && positions > 1 && positions <= (ulong)MaxPositionsOf(type)
             ? (long)positions
             : throw reader.Wrong($"a record of type {(int)type} cannot take {positions} positions");
     }

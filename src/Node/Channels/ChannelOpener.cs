@@ -21,6 +21,7 @@ internal sealed partial class ChannelOpener(
     HeardStanding heard,
     MirrorRole mirror,
     TopicPolicies policies,
+    CleanupLimits cleanup,
     NodeMetrics metrics,
     SnapshotTurns snapshotTurns,
     RecentBytes recentBytes,
@@ -38,11 +39,12 @@ internal sealed partial class ChannelOpener(
         heard,
         mirror,
         policies,
+        cleanup,
         TimeSpan.FromMilliseconds(node.Value.AckFlushTimeoutMs),
         node.Value.SnapshotEveryRecords,
         snapshotTurns,
         recentBytes,
-        new RestingReads(store.ReadAsync, time),
+        new RestingReads(store.ReadCompactedAsync, time),
         log);
 
     /// <summary>What a request gets that came to the wrong node.</summary>
@@ -60,7 +62,9 @@ internal sealed partial class ChannelOpener(
         var writer = await ClaimAsync(channel, term, recovery, ahead?.Read);
         var machine = recovery.Machine;
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
-        var led = new LedChannel(machine, writer, store, new BroadcastAcks(channel, controlPlane, ackTurns, time, log), recovery.Sizes, _around, recovery.Metadata is { } metadata ? new LedMetadata(metadata, metadataCopy) : null);
+        var acks = new BroadcastAcks(channel, controlPlane, ackTurns, time, log);
+        var metadata = recovery.Metadata is { } state ? new LedMetadata(state, metadataCopy) : null;
+        var led = new LedChannel(machine, writer, store, acks, recovery.Sizes, recovery.Index, _around, metadata);
         led.Start(recovery);
         metrics.Opened(channel, recovery.Records, time.GetElapsedTime(started));
         LogOpened(log, channel, term, machine.LastLsn, recovery.SnapshotLsn, recovery.Records, machine.Role, machine.OpenTransactions.Count, recovery.Owed.Count, (long)time.GetElapsedTime(started).TotalMilliseconds);

@@ -1,7 +1,9 @@
 using Baton.Core.Channels;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Topics;
 using Baton.Node.Broadcasts;
+using Baton.Node.Kafka;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Storage.Wal;
@@ -29,6 +31,9 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
 
     /// <summary>Where Kafka's clients find its end, as far as the records that were read tell.</summary>
     public ReadableEnds Ends { get; private set; } = new();
+
+    /// <summary>The time index of the snapshot, if it has one, and of the records behind it.</summary>
+    public TimeIndex Index { get; private set; } = new();
 
     /// <summary>Acks that the control plane may never have had, in the log's order.</summary>
     public IReadOnlyList<PendingAck> Owed => _owed;
@@ -69,6 +74,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
 
         (Machine, Metadata, SnapshotLsn) = (machine, metadata, snapshot.Lsn);
         (Records, PayloadBytes) = (0, 0);
+        Index = TimeIndex.TryDecode(content.TimeIndex ?? []) ?? new TimeIndex();
         Ends = new ReadableEnds();
         Ends.Begin(machine.OpenTransactions.Select(t => t.TxnId));
         Sizes.Restore(content.Sizes);
@@ -92,6 +98,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
         Metadata = Metadata?.Apply(lsn, record);
         Sizes.Apply(record);
         Ends.Apply(lsn, record, Machine);
+        Index.Add(ChannelTimeIndex.RangeOf(lsn, record));
         Records++;
         PayloadBytes += record.Payload.Length;
         _last.Enqueue(entry);

@@ -16,6 +16,7 @@ namespace Baton.Node.Channels;
 /// <param name="Heard">How the cluster replicates.</param>
 /// <param name="Mirror">The role of its topics.</param>
 /// <param name="Policies">The configs of its topics.</param>
+/// <param name="Cleanup">Bounds of their retention and compaction.</param>
 /// <param name="AckFlushTimeout">How long a change of configuration waits for acks.</param>
 /// <param name="SnapshotEveryRecords">Records after which a channel takes a snapshot.</param>
 /// <param name="SnapshotTurns">How many of them may be taken at the same time.</param>
@@ -29,6 +30,7 @@ internal sealed record ChannelSurroundings(
     HeardStanding Heard,
     MirrorRole Mirror,
     TopicPolicies Policies,
+    CleanupLimits Cleanup,
     TimeSpan AckFlushTimeout,
     int SnapshotEveryRecords,
     SnapshotTurns SnapshotTurns,

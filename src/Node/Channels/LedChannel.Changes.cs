@@ -134,7 +134,8 @@ internal sealed partial class LedChannel
         return _tail;
     }
 
-    private static int CountOf(IReadOnlyList<WalRecord> records) => (int)records.Sum(r => r.Type == WalRecordType.Gap ? 0 : r.Positions);
+    private static int CountOf(IReadOnlyList<WalRecord> records) =>
+        (int)records.Sum(r => r.Type is WalRecordType.Gap or WalRecordType.Hole ? 0 : r.Positions);
 
     private WalAppend Enqueue(IReadOnlyList<WalRecord> records)
     {
@@ -168,6 +169,7 @@ internal sealed partial class LedChannel
                 Cdc.Applied(lsn, record);
                 WatchExpiry(record);
                 Kafka.Apply(lsn, record, _machine);
+                Index.Apply(lsn, record);
                 if (_sizes.Count > MaxSizesKept)
                 {
                     _sizes.Keep([.. _machine.OpenTransactions.Select(t => t.TxnId)]);

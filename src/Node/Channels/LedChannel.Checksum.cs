@@ -17,7 +17,8 @@ internal sealed partial class LedChannel
         {
             try
             {
-                return await LogChecksum.OfAsync(RecordsAsync, startLsn, LastDurableLsn, fromLsn, throughLsn, ct);
+                var checksum = await LogChecksum.OfAsync(RecordsAsync, startLsn, LastDurableLsn, fromLsn, throughLsn, ct);
+                return checksum with { CompactedLsn = _writer.Manifest.CompactedLsn is > 0 and var lsn ? lsn : null };
             }
             catch (WalTrimmedException e) when (e.FirstLsn > startLsn)
             {

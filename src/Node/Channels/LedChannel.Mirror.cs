@@ -31,7 +31,7 @@ internal sealed partial class LedChannel
     }
 
     /// <summary>The first LSN that the storage still has.</summary>
-    public long FirstLsn => _writer.History.FirstLsn;
+    public long FirstLsn => _writer.Manifest.FirstStoredLsn;
 
     /// <summary>Where it begins for readers.</summary>
     public long StartLsn => _writer.FirstWantedLsn;
@@ -41,7 +41,7 @@ internal sealed partial class LedChannel
 
     /// <summary>Where a partition is, for a request to another cluster.</summary>
     public Task<PartitionPosition> PositionAsync(int partition) =>
-        InTurnAsync(() => new PartitionPosition(partition, _machine.End, LastDurableLsn, _writer.WantedFromLsn));
+        InTurnAsync(() => new PartitionPosition(partition, _machine.End, LastDurableLsn, _writer.WantedFromLsn, Cleanup.Compaction.ThroughLsn));
 
     /// <summary>The metadata with every command that was accepted so far.</summary>
     public Task<MetadataState> MetadataHeadAsync() => InTurnAsync(() => _metadata!.Head);
@@ -186,12 +186,11 @@ internal sealed partial class LedChannel
         }
     }
 
-    /// <summary>The lowest LSN that mirroring needs; null where nothing may be deleted. A copy keeps what its primary keeps.</summary>
+    /// <summary>The lowest LSN that mirroring needs; null where nothing may be deleted.</summary>
     private long? MirrorNeedsFromLsn() => (_around.Mirror.PlaceOf(Name).Kind, _around.Mirror.Mirror) switch
     {
         (ChannelKind.Unknown or ChannelKind.Retired, _) => null,
-        (ChannelKind.Mirrored, { Source: not null }) => _writer.WantedFromLsn,
-        (ChannelKind.Mirrored, { Peers: var peers }) =>
+        (ChannelKind.Mirrored, { Source: null, Peers: var peers }) =>
             peers.Select(p => Secondaries.Of(p.ClusterId)?.Lsn + 1 ?? 1).Append(long.MaxValue).Min(),
         _ => long.MaxValue,
     };

@@ -65,7 +65,7 @@ internal sealed partial class LedChannel
 
         try
         {
-            await foreach (var entry in RecordsAsync(position.Lsn, position.Lsn, CancellationToken.None))
+            await foreach (var entry in UncompactedRecordsAsync(position.Lsn, position.Lsn, CancellationToken.None))
             {
                 return entry.Record.TimeTick == position.TimeTick;
             }

@@ -12,7 +12,11 @@ internal sealed partial class LedChannel
 
     private readonly SnapshotWorker _snapshots;
 
-    private async Task<long?> TakeSnapshotAsync(CancellationToken ct)
+    /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
+    private volatile UnlistedSnapshot? _unlisted;
+
+    /// <summary>Writes a snapshot of the present state. Returns its size; null where the channel has ended.</summary>
+    public async Task<long?> WriteSnapshotAsync(CancellationToken ct)
     {
         if (await CaptureAsync(ct) is not { } capture)
         {
@@ -26,26 +30,36 @@ internal sealed partial class LedChannel
 
         // The machine is ahead of the log. A snapshot of what the log then never got would be a lie.
         await capture.Durable.WaitAsync(ct);
-        var content = capture.Encode();
+        var content = _unlisted is { } retry && retry.Lsn == capture.Lsn ? retry.Content : capture.Encode();
+        _unlisted = new UnlistedSnapshot(capture.Lsn, content);
         await _writer.WriteSnapshotAsync(capture.Lsn, content, ct);
+        _unlisted = null;
         _around.Metrics.SnapshotWritten();
         LogSnapshot(_around.Log, Name, Term, capture.Lsn, content.Length);
-        if (capture.NeededFromLsn is { } needed)
+        return content.Length;
+    }
+
+    private async Task<long?> TakeSnapshotAsync(CancellationToken ct)
+    {
+        if (await WriteSnapshotAsync(ct) is not { } size)
         {
-            var (policy, defaults) = (_around.Policies.Find(Name), _around.Policies.Defaults);
-            var followsCluster = policy?.RetentionMs == defaults.RetentionMs && policy.RetentionBytes == defaults.RetentionBytes;
-            var trim = followsCluster || _around.Policies.IsPlain(Name)
-                ? await _writer.TrimAsync(needed, ct)
-                : await _writer.TrimGivenUpAsync(needed, ct);
+            return null;
+        }
+
+        // Partitions are trimmed by their topic's policy: see PartitionCleanup.
+        if (_around.Policies.IsPlain(Name) && await CleanupBoundsAsync() is { } bounds)
+        {
+            var trim = await _writer.TrimAsync(bounds.NeededFromLsn, ct);
             if (trim.Segments > 0)
             {
+                Index.ForgetTrimmed();
                 LogTrimmed(_around.Log, Name, Term, trim.Segments, trim.Bytes, trim.FirstLsn);
             }
         }
 
         // What openings and rolls left behind that never came to their end.
         await _store.SweepAsync(Name, ct);
-        return content.Length;
+        return size;
     }
 
     /// <summary>The state, taken in the channel's turn: nobody appends for the milliseconds that this takes. Null where the channel has ended.</summary>
@@ -61,7 +75,7 @@ internal sealed partial class LedChannel
 
             var owed = _acks.Owed();
             _sizes.Keep([.. _machine.OpenTransactions.Select(t => t.TxnId)]);
-            return new Capture(_machine.LastLsn, _machine.EncodeSnapshot(), _sizes.Sorted(), owed, _metadata?.Head, NeededFromLsn(owed), _tail);
+            return new Capture(_machine.LastLsn, _machine.EncodeSnapshot(), _sizes.Sorted(), owed, _metadata?.Head, Index.Encode(), _tail);
         }
         finally
         {
@@ -91,17 +105,32 @@ internal sealed partial class LedChannel
     [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} (term {Term}): deleted {Segments} segments, {LengthBytes} bytes; the history begins at LSN {FirstLsn}")]
     private static partial void LogTrimmed(ILogger log, string channel, long term, int segments, long lengthBytes, long firstLsn);
 
+    private sealed record UnlistedSnapshot(long Lsn, byte[] Content);
+
     /// <param name="Lsn">The last LSN whose effect is in it.</param>
     /// <param name="Machine">The rules' state.</param>
     /// <param name="Sizes">Sizes of open transactions.</param>
     /// <param name="Owed">Acks owed.</param>
     /// <param name="Metadata">The catalogue, where the channel is its log.</param>
-    /// <param name="NeededFromLsn">What must be kept, or null for all.</param>
+    /// <param name="TimeIndex">The time index.</param>
     /// <param name="Durable">Completes when the log has <paramref name="Lsn"/>.</param>
-    private sealed record Capture(long Lsn, byte[] Machine, SortedDictionary<long, long> Sizes, IReadOnlyList<PendingAck> Owed, MetadataState? Metadata, long? NeededFromLsn, Task Durable)
+    private sealed record Capture(
+        long Lsn,
+        byte[] Machine,
+        SortedDictionary<long, long> Sizes,
+        IReadOnlyList<PendingAck> Owed,
+        MetadataState? Metadata,
+        byte[] TimeIndex,
+        Task Durable)
     {
         public long OwedBytes => Owed.Sum(o => (long)(o.Request.Message.Payload?.Length ?? 0));
 
-        public byte[] Encode() => new ChannelSnapshot(ChannelSnapshot.Present, Machine, Sizes, [.. Owed.Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))], Metadata is null ? null : MetadataSnapshot.Encode(Metadata)).Encode();
+        public byte[] Encode() => new ChannelSnapshot(
+            ChannelSnapshot.Present,
+            Machine,
+            Sizes,
+            [.. Owed.Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))],
+            Metadata is null ? null : MetadataSnapshot.Encode(Metadata),
+            TimeIndex).Encode();
     }
 }

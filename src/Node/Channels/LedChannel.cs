@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Replication;
+using Baton.Core.Topics;
 using Baton.Edge.Telemetry;
 using Baton.Node.Broadcasts;
 using Baton.Node.Cdc;
@@ -10,6 +11,7 @@ using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Baton.Node.Replicas.Feed;
+using Baton.Node.Retention;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels;
@@ -67,7 +69,15 @@ internal sealed partial class LedChannel : IAsyncDisposable
     /// <summary>The span of its opening, until something was appended; null where that is not traced.</summary>
     private Activity? _opening = FailoverTrace.Current;
 
-    public LedChannel(ChannelMachine machine, WalWriter writer, WalStore store, BroadcastAcks acks, TransactionSizes sizes, ChannelSurroundings around, LedMetadata? metadata = null)
+    public LedChannel(
+        ChannelMachine machine,
+        WalWriter writer,
+        WalStore store,
+        BroadcastAcks acks,
+        TransactionSizes sizes,
+        TimeIndex index,
+        ChannelSurroundings around,
+        LedMetadata? metadata = null)
     {
         (_machine, _writer, _store, _acks, _sizes, _around, _metadata) = (machine, writer, store, acks, sizes, around, metadata);
         (Name, Term, _confirmedLsn, _openTransactions) = (machine.Channel, writer.Term, machine.LastConfirmedLsn, machine.OpenTransactionCount);
@@ -78,13 +88,15 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _expiry = new ExpiryWatch(EndExpiredAsync, around.Time);
         Secondaries = new SecondaryProgress(Name, () => LastDurableLsn, around.Mirror, around.Time);
         Copy = new CopyProgress(around.Time);
-        Kafka = new KafkaLog(this, writer, store, RecordsAsync, around);
+        Kafka = new KafkaLog(this, writer, RecordsAsync, around);
+        Index = new ChannelTimeIndex(index, writer, (from, through, ct) => store.ReadCompactedAsync(Name, from, through, ct));
+        Cleanup = new PartitionCleanup(this, writer, store, around);
         Cdc = new ChannelCdc(
             new CdcSource(
                 machine.ClusterId,
                 Name,
                 Term,
-                RecordsAsync,
+                UncompactedRecordsAsync,
                 _progress,
                 () => LastDurableLsn,
                 () => writer.History.FirstLsn,
@@ -239,6 +251,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         }
 
         Kafka.Begin(recovery.Ends);
+        Index.Begin(_machine.LastLsn, _machine.LastTimeTick);
         _metadata?.Durable(_metadata.Head);
         _recent.Begin(recovery.Last);
         _ = ForgetRecoveredAsync();
@@ -287,15 +300,24 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
     /// <summary>The durable records that are not void.</summary>
     public IAsyncEnumerable<WalEntry> RecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
-        _machine.Voids is [.., var last] voids && last.LastLsn >= fromLsn
-            ? VoidFilter.ReadAsync(AllRecordsAsync, voids, fromLsn, throughLsn, ct)
-            : AllRecordsAsync(fromLsn, throughLsn, ct);
+        WithoutVoids(AllRecordsAsync, fromLsn, throughLsn, ct);
 
     /// <summary>The durable records, void or not. What was written just now is in memory; all else is in the storage.</summary>
     public IAsyncEnumerable<WalEntry> AllRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
-        _recent.Find(fromLsn, throughLsn, Term) is { } recent
+        fromLsn > _writer.Manifest.CompactedLsn && _recent.Find(fromLsn, throughLsn, Term) is { } recent
             ? recent.ToAsyncEnumerable()
-            : _around.Reads.ReadAsync(Name, Term, fromLsn, throughLsn, ct);
+            : _around.Reads.ReadAsync(Name, Term, fromLsn, throughLsn, ct, _writer.Manifest.Compacted?.Segments[^1]);
+
+    /// <summary>For replication by <c>pchannels</c>, which renumbers records and cannot carry holes.</summary>
+    private IAsyncEnumerable<WalEntry> UncompactedRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+        fromLsn > Cleanup.Compaction.ThroughLsn
+            ? RecordsAsync(fromLsn, throughLsn, ct)
+            : WithoutVoids((from, through, end) => _store.ReadAsync(Name, from, through, end), fromLsn, throughLsn, ct);
+
+    private IAsyncEnumerable<WalEntry> WithoutVoids(ReadLog log, long fromLsn, long throughLsn, CancellationToken ct) =>
+        _machine.Voids is [.., var last] voids && last.LastLsn >= fromLsn
+            ? VoidFilter.ReadAsync(log, voids, fromLsn, throughLsn, ct)
+            : log(fromLsn, throughLsn, ct);
 
     private void End(LeadershipEnd end)
     {

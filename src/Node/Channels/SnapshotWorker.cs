@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Node.Status;
 using Baton.Storage.Wal;
 
@@ -88,7 +89,8 @@ internal sealed partial class SnapshotWorker(
             {
                 End();
             }
-            catch (Exception e) when (e is WalFencedException or ObjectDisposedException)
+            catch (Exception e) when (
+                e is WalFencedException or ObjectDisposedException or ApiException { Error.Code: ApiErrorCode.NotLeader })
             {
                 // The channel is another's, or closed, and whoever serves it is told so by the log itself.
                 LogEnded(log, channel, e.Message);

@@ -105,7 +105,8 @@ internal sealed class Fetch(FetchRequest request, Func<string, long, LedChannel?
             }
         }
         catch (ApiException e) when (
-            e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable)
+            e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable
+                or ApiErrorCode.CorruptMessage)
         {
             var ends = e.Error.Code == ApiErrorCode.RangeNotSatisfiable ? await EndsAsync(led!, ct) : null;
             found = (ends ?? found) with { Error = e.Error.Code };
@@ -140,9 +141,11 @@ internal sealed class Fetch(FetchRequest request, Func<string, long, LedChannel?
 
         public void Add(KafkaRead read)
         {
-            if (read.Found.Error is not null)
+            if (read.Found.Error is not null && Batches.Count > 0)
             {
-                Batches.Clear();
+                // What was read before goes out at once, and the next fetch gets the error.
+                Found = Found with { HasMore = true };
+                return;
             }
 
             Batches.AddRange(read.Batches);

@@ -63,17 +63,22 @@ internal static class FetchEndpoints
             }
 
             var ends = await led.Kafka.EndsAsync(ct);
+            if (wanted.Timestamp == Earliest)
+            {
+                return new FoundOffset(wanted.Channel, null, ends.FirstLsn) { SizeBytes = led.SizeBytes, UpgradedAt = led.UpgradedAt };
+            }
+
             var found = wanted.Timestamp switch
             {
                 Latest => (isolation == Isolation.All ? ends.EndLsn : ends.StableLsn, -1),
-                Earliest => (ends.FirstLsn, -1),
                 HighestTime => await led.Kafka.LatestAsync(isolation, ct),
                 _ => await led.Kafka.FirstAtAsync(wanted.Timestamp, isolation, ct),
             };
             return found is var (lsn, at) ? new FoundOffset(wanted.Channel, null, lsn, at) : new FoundOffset(wanted.Channel, null);
         }
         catch (ApiException e) when (
-            e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable)
+            e.Error.Code is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable or ApiErrorCode.RangeNotSatisfiable
+                or ApiErrorCode.CorruptMessage)
         {
             return new FoundOffset(wanted.Channel, e.Error.Code);
         }

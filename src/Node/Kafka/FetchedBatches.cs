@@ -27,6 +27,9 @@ internal sealed class FetchedBatches(int maxBytes)
     /// <summary>Another record like the last would not fit. So the next is not worth a call to the storage.</summary>
     public bool IsFull { get; private set; }
 
+    /// <summary>Nothing was added.</summary>
+    public bool IsEmpty => _bytes == 0;
+
     /// <summary>Adds a record, where it fits.</summary>
     public bool TryAdd(WalEntry entry)
     {
@@ -57,7 +60,7 @@ internal sealed class FetchedBatches(int maxBytes)
         }
         else
         {
-            _run.Add(new KafkaRecord(entry.Lsn - 1, KafkaLogReader.TimeOf(entry), key, payload, []));
+            _run.Add(new KafkaRecord(entry.Lsn - 1, MessageTimes.AppendMs(entry.Record), key, payload, []));
         }
 
         return true;

@@ -14,14 +14,8 @@ namespace Baton.Node.Kafka;
 internal sealed record KafkaRead(FetchedChannel Found, long NextLsn, IReadOnlyList<ReadOnlyMemory<byte>> Batches);
 
 /// <summary>A led channel as Kafka's clients read it. It sees each record that is applied, and so knows where their logs end.</summary>
-internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store, ReadLog records, ChannelSurroundings around)
+internal sealed class KafkaLog(LedChannel led, WalWriter writer, ReadLog records, ChannelSurroundings around)
 {
-    /// <summary>Records among which a time is looked for one by one.</summary>
-    private const int FewRecords = 1_000;
-
-    /// <summary>LSNs at the end of the log among which the highest time is looked for.</summary>
-    private const int LatestRecords = 100_000;
-
     private ReadableEnds _ends = new();
     private long _lastShown;
     private long _lastCommitted;
@@ -56,7 +50,7 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
     }
 
     /// <summary>Batches from an LSN on. None where there is nothing yet.</summary>
-    /// <exception cref="ApiException">RangeNotSatisfiable outside the log; Unavailable where it cannot be read.</exception>
+    /// <exception cref="ApiException">RangeNotSatisfiable outside the log; CorruptMessage at damage; Unavailable.</exception>
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
         var (through, confirmed, first) = (writer.LastDurableLsn, led.ConfirmedLsn, writer.FirstWantedLsn);
@@ -86,37 +80,46 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
     public async Task<FetchedChannel> EndsAsync(CancellationToken ct) =>
         (await FetchAsync(writer.LastDurableLsn + 1, maxBytes: 0, Isolation.All, ct)).Found;
 
-    /// <summary>
-    /// The first message at or after a time, or null. Records that were appended and are dated before it are passed over by halving.
-    /// </summary>
+    /// <summary>The first message with this timestamp or a later one, or null.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
-    public Task<(long Lsn, long UnixMs)?> FirstAtAsync(long unixMs, Isolation isolation, CancellationToken ct)
-    {
-        var (through, first) = (writer.LastDurableLsn, writer.FirstWantedLsn);
-        return ReadAsync(first, async () =>
+    public Task<(long Lsn, long Timestamp)?> FirstAtAsync(long timestamp, Isolation isolation, CancellationToken ct) =>
+        ReadAsync(writer.FirstWantedLsn, async () =>
         {
-            var (low, high) = (first, through + 1);
-            while (high - low > FewRecords)
+            var (from, end, through) = Bounds(isolation);
+            while (await led.Index.FindAsync(from, end, timestamp, ct) is { } range)
             {
-                var middle = low + ((high - low) / 2);
-                var at = await FirstBehindAsync(middle, through, ct);
-                var isLate = at is not { } entry || Math.Max(KafkaLogReader.TimeOf(entry), KafkaLogReader.HighestTimeOf(entry)) >= unixMs;
-                (low, high) = isLate ? (low, middle) : (middle, high);
+                var reader = new KafkaLogReader(records, through, isolation);
+                if (await reader.FirstAtAsync(range.FirstLsn, range.LastLsn, timestamp, ct) is { } found)
+                {
+                    return found;
+                }
+
+                from = range.LastLsn + 1;
             }
 
-            var end = isolation == Isolation.All ? through : led.ConfirmedLsn;
-            return await new KafkaLogReader(records, through, isolation).FirstAtAsync(first, low, end, unixMs, ct);
+            return ((long, long)?)null;
         });
-    }
 
-    /// <summary>The first of the last messages that has the highest time among them, or null.</summary>
+    /// <summary>The first message with the highest timestamp, or null.</summary>
     /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
-    public Task<(long Lsn, long UnixMs)?> LatestAsync(Isolation isolation, CancellationToken ct)
-    {
-        var end = isolation == Isolation.All ? writer.LastDurableLsn : led.ConfirmedLsn;
-        var from = Math.Max(writer.FirstWantedLsn, end - LatestRecords + 1);
-        return ReadAsync(from, () => new KafkaLogReader(records, writer.LastDurableLsn, isolation).LatestAsync(from, end, ct));
-    }
+    public Task<(long Lsn, long Timestamp)?> LatestAsync(Isolation isolation, CancellationToken ct) =>
+        ReadAsync(writer.FirstWantedLsn, async () =>
+        {
+            var (from, end, through) = Bounds(isolation);
+            (long Lsn, long Timestamp)? best = null;
+
+            // A range's maximum may be that of a message which is deleted or not shown.
+            await foreach (var range in led.Index.ByMaxTimestampAsync(from, end, (lsn, max) => IsBetter((lsn, max)), ct))
+            {
+                var found = await new KafkaLogReader(records, through, isolation).LatestAsync(range.FirstLsn, range.LastLsn, ct);
+                best = found is { } message && IsBetter(message) ? found : best;
+            }
+
+            return best;
+
+            bool IsBetter((long Lsn, long Timestamp) other) =>
+                best is not var (lsn, timestamp) || other.Timestamp > timestamp || (other.Timestamp == timestamp && other.Lsn < lsn);
+        });
 
     /// <summary>Has the channel begin at an LSN for its readers, unless it begins later already.</summary>
     /// <exception cref="ApiException">RangeNotSatisfiable behind the last message; NotLeader; Unavailable: it is done or not.</exception>
@@ -170,19 +173,16 @@ internal sealed class KafkaLog(LedChannel led, WalWriter writer, WalStore store,
         catch (Exception e) when (e is WalFaultedException or WalDamagedException)
         {
             LedChannel.LogReadFailed(around.Log, e, led.Name, from);
-            throw new ApiException(ApiErrorCode.Unavailable, "the log cannot be read") { RetryAfterSeconds = 1 };
+            throw e is WalDamagedException
+                ? new ApiException(ApiErrorCode.CorruptMessage, $"channel {led.Name} is damaged: run `baton wal verify {led.Name}`")
+                : new ApiException(ApiErrorCode.Unavailable, "the log cannot be read") { RetryAfterSeconds = 1 };
         }
     }
 
-    private async Task<WalEntry?> FirstBehindAsync(long lsn, long through, CancellationToken ct)
+    private (long FromLsn, long EndLsn, long ThroughLsn) Bounds(Isolation isolation)
     {
-        // Past the reads that rest: nobody goes on from here, and theirs would be given up for it.
-        await foreach (var entry in store.ReadAsync(led.Name, lsn, through, ct))
-        {
-            return entry;
-        }
-
-        return null;
+        var (confirmed, through) = (led.ConfirmedLsn, writer.LastDurableLsn);
+        return (writer.FirstWantedLsn, isolation == Isolation.All ? through : confirmed, through);
     }
 
     /// <summary>

@@ -1,5 +1,5 @@
+using System.Runtime.CompilerServices;
 using Baton.Core.Api;
-using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Node.Messages;
@@ -22,31 +22,31 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
 
     private readonly TransactionOutcomes _outcomes = new(log, through);
 
-    /// <summary>When a record was appended, in Unix milliseconds.</summary>
-    public static long TimeOf(WalEntry entry) => TimeTicks.ToInstant(entry.Record.TimeTick).ToUnixTimeMilliseconds();
-
-    /// <summary>The highest time of its messages.</summary>
-    public static long HighestTimeOf(WalEntry entry) =>
-        entry.Record.Type == WalRecordType.KafkaBatch ? RecordBatch.First(entry.Record.Payload).MaxTimestamp : TimeOf(entry);
-
     /// <summary>
     /// Fills <paramref name="batches"/> from the record that holds <paramref name="fromLsn"/> on, up to <paramref name="endLsn"/>.
     /// </summary>
-    /// <returns>The LSN to go on from.</returns>
+    /// <returns>The LSN to go on from: that of a record which cannot be read, where there are batches before it.</returns>
     public async Task<long> ReadAsync(long fromLsn, long endLsn, FetchedBatches batches, CancellationToken ct)
     {
-        await foreach (var entry in log(fromLsn, endLsn, ct))
+        try
         {
-            _outcomes.Pass(entry.Record);
-            if (!await IsShownAsync(entry, ct) || batches.TryAdd(entry))
+            await foreach (var entry in log(fromLsn, endLsn, ct))
             {
-                fromLsn = entry.Lsn + 1;
-            }
+                _outcomes.Pass(entry.Record);
+                if (!await IsShownAsync(entry, ct) || IsCompactedFrom(entry, fromLsn) || batches.TryAdd(entry))
+                {
+                    fromLsn = entry.Lsn + 1;
+                }
 
-            if (batches.IsFull)
-            {
-                break;
+                if (batches.IsFull)
+                {
+                    break;
+                }
             }
+        }
+        catch (WalDamagedException) when (!batches.IsEmpty)
+        {
+            // The next fetch starts at the damage, and reports it.
         }
 
         return fromLsn;
@@ -75,57 +75,56 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
         return last;
     }
 
-    /// <summary>
-    /// The first message with this time or a later one, from the record that holds <paramref name="fromLsn"/> on, and not before
-    /// <paramref name="firstLsn"/>; null where there is none.
-    /// </summary>
-    public async Task<(long Lsn, long UnixMs)?> FirstAtAsync(long firstLsn, long fromLsn, long endLsn, long unixMs, CancellationToken ct)
+    /// <summary>The first message of a range of LSNs with this timestamp or a later one; null where there is none.</summary>
+    public async Task<(long Lsn, long Timestamp)?> FirstAtAsync(long fromLsn, long endLsn, long timestamp, CancellationToken ct)
     {
-        await foreach (var entry in log(fromLsn, endLsn, ct))
+        await foreach (var message in MessagesAsync(fromLsn, endLsn, () => timestamp, ct))
         {
-            _outcomes.Pass(entry.Record);
-            if (await IsShownAsync(entry, ct) && FirstIn(entry, firstLsn, unixMs) is { } found)
-            {
-                return found;
-            }
+            return message;
         }
 
         return null;
     }
 
-    /// <summary>The first message with the highest time, from <paramref name="fromLsn"/> on; null where there is none.</summary>
-    public async Task<(long Lsn, long UnixMs)?> LatestAsync(long fromLsn, long endLsn, CancellationToken ct)
+    /// <summary>The first message of a range of LSNs that has its highest timestamp; null where there is none.</summary>
+    public async Task<(long Lsn, long Timestamp)?> LatestAsync(long fromLsn, long endLsn, CancellationToken ct)
     {
-        WalEntry? latest = null;
+        (long Lsn, long Timestamp)? latest = null;
+        await foreach (var message in MessagesAsync(fromLsn, endLsn, () => latest?.Timestamp ?? long.MinValue, ct))
+        {
+            latest = latest?.Timestamp >= message.Timestamp ? latest : message;
+        }
+
+        return latest;
+    }
+
+    // Some clients would ask for ever for a batch that has nothing at or behind their offset.
+    private static bool IsCompactedFrom(WalEntry entry, long fromLsn) =>
+        entry.FirstLsn < fromLsn && entry.Record.Type == WalRecordType.KafkaBatch
+        && RecordBatch.First(entry.Record.Payload).Count < entry.Record.Positions && MessageTimes.Of(entry)[^1].Lsn < fromLsn;
+
+    private async IAsyncEnumerable<(long Lsn, long Timestamp)> MessagesAsync(
+        long fromLsn, long endLsn, Func<long> minTimestamp, [EnumeratorCancellation] CancellationToken ct)
+    {
         await foreach (var entry in log(fromLsn, endLsn, ct))
         {
             _outcomes.Pass(entry.Record);
-            if (await IsShownAsync(entry, ct) && (latest is null || HighestTimeOf(entry) > HighestTimeOf(latest.Value)))
+            if (MessageTimes.Max(entry.Record) >= minTimestamp() && await IsShownAsync(entry, ct))
             {
-                latest = entry;
+                foreach (var message in MessageTimes.Of(entry).Where(m => m.Lsn >= fromLsn && m.Timestamp >= minTimestamp()))
+                {
+                    yield return message;
+                }
             }
         }
-
-        return latest is { } found ? FirstIn(found, fromLsn, HighestTimeOf(found)) : null;
-    }
-
-    private static (long Lsn, long UnixMs)? FirstIn(WalEntry entry, long firstLsn, long unixMs)
-    {
-        if (HighestTimeOf(entry) < unixMs)
-        {
-            return null;
-        }
-
-        // The last one stands for a batch that cannot be unpacked.
-        var first = entry.Record.Type == WalRecordType.KafkaBatch
-            ? KafkaMessages.Of(entry, firstLsn).FirstOrDefault(m => m.Kafka?.At.ToUnixTimeMilliseconds() >= unixMs)
-            : null;
-        return first is null ? (entry.Lsn, HighestTimeOf(entry)) : (first.Lsn, first.Kafka!.At.ToUnixTimeMilliseconds());
     }
 
     private async ValueTask<bool> IsShownAsync(WalEntry entry, CancellationToken ct) => entry.Record.Type switch
     {
-        WalRecordType.Message or WalRecordType.KafkaBatch => true,
+        WalRecordType.Message => true,
+
+        // Compaction keeps a batch without records for its producer's sequence.
+        WalRecordType.KafkaBatch => RecordBatch.First(entry.Record.Payload).Count > 0,
         WalRecordType.TxnBody => isolation == Isolation.All || await _outcomes.IsCommittedAsync(entry, ct),
         _ => false,
     };

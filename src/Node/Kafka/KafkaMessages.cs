@@ -27,9 +27,11 @@ internal static class KafkaMessages
             : null;
         try
         {
-            var records = RecordBatch.First(record.Payload).Records(MaxUnpackedBytes).ToArray();
-            return records.Length == record.Positions
-                ? records.Where(r => lsn + r.Offset >= fromLsn).Select(r => Of(r, (int)r.Offset, lsn, tick, source))
+            var batch = RecordBatch.First(record.Payload);
+            var records = batch.Records(MaxUnpackedBytes).ToArray();
+            return batch.LastOffsetDelta + 1 == record.Positions
+                ? records.Where(r => lsn + r.Offset - batch.BaseOffset >= fromLsn)
+                    .Select(r => Of(r, (int)(r.Offset - batch.BaseOffset), lsn, tick, source))
                 : [Whole(entry)];
         }
         catch (KafkaFormatException)
@@ -42,7 +44,6 @@ internal static class KafkaMessages
     public static string? TextOf(ReadOnlyMemory<byte>? key) =>
         key is { } bytes && Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : null;
 
-    // A producer counts the offsets within its batch from 0.
     private static ReadMessage Of(KafkaRecord r, int index, long firstLsn, long firstTick, SourcePosition? source)
     {
         var key = TextOf(r.Key);

@@ -35,7 +35,7 @@ internal static class LogChecksum
         var (head, records, bytes, firstLsn) = (new ArrayBufferWriter<byte>(), 0, 0L, (long?)null);
         await foreach (var (lsn, _, record) in from <= through ? log(from, through, ct) : AsyncEnumerable.Empty<WalEntry>())
         {
-            if (record.Type == WalRecordType.Gap || lsn > through)
+            if (record.Type is WalRecordType.Gap or WalRecordType.Hole || lsn > through)
             {
                 continue;
             }

@@ -57,9 +57,9 @@ internal static class LogReader
                     continue;
                 }
 
-                if (entry.Record.Type == WalRecordType.Gap)
+                if (entry.Record.Type is WalRecordType.Gap or WalRecordType.Hole)
                 {
-                    open.Drop(_ => true);
+                    open.Drop(_ => entry.Record.Type == WalRecordType.Gap);
                     next = entry.Lsn + 1;
                     continue;
                 }

@@ -26,10 +26,11 @@ internal sealed class RestingReads(Func<string, long, long, CancellationToken, I
     /// <param name="fromLsn">The first LSN wanted.</param>
     /// <param name="throughLsn">The last one, which is durable.</param>
     /// <param name="ct">Ends it.</param>
+    /// <param name="pass">The last compacted segment. A read that began under another would give records that are removed.</param>
     public async IAsyncEnumerable<WalEntry> ReadAsync(
-        string channel, long term, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)
+        string channel, long term, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct, WalSegment? pass = null)
     {
-        var read = Take(channel, term, fromLsn) ?? new OpenRead(begin, channel, term, fromLsn, throughLsn);
+        var read = Take(channel, term, fromLsn, pass) ?? new OpenRead(begin, channel, term, fromLsn, throughLsn) { Pass = pass };
         try
         {
             while (await read.MoveAsync(fromLsn, throughLsn, ct) is { } entry)
@@ -44,11 +45,11 @@ internal sealed class RestingReads(Func<string, long, long, CancellationToken, I
         }
     }
 
-    private OpenRead? Take(string channel, long term, long fromLsn)
+    private OpenRead? Take(string channel, long term, long fromLsn, WalSegment? pass)
     {
         lock (_lock)
         {
-            var at = _resting.FindIndex(r => r.Read.GoesOnAt(channel, term, fromLsn));
+            var at = _resting.FindIndex(r => r.Read.GoesOnAt(channel, term, fromLsn) && r.Read.Pass == pass);
             if (at < 0)
             {
                 return null;
@@ -131,6 +132,8 @@ internal sealed class RestingReads(Func<string, long, long, CancellationToken, I
             (_begin, _channel, _term, _throughLsn) = (begin, channel, term, throughLsn);
             _entries = begin(channel, fromLsn, throughLsn, _stop.Token).GetAsyncEnumerator(CancellationToken.None);
         }
+
+        public WalSegment? Pass { get; init; }
 
         /// <summary>There may be more behind what it has given.</summary>
         public bool MayGoOn => !_isBroken && !_stop.IsCancellationRequested && _last is { } last && last.Lsn < _throughLsn;

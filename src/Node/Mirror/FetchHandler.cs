@@ -114,7 +114,8 @@ internal sealed class FetchHandler(
         }
 
         var hasTail = plan.KeptLsn < target.End.Lsn;
-        if (plan.Step != ShipmentStep.Send || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
+        if (plan.Step != ShipmentStep.Send
+            || (hasTail ? plan.KeptLsn < target.CompactedLsn : !await HoldsAsync(led, secondary, target.End, ct)))
         {
             await led.ConfirmLeadershipAsync(ct);
             part.Outcome = MirrorOutcome.Diverged;
@@ -145,7 +146,8 @@ internal sealed class FetchHandler(
         {
             await foreach (var entry in led.RecordsAsync(end.Lsn, led.LastDurableLsn, ct))
             {
-                holds = entry.Record.Type == WalRecordType.Gap || (entry.Lsn, entry.Record.TimeTick) == (end.Lsn, end.TimeTick);
+                holds = entry.Record.Type is WalRecordType.Gap or WalRecordType.Hole
+                    || (entry.Lsn, entry.Record.TimeTick) == (end.Lsn, end.TimeTick);
                 break;
             }
         }

@@ -5,6 +5,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
+using Baton.Kafka.Records;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
 using Baton.Storage.Wal;
@@ -143,7 +144,8 @@ internal sealed class SalvageFinder(
             {
                 count += record.Type switch
                 {
-                    WalRecordType.Message or WalRecordType.KafkaBatch or WalRecordType.Broadcast => record.Positions,
+                    WalRecordType.Message or WalRecordType.Broadcast => 1,
+                    WalRecordType.KafkaBatch => RecordBatch.First(record.Payload).Count,
                     WalRecordType.TxnCommit =>
                         await led.AllRecordsAsync(Math.Max(record.TxnBeginLsn, led.FirstLsn), lsn, CancellationToken.None)
                         .CountAsync(e => e.Record.Type == WalRecordType.TxnBody && e.Record.TxnId == record.TxnId),

@@ -122,12 +122,17 @@ internal sealed partial class Follower
 
     private async Task TakeAsync(ReplicaLog log, long term, FeedBuffer buffer, CancellationToken ct)
     {
-        var pushed = 0L;
+        var (pushed, erasedBelowLsn) = (0L, 0L);
         while (true)
         {
             var moved = buffer.Moved;
             Raise(ref _durableLsn, buffer.DurableLsn);
             var before = log.LastLsn;
+            if (buffer.FirstLsn is var firstLsn && firstLsn > erasedBelowLsn && firstLsn <= before + 1)
+            {
+                await log.EraseAsync(erasedBelowLsn = firstLsn, ct);
+            }
+
             var step = buffer.Next(before);
             if (step.Batch is { } batch)
             {

@@ -64,6 +64,12 @@ internal sealed class NodeSettings
     /// <summary>Snapshots that the channels of this node take at the same time. More are done sooner when many are due at once; each is in memory whole while it is written, and takes its share of the storage from the appends.</summary>
     public int MaxSnapshotsAtOnce { get; set; } = 2;
 
+    /// <summary>Milliseconds between two checks of the led partitions for retention and compaction. A check costs no storage call.</summary>
+    public int CleanupIntervalMs { get; set; } = 5_000;
+
+    /// <summary>Keys that a pass of compaction holds in memory, about 50 bytes each. A partition with more new keys takes several passes.</summary>
+    public int MaxCompactionKeys { get; set; } = 1_000_000;
+
     /// <summary>
     /// Channels that this node opens at the same time, whoever ordered them; the others wait for their turn. More are done sooner when a node takes thousands over, as far as the storage
     /// keeps up; each costs some calls and what its log needs to be read.
@@ -169,6 +175,8 @@ internal sealed class NodeSettingsCheck : IValidateOptions<NodeSettings>, IValid
         wrong.CheckRange("Node:MaxWaitingReaders", options.MaxWaitingReaders, 1, 1_000_000);
         wrong.CheckRange("Node:MaxRecentBytes", options.MaxRecentBytes, 0, 1L << 40);
         wrong.CheckRange("Node:MaxSnapshotsAtOnce", options.MaxSnapshotsAtOnce, 1, 1_000);
+        wrong.CheckRange("Node:CleanupIntervalMs", options.CleanupIntervalMs, 10, 3_600_000);
+        wrong.CheckRange("Node:MaxCompactionKeys", options.MaxCompactionKeys, 1, 100_000_000);
         wrong.CheckRange("Node:OpensAtOnce", options.OpensAtOnce, 1, 1_000);
         wrong.CheckRange("Node:OpenWaitMs", options.OpenWaitMs, 0, 60_000);
         wrong.CheckRange("Node:OpenGiveUpMs", options.OpenGiveUpMs, 10, 600_000);

@@ -27,6 +27,8 @@ internal sealed class NodeMetrics
     private readonly TimeProvider _time;
     private long _snapshotsWritten;
     private long _snapshotsFailed;
+    private long _compactedBytes;
+    private long _cleanupsFailed;
     private long _lastHeartbeat;
 
     public NodeMetrics(TimeProvider? time = null) => (_time, _lastHeartbeat) = (time ?? TimeProvider.System, (time ?? TimeProvider.System).GetTimestamp());
@@ -69,6 +71,12 @@ internal sealed class NodeMetrics
     /// <summary>A snapshot was not written, or what it makes superfluous was not deleted.</summary>
     public void SnapshotFailed() => Interlocked.Increment(ref _snapshotsFailed);
 
+    /// <summary>A pass of compaction has written so many bytes.</summary>
+    public void Compacted(long bytes) => Interlocked.Add(ref _compactedBytes, bytes);
+
+    /// <summary>Retention or compaction of a partition has failed.</summary>
+    public void CleanupFailed() => Interlocked.Increment(ref _cleanupsFailed);
+
     /// <summary>An append of <paramref name="records"/> records became durable <paramref name="elapsed"/> after it was handed to the log.</summary>
     public void Appended(string channel, int records, TimeSpan elapsed)
     {
@@ -101,6 +109,10 @@ internal sealed class NodeMetrics
         CountsOfChannels(text);
         DurationHistogram.PrintFamily(text, _appendSeconds);
         Family(text, "baton_wal_snapshots_total", "counter", "Snapshots of channels.", [("written", Volatile.Read(ref _snapshotsWritten)), ("failed", SnapshotsFailed)], "status");
+        text.Family("baton_wal_compacted_bytes_total", "counter", "Bytes that compaction has written.")
+            .Sample(Volatile.Read(ref _compactedBytes));
+        text.Family("baton_wal_cleanup_failures_total", "counter", "Failures of a partition's retention or compaction.")
+            .Sample(Volatile.Read(ref _cleanupsFailed));
         Family(text, "baton_channel_openings_total", "counter", "Channels opened here, and openings that failed.", Of(_openings), "outcome");
         DurationHistogram.PrintFamily(text, _openSeconds);
         text.Family("baton_channel_openings_under_way", "gauge", "Channels that are being opened now.").Sample(channels.OpeningsUnderWay);

@@ -10,6 +10,7 @@ public sealed partial class ReplicaLog
 
     // Odd while records are being dropped from the end. A reader that sees it odd, or moved, does not trust what it has read.
     private long _cuts;
+    private long _erasedBelowLsn;
 
     /// <summary>
     /// Drops every record above <paramref name="lastLsn"/>, for good when this returns. Below the first record it is a reset to the LSN
@@ -41,6 +42,17 @@ public sealed partial class ReplicaLog
             }
         },
         cancellationToken);
+
+    /// <summary>
+    /// As <see cref="TrimAsync"/>, but the last file goes too where it ends just before <paramref name="fromLsn"/>. Where it has records
+    /// on both sides, the next append begins a new one.
+    /// </summary>
+    /// <exception cref="ReplicaFaultedException">The disk refused, now or before: open the log again.</exception>
+    public async Task EraseAsync(long fromLsn, CancellationToken cancellationToken)
+    {
+        _erasedBelowLsn = fromLsn;
+        await (LastLsn + 1 == fromLsn ? ResetAsync(fromLsn, cancellationToken) : TrimAsync(fromLsn, cancellationToken)).ConfigureAwait(false);
+    }
 
     /// <summary>Drops everything; the next append begins at <paramref name="nextLsn"/>, also after the log was opened again.</summary>
     /// <remarks>1. A file without records, of term 0 so that no term is refused after it, is forced to the disk: from here on opening finishes the reset. 2. All others are deleted. A crash before 1 leaves the log as it was.</remarks>

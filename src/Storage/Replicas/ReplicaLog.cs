@@ -168,7 +168,8 @@ public sealed partial class ReplicaLog : IAsyncDisposable
                 throw new ReplicaTermRefusedException(Channel, term, _written.Term);
             }
 
-            if (_tail is null || _tail.Term != term || _tail.LengthBytes >= _options.SegmentBytes)
+            if (_tail is null || _tail.Term != term || _tail.LengthBytes >= _options.SegmentBytes
+                || _tail.FirstLsn < Math.Min(next, _erasedBelowLsn))
             {
                 await BeginFileAsync(term, next).ConfigureAwait(false);
             }

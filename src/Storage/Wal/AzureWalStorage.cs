@@ -14,6 +14,10 @@ internal sealed class AzureWalStorage : IWalStorage
     private const string TableName = "WalManifests";
     private const string ManifestRow = "manifest";
 
+    // An earlier version would rewrite the manifest without the compacted segments. It finds an encoding that it does not know instead.
+    private const string CompactedPrefix = "Compacted";
+    private const string CompactedEncoding = "compacted log (upgrade this program)";
+
     private readonly TableClient _manifests;
     private readonly AzureAppendBlobs _segments;
     private readonly AzureAppendBlobs _snapshots;
@@ -73,7 +77,12 @@ internal sealed class AzureWalStorage : IWalStorage
     {
         // Term and owner also stand for themselves, for whoever looks at the table.
         var entity = new TableEntity(manifest.Channel, ManifestRow) { ["Term"] = manifest.Term, ["Owner"] = manifest.Owner };
-        LargeValue.Write(entity, manifest);
+        LargeValue.Write(entity, manifest, manifest.Compacted is null ? "" : CompactedPrefix);
+        if (manifest.Compacted is not null)
+        {
+            (entity["Chunks"], entity["Encoding"]) = (0, CompactedEncoding);
+        }
+
         return CallAsync<ETag?>(
             "write manifest",
             async () =>
@@ -139,7 +148,8 @@ internal sealed class AzureWalStorage : IWalStorage
     {
         try
         {
-            return LargeValue.Read<WalManifest>(entity) ?? throw new InvalidDataException("There is no value.");
+            return LargeValue.Read<WalManifest>(entity, CompactedPrefix) ?? LargeValue.Read<WalManifest>(entity)
+                ?? throw new InvalidDataException("There is no value.");
         }
         catch (Exception failure) when (failure is InvalidDataException or JsonException)
         {

@@ -95,7 +95,7 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
     // 0 stands for the first version, as in the manifest.
     private static ushort VersionFor(WalRecord record) => record switch
     {
-        { Type: WalRecordType.Gap } or { IsInert: true } => WalSegmentHeader.MirrorVersion,
+        { Type: WalRecordType.Gap or WalRecordType.Hole } or { IsInert: true } => WalSegmentHeader.MirrorVersion,
         { Type: WalRecordType.KafkaBatch } => WalSegmentHeader.KafkaVersion,
         _ => 0,
     };

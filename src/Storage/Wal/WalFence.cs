@@ -82,6 +82,12 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
 
             var there = read?.Manifest ?? new WalManifest(channel, term, owner, openId, []);
             var claimed = there with { Term = term, Owner = owner, OpenId = openId, Revision = there.Revision + 1, DeletedAt = null };
+            if (there.Version < WalManifest.PresentVersion)
+            {
+                var upgradedAt = there.Segments.Count > 0 ? time.GetUtcNow() : (DateTimeOffset?)null;
+                claimed = claimed with { Version = WalManifest.PresentVersion, UpgradedAt = upgradedAt };
+            }
+
             Exception lost = new WalStorageUncertainException("claim the manifest");
             try
             {

@@ -1,9 +1,28 @@
+using Baton.Core.Wal;
+
 namespace Baton.Storage.Wal;
 
 /// <summary>A holder's changes to its channel's retained history: snapshots that come in, and what goes when it is not needed any more.</summary>
 internal sealed class WalHistoryKeeper(
-    WalFence fence, WalLogReader reader, WalSnapshots snapshots, WalSweep sweep, WalOptions options, TimeProvider time)
+    IWalStorage storage,
+    WalRetry retry,
+    WalFence fence,
+    WalLogReader reader,
+    WalSnapshots snapshots,
+    WalSweep sweep,
+    WalOptions options,
+    TimeProvider time)
 {
+    /// <summary>Begins a pass of compaction over the manifest as it is now.</summary>
+    public async Task<WalCompaction> BeginCompactionAsync(
+        WalManifest held, long pass, Action<VersionedManifest> hold, CancellationToken cancellationToken)
+    {
+        // An earlier pass may have been listed although its writer was never told so.
+        var now = await fence.ReadHeldAsync(held, cancellationToken).ConfigureAwait(false);
+        hold(now);
+        return new WalCompaction(storage, retry, fence, now, pass, hold, time);
+    }
+
     /// <summary>Writes a snapshot, lists it, and deletes those that it puts out.</summary>
     /// <param name="held">The manifest as its holder last knew it.</param>
     /// <param name="lsn">The last LSN that it covers.</param>
@@ -42,6 +61,33 @@ internal sealed class WalHistoryKeeper(
         var firstLsn = change.Now.Manifest.FirstLsn;
         var gone = change.From.Segments.Where(s => s.FirstLsn < firstLsn).ToList();
         return (new WalTrim(gone.Count, gone.Sum(s => s.LengthBytes ?? 0), firstLsn), change.Now);
+    }
+
+    /// <summary>Drops the snapshots below <paramref name="lsn"/>, once the newest, which is not below it, has been read back.</summary>
+    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not answer, or the newest cannot be read.</exception>
+    public async Task<VersionedManifest> DropSnapshotsAsync(VersionedManifest held, long lsn, CancellationToken cancellationToken)
+    {
+        if (held.Manifest.Snapshots is not [var oldest, .., var newest] || oldest.Lsn >= lsn || newest.Lsn < lsn)
+        {
+            return held;
+        }
+
+        try
+        {
+            await snapshots.ReadAsync(held.Manifest.Channel, newest, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is WalFormatException or WalBlobMissingException)
+        {
+            throw new WalFaultedException($"Snapshot '{newest.BlobName(held.Manifest.Channel)}' cannot be read, so older ones stay.", e);
+        }
+
+        var change = await fence.ChangeAsync(
+            held,
+            m => m.Snapshots[0].Lsn >= lsn ? m : m with { Snapshots = [.. m.Snapshots.SkipWhile(s => s.Lsn < lsn)] },
+            cancellationToken).ConfigureAwait(false);
+        await sweep.DeleteDroppedAsync(change, cancellationToken).ConfigureAwait(false);
+        return change.Now;
     }
 
     // While it can still be read.

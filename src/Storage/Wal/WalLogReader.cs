@@ -26,9 +26,11 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
     /// </summary>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
-    public async IAsyncEnumerable<WalEntry> ReadAsync(string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<WalEntry> ReadAsync(
+        string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken, bool compacted = false)
     {
-        await foreach (var (segment, batch) in BatchesAsync(WalBatchForm.Decoded, channel, fromLsn, throughLsn, cancellationToken).ConfigureAwait(false))
+        var batches = BatchesAsync(WalBatchForm.Decoded, channel, fromLsn, throughLsn, cancellationToken, compacted);
+        await foreach (var (segment, batch) in batches.ConfigureAwait(false))
         {
             foreach (var entry in batch.Between(fromLsn, throughLsn, segment.Term))
             {
@@ -65,7 +67,13 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
     /// </remarks>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
-    public async IAsyncEnumerable<(WalSegment Segment, T Batch)> BatchesAsync<T>(WalBatchForm<T> form, string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<(WalSegment Segment, T Batch)> BatchesAsync<T>(
+        WalBatchForm<T> form,
+        string channel,
+        long fromLsn,
+        long throughLsn,
+        [EnumeratorCancellation] CancellationToken cancellationToken,
+        bool compacted = false)
         where T : class
     {
         var next = fromLsn;
@@ -78,7 +86,10 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
 
         while (next <= throughLsn)
         {
-            var segment = SegmentOf(manifest, channel, next);
+            var segment = compacted && next <= manifest?.CompactedLsn
+                ? manifest.Compacted!.Segments.LastOrDefault(s => s.FirstLsn <= next)
+                    ?? throw new WalTrimmedException(channel, next, manifest.FirstStoredLsn)
+                : SegmentOf(manifest, channel, next);
             if (segment is null && fresh)
             {
                 yield break;
@@ -210,7 +221,7 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
     // Whoever trims the log takes the segment out of the manifest before the blob is deleted.
     private static void ThrowIfListed(WalManifest? manifest, WalSegment segment, WalDamagedException missing)
     {
-        if (manifest is null || manifest.Segments.Any(s => (s.Term, s.FirstLsn) == (segment.Term, segment.FirstLsn)))
+        if (manifest?.AllSegments.Any(s => (s.Term, s.Pass, s.FirstLsn) == (segment.Term, segment.Pass, segment.FirstLsn)) != false)
         {
             throw missing;
         }

@@ -13,10 +13,37 @@ namespace Baton.Storage.Wal;
 /// <param name="Segments">The segments in order of their LSNs. All but the last are sealed.</param>
 public sealed record WalManifest(string Channel, long Term, string Owner, string OpenId, IReadOnlyList<WalSegment> Segments)
 {
+    /// <summary>The <see cref="Version"/> that an opening writes.</summary>
+    public const int PresentVersion = 2;
+
+    /// <summary>
+    /// Absent where the manifest was last written by a version that did not apply topic configs: those drop fields that they do not know.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Version { get; init; }
+
+    /// <summary>When the log was first opened after such a version had written it. Null where none has.</summary>
+    public DateTimeOffset? UpgradedAt { get; init; }
+
+    /// <summary>What compaction has left of the log's beginning. It reaches at least to the LSN before <see cref="FirstLsn"/>.</summary>
+    public WalCompacted? Compacted { get; init; }
+
+    /// <summary>The last LSN that is compacted; 0 where none is.</summary>
+    [JsonIgnore]
+    public long CompactedLsn => Compacted?.Segments[^1].LastLsn ?? 0;
+
+    /// <summary>The first LSN that can be read, compacted or not.</summary>
+    [JsonIgnore]
+    public long FirstStoredLsn => Compacted?.Segments[0].FirstLsn ?? FirstLsn;
+
+    /// <summary>The compacted segments, then the others.</summary>
+    [JsonIgnore]
+    public IEnumerable<WalSegment> AllSegments => (Compacted?.Segments ?? []).Concat(Segments);
+
     /// <summary>Rises with every change: of two copies, the one with the higher revision is the newer.</summary>
     public long Revision { get; init; }
 
-    /// <summary>The first LSN that is retained; those below it are gone for good.</summary>
+    /// <summary>The first LSN of <see cref="Segments"/>. Those below it are compacted, or gone for good.</summary>
     public long FirstLsn { get; init; } = 1;
 
     /// <summary>
@@ -73,12 +100,21 @@ public sealed record WalSegment(long Term, long FirstLsn, long? LastLsn = null, 
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ushort FormatVersion { get; init; }
 
+    /// <summary>In a compacted segment: the pass of its term that wrote it, from 1.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Pass { get; init; }
+
+    /// <summary>In a compacted segment: the times of its records.</summary>
+    public WalTimes? Times { get; init; }
+
     /// <summary>It can grow no more, and its end is written here.</summary>
     [JsonIgnore]
     public bool Sealed => LastLsn is not null;
 
     /// <summary>Name of its blob: the term first, so that a list shows who wrote last.</summary>
-    public string BlobName(string channel) => string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{FirstLsn:D20}.seg");
+    public string BlobName(string channel) => Pass == 0
+        ? string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{FirstLsn:D20}.seg")
+        : string.Create(CultureInfo.InvariantCulture, $"{channel}/{Term:D10}-{Pass:D10}-{FirstLsn:D20}.cmp");
 
     /// <summary>Bytes before its first batch.</summary>
     internal int HeaderSizeBytes(string channel) =>

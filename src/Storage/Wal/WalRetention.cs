@@ -11,8 +11,9 @@ internal static class WalRetention
     public static WalManifest Trim(WalManifest manifest, long neededFromLsn, WalOptions? options, DateTimeOffset now)
     {
         var pins = manifest.Pins.Where(p => p.ExpiresAt > now).ToList();
-        var removed = CountOfRemovable(manifest, pins, neededFromLsn, options, now);
-        if (removed == 0 && pins.Count == manifest.Pins.Count)
+        var removed = CountOfRemovable(manifest, pins, neededFromLsn, manifest.Compacted is null ? options : null, now);
+        var compacted = Trim(manifest.Compacted, Math.Min(neededFromLsn, manifest.WantedFromLsn));
+        if (removed == 0 && pins.Count == manifest.Pins.Count && ReferenceEquals(compacted, manifest.Compacted))
         {
             return manifest;
         }
@@ -20,10 +21,26 @@ internal static class WalRetention
         return manifest with
         {
             Pins = pins,
+            Compacted = compacted,
             Segments = [.. manifest.Segments.Skip(removed)],
             FirstLsn = removed == 0 ? manifest.FirstLsn : manifest.Segments[removed - 1].LastLsn!.Value + 1,
         };
     }
+
+    /// <summary>The last LSN of the segments that are given up or compacted, and that only snapshots keep; 0 where there are none.</summary>
+    public static long ObsoleteThroughLsn(WalManifest manifest, long neededFromLsn, DateTimeOffset now)
+    {
+        var keptFrom = manifest.Pins.Where(p => p.ExpiresAt > now).Select(p => p.FromLsn)
+            .Append(neededFromLsn).Append(ObsoleteBelowLsn(manifest)).Min();
+        return manifest.Segments.TakeWhile(s => s.LastLsn < keptFrom).LastOrDefault()?.LastLsn ?? 0;
+    }
+
+    private static long ObsoleteBelowLsn(WalManifest manifest) => Math.Max(manifest.WantedFromLsn, manifest.CompactedLsn + 1);
+
+    private static WalCompacted? Trim(WalCompacted? compacted, long keptFromLsn) =>
+        compacted is null || compacted.Segments[0].LastLsn >= keptFromLsn ? compacted
+        : compacted.Segments[^1].LastLsn < keptFromLsn ? null
+        : compacted with { Segments = [.. compacted.Segments.SkipWhile(s => s.LastLsn < keptFromLsn)] };
 
     private static int CountOfRemovable(
         WalManifest manifest, List<WalPin> pins, long neededFromLsn, WalOptions? options, DateTimeOffset now)
@@ -41,7 +58,7 @@ internal static class WalRetention
         {
             var isOverLimit = options is not null
                 && (now - segment.SealedAt >= TimeSpan.FromMilliseconds(options.RetainMs) || bytes > options.RetainBytes);
-            var isRetained = !isOverLimit && segment.LastLsn >= manifest.WantedFromLsn;
+            var isRetained = !isOverLimit && segment.LastLsn >= ObsoleteBelowLsn(manifest);
             if (segment.LastLsn is not { } last || last >= keptFrom || isRetained)
             {
                 break;

@@ -46,7 +46,7 @@ public sealed class WalStore
         var snapshots = new WalSnapshots(storage, _retry);
         _recovery = new WalRecovery(storage, _retry, _reader.Index, snapshots, options.ReadRangeBytes, _logger);
         _sweep = new WalSweep(storage, _retry);
-        _history = new WalHistoryKeeper(_fence, _reader, snapshots, _sweep, options, time);
+        _history = new WalHistoryKeeper(storage, _retry, _fence, _reader, snapshots, _sweep, options, time);
         _discard = new WalDiscard(storage, _sweep, _retry, time);
     }
 
@@ -183,6 +183,14 @@ public sealed class WalStore
         ChannelName.Check(channel);
         ArgumentOutOfRangeException.ThrowIfLessThan(fromLsn, 1);
         return _reader.ReadAsync(channel, fromLsn, throughLsn, cancellationToken);
+    }
+
+    /// <summary>As <see cref="ReadAsync"/>, but LSNs that are compacted come from the compacted segments.</summary>
+    public IAsyncEnumerable<WalEntry> ReadCompactedAsync(string channel, long fromLsn, long throughLsn, CancellationToken cancellationToken)
+    {
+        ChannelName.Check(channel);
+        ArgumentOutOfRangeException.ThrowIfLessThan(fromLsn, 1);
+        return _reader.ReadAsync(channel, fromLsn, throughLsn, cancellationToken, compacted: true);
     }
 
     /// <summary>What a record is known by, without its value; null where the log does not have it yet.</summary>

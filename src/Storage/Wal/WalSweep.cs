@@ -13,6 +13,9 @@ namespace Baton.Storage.Wal;
 /// snapshot, term below the manifest's            as above
 /// snapshot, own term, LSN below the newest's     the holder lists none that is not above the newest
 /// snapshot, own term, at or above the newest's   may be listed by the next change: stays
+/// compacted, term below the manifest's           as above
+/// compacted, own term, pass below the listed     the holder lists a pass only in place of the one that it was made from
+/// compacted, own term, any other pass            may be listed by the next change: stays
 /// any of a higher term                           its opener came between the list and the manifest: stays
 /// </code>
 /// <para>No name is ever used again, so a deletion that comes late deletes nothing else.</para>
@@ -21,6 +24,7 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
 {
     private const string SegmentSuffix = ".seg";
     private const string SnapshotSuffix = ".snap";
+    private const string CompactedSuffix = ".cmp";
 
     /// <summary>Sweeps one channel. Returns how many blobs were deleted.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
@@ -45,7 +49,8 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
     public async Task DeleteDroppedAsync(WalChange change, CancellationToken cancellationToken)
     {
         var channel = change.From.Channel;
-        var segments = change.From.Segments.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Segments.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
+        var segments = change.From.AllSegments.Select(s => s.BlobName(channel))
+            .Except(change.Now.Manifest.AllSegments.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
         var snapshots = change.From.Snapshots.Select(s => s.BlobName(channel)).Except(change.Now.Manifest.Snapshots.Select(s => s.BlobName(channel)), StringComparer.Ordinal);
         await DeleteAsync(storage.Segments, segments, cancellationToken).ConfigureAwait(false);
         await DeleteAsync(storage.Snapshots, snapshots, cancellationToken).ConfigureAwait(false);
@@ -55,30 +60,34 @@ internal sealed class WalSweep(IWalStorage storage, WalRetry retry)
     internal static (IReadOnlyList<string> Segments, IReadOnlyList<string> Snapshots) Litter(WalManifest manifest, IEnumerable<string> segments, IEnumerable<string> snapshots)
     {
         var channel = manifest.Channel;
-        var listed = manifest.Segments.Select(s => s.BlobName(channel)).Concat(manifest.Snapshots.Select(s => s.BlobName(channel))).ToHashSet(StringComparer.Ordinal);
+        var listed = manifest.AllSegments.Select(s => s.BlobName(channel))
+            .Concat(manifest.Snapshots.Select(s => s.BlobName(channel))).ToHashSet(StringComparer.Ordinal);
         var tailLsn = manifest.Tail?.FirstLsn ?? manifest.FirstLsnAfterSealed;
         var newestLsn = manifest.SnapshotLsn;
+        var listedPass = manifest.Compacted?.Segments[0] is { } first && first.Term == manifest.Term ? first.Pass : 0;
         return (
-            [.. segments.Where(name => !listed.Contains(name) && Numbers(channel, name, SegmentSuffix) is var (term, lsn) && IsPast(term, lsn, tailLsn))],
-            [.. snapshots.Where(name => !listed.Contains(name) && Numbers(channel, name, SnapshotSuffix) is var (lsn, term) && IsPast(term, lsn, newestLsn))]);
+            [.. segments.Where(name => !listed.Contains(name) && (IsPastSegment(name) || IsPastCompacted(name)))],
+            [.. snapshots.Where(name => !listed.Contains(name) && IsPastSnapshot(name))]);
 
+        bool IsPastSegment(string name) => Numbers(channel, name, SegmentSuffix) is [var term, var lsn] && IsPast(term, lsn, tailLsn);
+        bool IsPastSnapshot(string name) => Numbers(channel, name, SnapshotSuffix) is [var lsn, var term] && IsPast(term, lsn, newestLsn);
+        bool IsPastCompacted(string name) =>
+            Numbers(channel, name, CompactedSuffix) is [var term, var pass, _] && IsPast(term, pass, listedPass);
         bool IsPast(long term, long lsn, long endLsn) => term < manifest.Term || (term == manifest.Term && lsn < endLsn);
     }
 
     // A name that is not of this form is nobody's here: it stays.
-    private static (long First, long Second)? Numbers(string channel, string name, string suffix)
+    private static long[]? Numbers(string channel, string name, string suffix)
     {
         if (!name.StartsWith(channel + "/", StringComparison.Ordinal) || !name.EndsWith(suffix, StringComparison.Ordinal))
         {
             return null;
         }
 
-        var parts = name[(channel.Length + 1)..^suffix.Length].Split('-');
-        return parts.Length == 2
-            && long.TryParse(parts[0], NumberStyles.None, CultureInfo.InvariantCulture, out var first)
-            && long.TryParse(parts[1], NumberStyles.None, CultureInfo.InvariantCulture, out var second)
-            ? (first, second)
-            : null;
+        var numbers = Array.ConvertAll(
+            name[(channel.Length + 1)..^suffix.Length].Split('-'),
+            part => long.TryParse(part, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1);
+        return numbers.Contains(-1) ? null : numbers;
     }
 
     private Task<IReadOnlyList<string>> ListAsync(IAppendBlobs blobs, string channel, CancellationToken cancellationToken) =>

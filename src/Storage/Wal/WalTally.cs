@@ -4,6 +4,7 @@ namespace Baton.Storage.Wal;
 internal sealed class WalTally(WalManifest manifest)
 {
     private readonly List<WalDamage> _damages = [];
+    private readonly int _allSegments = manifest.AllSegments.Count();
     private long _notListed;
     private long _batches;
     private long _records;
@@ -14,7 +15,7 @@ internal sealed class WalTally(WalManifest manifest)
     private int _segments;
 
     /// <summary>How far it is.</summary>
-    public WalVerifyProgress Progress => new(_segments, manifest.Segments.Count, _bytes);
+    public WalVerifyProgress Progress => new(_segments, _allSegments, _bytes);
 
     /// <summary>What it came to.</summary>
     public WalVerification Result => new(manifest)

@@ -60,9 +60,23 @@ public sealed class WalVerifier
 
     /// <summary>Batches and damages that have to do with LSNs from <paramref name="fromLsn"/> to <paramref name="throughLsn"/>, in the order of the log. Batches are whole: the first and the last may reach outside.</summary>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async IAsyncEnumerable<WalScanned> ScanAsync(WalManifest manifest, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public IAsyncEnumerable<WalScanned> ScanAsync(WalManifest manifest, long fromLsn, long throughLsn, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(manifest);
+        var uncompacted = ScanSegmentsAsync(manifest, fromLsn, throughLsn, cancellationToken);
+        if (manifest.Compacted is not { } compacted)
+        {
+            return uncompacted;
+        }
+
+        // Until the next trim both have some LSNs, and both are shown: each is stored.
+        var beginning = manifest with { Segments = compacted.Segments, FirstLsn = manifest.FirstStoredLsn };
+        return ScanSegmentsAsync(beginning, fromLsn, throughLsn, cancellationToken).Concat(uncompacted);
+    }
+
+    private async IAsyncEnumerable<WalScanned> ScanSegmentsAsync(
+        WalManifest manifest, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
+    {
         var order = new WalOrder(manifest);
         foreach (var segment in manifest.Segments)
         {
@@ -115,6 +129,11 @@ public sealed class WalVerifier
     private async Task<bool> IsDroppedAsync(string channel, WalSegment segment, CancellationToken cancellationToken)
     {
         var now = await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false);
+        if (segment.Pass > 0)
+        {
+            return now?.AllSegments.Contains(segment) == false;
+        }
+
         return now is not null
             && !now.Segments.Any(s => s.FirstLsn == segment.FirstLsn && s.Term == segment.Term)
             && (now.FirstLsn > segment.FirstLsn || (!segment.Sealed && now.Segments.Any(s => s.FirstLsn == segment.FirstLsn && s.Term > segment.Term)));

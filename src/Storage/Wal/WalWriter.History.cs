@@ -18,7 +18,7 @@ public sealed partial class WalWriter
     }
 
     /// <summary>The first LSN that is retained and was not given up: where the channel begins for its clients.</summary>
-    public long FirstWantedLsn => Math.Max(_held.Manifest.FirstLsn, _held.Manifest.WantedFromLsn);
+    public long FirstWantedLsn => Math.Max(_held.Manifest.FirstStoredLsn, _held.Manifest.WantedFromLsn);
 
     /// <summary>The first LSN that was not given up, retained or not.</summary>
     public long WantedFromLsn => Math.Max(1, _held.Manifest.WantedFromLsn);
@@ -87,21 +87,14 @@ public sealed partial class WalWriter
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: the segments are gone or not.</exception>
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
-    public Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken) =>
-        TrimAsync(neededFromLsn, byAgeAndSize: true, cancellationToken);
-
-    /// <summary>As <see cref="TrimAsync(long, CancellationToken)"/>, but no segment goes for its age or the log's size.</summary>
-    public Task<WalTrim> TrimGivenUpAsync(long neededFromLsn, CancellationToken cancellationToken) =>
-        TrimAsync(neededFromLsn, byAgeAndSize: false, cancellationToken);
-
-    private async Task<WalTrim> TrimAsync(long neededFromLsn, bool byAgeAndSize, CancellationToken cancellationToken)
+    public async Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken)
     {
         await _historyTurn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             _queue.ThrowIfClosed();
             await _listed.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
-            var (trim, now) = await _history.TrimAsync(_held, neededFromLsn, byAgeAndSize, cancellationToken).ConfigureAwait(false);
+            var (trim, now) = await _history.TrimAsync(_held, neededFromLsn, byAgeAndSize: true, cancellationToken).ConfigureAwait(false);
             Hold(now);
             return trim;
         }

@@ -48,8 +48,11 @@ public sealed partial class WalWriter : IAsyncDisposable
 
     // The first segment comes into the manifest beside its first appends. Nothing in it counts before.
     private readonly TaskCompletionSource _listed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    // Held for a batch or a roll.
+    private readonly SemaphoreSlim _segmentTurn = new(1, 1);
     private volatile VersionedManifest _held;
-    private WalSegmentAppender _appender;
+    private volatile WalSegmentAppender _appender;
     private long _lastDurableLsn;
     private IWalBatchObserver? _observer;
 
@@ -208,7 +211,21 @@ public sealed partial class WalWriter : IAsyncDisposable
             await LingerAsync().ConfigureAwait(false);
             while (_queue.TryTake(out batch, out closed))
             {
-                await WriteAsync(batch).ConfigureAwait(false);
+                await _segmentTurn.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+                try
+                {
+                    // A roll that failed meanwhile may have sealed the segment.
+                    if (_ended.Task.IsCompleted)
+                    {
+                        throw (await _ended.Task.ConfigureAwait(false)).Cause!;
+                    }
+
+                    await WriteAsync(batch).ConfigureAwait(false);
+                }
+                finally
+                {
+                    _segmentTurn.Release();
+                }
 
                 // What the processor has to do first: the answers to these appends, and requests that have arrived. Where it is what
                 // everybody waits for, more of them share the next call.
@@ -227,21 +244,24 @@ public sealed partial class WalWriter : IAsyncDisposable
 
             await _listed.Task.ConfigureAwait(false);
         }
-        catch (WalFencedException failure)
-        {
-            end = new WalEnd(WalEndReason.Fenced, failure);
-        }
-        catch (OperationCanceledException failure) when (_stop.IsCancellationRequested)
-        {
-            end = new WalEnd(WalEndReason.Faulted, new WalFaultedException($"The writer of channel '{Channel}' was closed before the storage had answered.", failure));
-        }
         catch (Exception failure)
         {
-            end = new WalEnd(WalEndReason.Faulted, failure as WalFaultedException ?? new WalFaultedException($"The writer of channel '{Channel}' failed: {failure.Message}", failure));
+            end = EndBy(failure);
         }
 
         End(end, batch);
     }
+
+    private WalEnd EndBy(Exception failure) => failure switch
+    {
+        WalFencedException => new WalEnd(WalEndReason.Fenced, failure),
+        WalFaultedException => new WalEnd(WalEndReason.Faulted, failure),
+        OperationCanceledException when _stop.IsCancellationRequested => new WalEnd(
+            WalEndReason.Faulted,
+            new WalFaultedException($"The writer of channel '{Channel}' was closed before the storage had answered.", failure)),
+        _ => new WalEnd(
+            WalEndReason.Faulted, new WalFaultedException($"The writer of channel '{Channel}' failed: {failure.Message}", failure)),
+    };
 
     private async ValueTask LingerAsync()
     {

@@ -18,6 +18,26 @@ public sealed partial class MirroredTopicsTests(MirroredPair pair) : IClassFixtu
     private LocalCluster Secondary => pair.Secondary;
 
     [Fact]
+    public async Task Both_clusters_expire_a_quiet_topic_and_compact_a_compacted_one()
+    {
+        await Primary.RunAsync(new CreateTopic("r-brief", 1), new CreateTopic("r-table", 1, Config: CompactedTopicTests.Eager));
+        await Primary.AppendAsync("r-brief-0", "one", "two");
+        MessageBody[] updates = [new("old"u8.ToArray(), Key: "k"), new("new"u8.ToArray(), Key: "k")];
+        _ = (await Primary.SendAsync<AppendResponse>("channels/r-table-0/messages", new AppendRequest(updates))).Value;
+        await MirrorClient.UntilAsync("it is mirrored", async () => (await Secondary.DescribeAsync("r-brief")) is [var p] && p.EndsWith('o'));
+
+        await Primary.RunAsync(new UpdateTopicConfig("r-brief", Config("retention.ms", "1")));
+
+        foreach (var cluster in new[] { Primary, Secondary })
+        {
+            await MirrorClient.UntilAsync(
+                $"{cluster.ClusterId} has cleaned both",
+                async () => await cluster.TextsAsync("r-brief-0") == "" && await cluster.TextsAsync("r-table-0") == "new");
+            await CompactedTopicTests.ErasedAsync(cluster, "r-brief-0", belowLsn: 3);
+        }
+    }
+
+    [Fact]
     public async Task Topics_configs_partitions_deletions_and_offsets_follow_and_the_secondary_rejects_changes()
     {
         await Primary.RunAsync(new CreateTopic("f-kept", 1), new CreateTopic("f-gone", 1), new CreateTopic("f-again", 1));
@@ -25,7 +45,7 @@ public sealed partial class MirroredTopicsTests(MirroredPair pair) : IClassFixtu
         await Primary.AppendAsync("f-again-0", "old");
         await AssertEqualAsync("f-");
 
-        await Primary.RunAsync(new GrowTopic("f-kept", 2), new UpdateTopicConfig("f-kept", Config("retention.ms", "1000")));
+        await Primary.RunAsync(new GrowTopic("f-kept", 2), new UpdateTopicConfig("f-kept", Config("retention.ms", "-1")));
         await Primary.RunAsync(new DeleteTopic("f-gone"), new DeleteTopic("f-again"), new CreateTopic("f-again", 1));
         await Primary.RunAsync(new CreateConsumerGroup("f-group"), new CommitOffset("f-group", "f-kept", 0, 2));
         await Primary.AppendAsync("f-kept-1", "grown");
@@ -34,7 +54,7 @@ public sealed partial class MirroredTopicsTests(MirroredPair pair) : IClassFixtu
             HttpMethod.Post, "f-kept-0", "messages/delete", ClusterClient.Json(new DeleteMessagesRequest(3)), false, default);
         Assert.Equal(200, deleted.Status);
 
-        string[] expected = ["f-again/0 : 1:new", "f-kept/0 [retention.ms, 1000]: 3:three", "f-kept/1 [retention.ms, 1000]: 1:grown"];
+        string[] expected = ["f-again/0 : 1:new", "f-kept/0 [retention.ms, -1]: 3:three", "f-kept/1 [retention.ms, -1]: 1:grown"];
         Assert.Equal(expected, await AssertEqualAsync("f-"));
         var group = (await Secondary.SendAsync<MetadataAnswer>("metadata/groups/f-group", null)).Value.Group!;
         Assert.Equal(2, Assert.Single(group.Offsets!).Offset);

@@ -256,9 +256,9 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
         var offsets = await TestNode.OkAsync<OffsetsAnswer>(
             _node.PostAsync("channels/offsets", new OffsetsRequest([new ChannelTime(damaged, 1), new ChannelTime(whole, 1)])));
 
-        Assert.Equal([ApiErrorCode.Unavailable, null], head.Channels.Select(c => c.Error));
+        Assert.Equal([ApiErrorCode.CorruptMessage, null], head.Channels.Select(c => c.Error));
         Assert.Equal([(0, "kept")], Texts(batches));
-        Assert.Equal([(ApiErrorCode.Unavailable, 0L), (null, 1L)], offsets.Channels.Select(c => (c.Error, c.Lsn)));
+        Assert.Equal([(ApiErrorCode.CorruptMessage, 0L), (null, 1L)], offsets.Channels.Select(c => (c.Error, c.Lsn)));
     }
 
     private static KafkaRecord Record(int offset, string? key, string value, params (string, string?)[] headers) =>

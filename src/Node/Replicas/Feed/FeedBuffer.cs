@@ -24,6 +24,7 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
     private long _durableLsn = durableLsn;
     private long _bytes;
     private long _lastLsn;
+    private long _firstLsn;
     private bool _ended;
     private Exception? _failure;
 
@@ -40,6 +41,16 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
                 return _durableLsn;
             }
         }
+    }
+
+    /// <summary>Where the leader's segments begin; 0 where it has not said so.</summary>
+    public long FirstLsn => Volatile.Read(ref _firstLsn);
+
+    /// <summary>The leader's segments begin at <paramref name="lsn"/>.</summary>
+    public void Trimmed(long lsn)
+    {
+        Volatile.Write(ref _firstLsn, lsn);
+        _progress.Pulse();
     }
 
     /// <summary>The leader has pushed a batch.</summary>

@@ -26,6 +26,7 @@ internal sealed class FeedClient(HttpClient http, IOptions<NodeSettings> node, I
         try
         {
             using var request = Request(HttpMethod.Get, assignment, path);
+            request.Headers.Add(FeedFrame.TrimsHeader, "true");
             answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             if (!answer.IsSuccessStatusCode)
             {
@@ -131,6 +132,9 @@ internal sealed class FeedStream : IAsyncDisposable
                         break;
                     case FeedFrameKind.Durable:
                         buffer.Durable(BinaryPrimitives.ReadInt64LittleEndian(payload));
+                        break;
+                    case FeedFrameKind.Trimmed:
+                        buffer.Trimmed(BinaryPrimitives.ReadInt64LittleEndian(payload));
                         break;
                     case FeedFrameKind.Idle:
                         buffer.Idle();

@@ -48,7 +48,9 @@ internal static class FeedEndpoints
             using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
             context.Response.ContentType = FeedFrame.MediaType;
             await context.Response.BodyWriter.WriteAsync(FeedFrame.Start(start), either.Token);
-            await PushAsync(subscriber, context.Response.BodyWriter, TimeSpan.FromMilliseconds(settings.Value.FeedIdleMs), time, either.Token);
+            var wantsTrims = context.Request.Headers.ContainsKey(FeedFrame.TrimsHeader);
+            var idle = TimeSpan.FromMilliseconds(settings.Value.FeedIdleMs);
+            await PushAsync(subscriber, () => wantsTrims ? led.ErasedBelowLsn : 1, context.Response.BodyWriter, idle, time, either.Token);
         }
         catch (OperationCanceledException) when (drain.Over.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
         {
@@ -60,10 +62,13 @@ internal static class FeedEndpoints
         }
     }
 
-    private static async Task PushAsync(FeedSubscriber subscriber, PipeWriter body, TimeSpan idle, TimeProvider time, CancellationToken ct)
+    private static async Task PushAsync(
+        FeedSubscriber subscriber, Func<long> firstLsn, PipeWriter body, TimeSpan idle, TimeProvider time, CancellationToken ct)
     {
+        var toldLsn = 1L;
         while (true)
         {
+            TellTrim();
             while (subscriber.Pushes.TryRead(out var push))
             {
                 Write(body, push);
@@ -84,6 +89,7 @@ internal static class FeedEndpoints
                 }
                 catch (TimeoutException)
                 {
+                    TellTrim();
                     FeedFrame.WriteHeader(body.GetSpan(FeedFrame.HeaderSizeBytes), FeedFrameKind.Idle, 0);
                     body.Advance(FeedFrame.HeaderSizeBytes);
                     await body.FlushAsync(ct);
@@ -93,6 +99,14 @@ internal static class FeedEndpoints
             if (!await more)
             {
                 return;
+            }
+        }
+
+        void TellTrim()
+        {
+            if (firstLsn() is var lsn && lsn > toldLsn)
+            {
+                Write(body, FeedFrameKind.Trimmed, toldLsn = lsn);
             }
         }
     }
@@ -108,11 +122,15 @@ internal static class FeedEndpoints
             return;
         }
 
-        Span<byte> payload = stackalloc byte[FeedFrame.DurableSizeBytes];
-        FeedFrame.WriteHeader(header, FeedFrameKind.Durable, payload.Length);
-        BinaryPrimitives.WriteInt64LittleEndian(payload, push.DurableLsn);
-        body.Write(header);
-        body.Write(payload);
+        Write(body, FeedFrameKind.Durable, push.DurableLsn);
+    }
+
+    private static void Write(PipeWriter body, FeedFrameKind kind, long lsn)
+    {
+        Span<byte> frame = stackalloc byte[FeedFrame.HeaderSizeBytes + FeedFrame.DurableSizeBytes];
+        FeedFrame.WriteHeader(frame, kind, FeedFrame.DurableSizeBytes);
+        BinaryPrimitives.WriteInt64LittleEndian(frame[FeedFrame.HeaderSizeBytes..], lsn);
+        body.Write(frame);
     }
 
     private static async Task<IResult> ProgressAsync(string channel, string nodeId, HttpRequest request, ChannelTable channels)

@@ -18,6 +18,9 @@ internal enum FeedFrameKind : byte
 
     /// <summary>Nothing has happened; the leader is there.</summary>
     Idle = 4,
+
+    /// <summary>The log has deleted or compacted the records below an LSN. Only for replicas that ask for it.</summary>
+    Trimmed = 5,
 }
 
 /// <summary>The bytes of a feed: docs/replicas.md, "The feed". A frame is a kind (1 byte), the length of its payload (4 bytes) and the payload; numbers are little-endian.</summary>
@@ -25,6 +28,9 @@ internal static class FeedFrame
 {
     /// <summary>The stream's media type.</summary>
     public const string MediaType = "application/x-baton-feed";
+
+    /// <summary>The request header by which a replica asks for <see cref="FeedFrameKind.Trimmed"/>, which earlier versions reject.</summary>
+    public const string TrimsHeader = "X-Baton-Feed-Trims";
 
     /// <summary>Bytes before the payload.</summary>
     public const int HeaderSizeBytes = 5;
@@ -63,7 +69,7 @@ internal static class FeedFrame
         {
             FeedFrameKind.Start => length == StartSizeBytes,
             FeedFrameKind.Batch => length is >= WalBatchCodec.HeaderSizeBytes and <= WalBatchCodec.MaxSizeBytes,
-            FeedFrameKind.Durable => length == DurableSizeBytes,
+            FeedFrameKind.Durable or FeedFrameKind.Trimmed => length == DurableSizeBytes,
             FeedFrameKind.Idle => length == 0,
             _ => false,
         };

@@ -1,0 +1,201 @@
+namespace Baton.Core.Topics;
+
+/// <summary>Consecutive records of a log. Times are Unix milliseconds.</summary>
+/// <param name="FirstLsn">The first LSN.</param>
+/// <param name="LastLsn">The last.</param>
+/// <param name="Bytes">Their size.</param>
+/// <param name="FirstAppendMs">None was appended before this.</param>
+/// <param name="LastAppendMs">None was appended after this.</param>
+/// <param name="MaxTimestamp">No message has a higher timestamp. <see cref="TimeIndex.NoTimestamp"/> where there is no message.</param>
+public readonly record struct TimeRange(long FirstLsn, long LastLsn, long Bytes, long FirstAppendMs, long LastAppendMs, long MaxTimestamp)
+{
+    /// <summary>It stands for a whole segment that was not read. Reading it gives finer ranges.</summary>
+    public bool IsCoarse { get; init; }
+
+    /// <summary>A batch at or before <see cref="FirstLsn"/> and its offset in its segment, where a read can start; 0 where not known.</summary>
+    public (long Lsn, long Offset) Place { get; init; }
+
+    internal TimeRange Join(TimeRange next) => this with
+    {
+        LastLsn = next.LastLsn,
+        Bytes = Bytes + next.Bytes,
+        LastAppendMs = Math.Max(LastAppendMs, next.LastAppendMs),
+        MaxTimestamp = Math.Max(MaxTimestamp, next.MaxTimestamp),
+    };
+}
+
+/// <summary>
+/// A log as a bounded list of ranges. A lookup by timestamp reads only ranges that can hold the answer, and retention reads none. Each
+/// range has its own maximum, so timestamps may come in any order. Not thread-safe.
+/// </summary>
+public sealed class TimeIndex
+{
+    /// <summary>Below every timestamp.</summary>
+    public const long NoTimestamp = long.MinValue;
+
+    private const long NewRangeBytes = 4 * 1024;
+    private const long NewRangeMs = 1_000;
+
+    /// <summary>Merged ranges hold at most this fraction of the log's size, and of its time span.</summary>
+    private const int Fractions = 256;
+
+    /// <summary>No merge gives a larger range.</summary>
+    private const long MergedBytes = 64L * 1024 * 1024;
+
+    private List<TimeRange> _ranges = [];
+
+    /// <summary>In order, without a gap.</summary>
+    public IReadOnlyList<TimeRange> Ranges => _ranges;
+
+    /// <summary>The size of all ranges.</summary>
+    public long Bytes { get; private set; }
+
+    /// <summary>Twice the most that a merge leaves: of any two neighbours that stay apart, the sum is above one of its limits.</summary>
+    private long MaxRanges => (8 * Fractions) + (4 * Bytes / MergedBytes);
+
+    /// <summary>Reads what <see cref="Encode"/> wrote; null where the bytes are something else.</summary>
+    public static TimeIndex? TryDecode(byte[] bytes)
+    {
+        using var reader = new BinaryReader(new MemoryStream(bytes));
+        var (index, last) = (new TimeIndex(), default(TimeRange));
+        try
+        {
+            while (reader.BaseStream.Position < reader.BaseStream.Length)
+            {
+                var (firstLsn, firstMs) = (Next(last.LastLsn + 1), Next(last.LastAppendMs));
+                var (lastLsn, size, lastMs) = (Next(firstLsn), Next(0), Next(firstMs));
+                last = new TimeRange(firstLsn, lastLsn, size, firstMs, lastMs, Next(last.MaxTimestamp))
+                {
+                    IsCoarse = reader.ReadBoolean(),
+                    Place = (Next(last.Place.Lsn), Next(last.Place.Offset)),
+                };
+                index._ranges.Add(last);
+                index.Bytes += size;
+            }
+        }
+        catch (Exception e) when (e is EndOfStreamException or FormatException)
+        {
+            return null;
+        }
+
+        return index;
+
+        long Next(long from) => reader.Read7BitEncodedInt64() is var zigzag ? unchecked(from + ((zigzag >>> 1) ^ -(zigzag & 1))) : 0;
+    }
+
+    /// <summary>The ranges as bytes: docs/wal.md, "Channel snapshot".</summary>
+    public byte[] Encode()
+    {
+        var bytes = new MemoryStream();
+        using var writer = new BinaryWriter(bytes);
+        var last = default(TimeRange);
+        foreach (var range in _ranges)
+        {
+            Write(range.FirstLsn, last.LastLsn + 1);
+            Write(range.FirstAppendMs, last.LastAppendMs);
+            Write(range.LastLsn, range.FirstLsn);
+            Write(range.Bytes, 0);
+            Write(range.LastAppendMs, range.FirstAppendMs);
+            Write(range.MaxTimestamp, last.MaxTimestamp);
+            writer.Write(range.IsCoarse);
+            Write(range.Place.Lsn, last.Place.Lsn);
+            Write(range.Place.Offset, last.Place.Offset);
+            last = range;
+        }
+
+        return bytes.ToArray();
+
+        void Write(long value, long from)
+        {
+            var delta = unchecked(value - from);
+            writer.Write7BitEncodedInt64((delta << 1) ^ (delta >> 63));
+        }
+    }
+
+    /// <summary>Adds the log's next record.</summary>
+    public void Add(TimeRange record)
+    {
+        Bytes += record.Bytes;
+        if (_ranges is [.., { IsCoarse: false, Bytes: < NewRangeBytes } last] && record.LastAppendMs - last.FirstAppendMs < NewRangeMs)
+        {
+            _ranges[^1] = last.Join(record);
+            return;
+        }
+
+        _ranges.Add(record);
+        Shrink();
+    }
+
+    /// <summary>Puts <paramref name="ranges"/> in place of everything up to their end.</summary>
+    public void ReplaceBeginning(IReadOnlyList<TimeRange> ranges)
+    {
+        if (ranges is not [.., { LastLsn: var lastLsn }])
+        {
+            return;
+        }
+
+        var rest = _ranges.SkipWhile(r => r.LastLsn <= lastLsn).Select(r => r.FirstLsn > lastLsn ? r : r with
+        {
+            FirstLsn = lastLsn + 1,
+            Bytes = (long)(r.Bytes * (double)(r.LastLsn - lastLsn) / (r.LastLsn - r.FirstLsn + 1)),
+        });
+        Set([.. ranges, .. rest]);
+    }
+
+    /// <summary>Puts what was read of a coarse range in its place, unless that has been replaced meanwhile.</summary>
+    public void Refine(TimeRange coarse, IReadOnlyList<TimeRange> ranges)
+    {
+        if (_ranges.FindIndex(r => r with { Place = coarse.Place } == coarse) is >= 0 and var at)
+        {
+            Set([.. _ranges[..at], .. ranges, .. _ranges[(at + 1)..]]);
+        }
+    }
+
+    /// <summary>Forgets the ranges that end below <paramref name="lsn"/>.</summary>
+    public void ForgetBelow(long lsn) => Set([.. _ranges.SkipWhile(r => r.LastLsn < lsn)]);
+
+    /// <summary>Gives a place to the ranges that have none.</summary>
+    public void Locate(Func<long, (long Lsn, long Offset)> placeBefore)
+    {
+        ArgumentNullException.ThrowIfNull(placeBefore);
+        for (var i = 0; i < _ranges.Count; i++)
+        {
+            if (_ranges[i] is { Place.Lsn: 0, IsCoarse: false } range)
+            {
+                _ranges[i] = range with { Place = placeBefore(range.FirstLsn) };
+            }
+        }
+    }
+
+    private void Set(List<TimeRange> ranges)
+    {
+        (_ranges, Bytes) = (ranges, ranges.Sum(r => r.Bytes));
+        Shrink();
+    }
+
+    private void Shrink()
+    {
+        if (_ranges.Count <= MaxRanges)
+        {
+            return;
+        }
+
+        var maxBytes = Math.Min(Bytes / Fractions, MergedBytes);
+        var maxMs = (_ranges.Max(r => r.LastAppendMs) - _ranges.Min(r => r.LastAppendMs)) / Fractions;
+        var merged = new List<TimeRange>();
+        foreach (var range in _ranges)
+        {
+            if (merged is [.., var last] && last.IsCoarse == range.IsCoarse
+                && last.Bytes + range.Bytes <= maxBytes && range.LastAppendMs - last.FirstAppendMs <= maxMs)
+            {
+                merged[^1] = last.Join(range);
+            }
+            else
+            {
+                merged.Add(range);
+            }
+        }
+
+        _ranges = merged;
+    }
+}

@@ -1,0 +1,27 @@
+namespace Baton.Core.Topics;
+
+/// <summary>The tombstones from an LSN up to the next mark were first compacted at a time. <c>delete.retention.ms</c> counts from it.</summary>
+/// <param name="FirstLsn">The LSN.</param>
+/// <param name="CompactedAtMs">The time, in Unix milliseconds.</param>
+public sealed record TombstoneMark(long FirstLsn, long CompactedAtMs)
+{
+    /// <summary>Marks of one log. They are in its manifest.</summary>
+    public const int MaxCount = 16;
+
+    /// <summary>Whether its tombstones may be removed.</summary>
+    public bool IsExpired(TopicPolicy policy, long nowMs) => nowMs - CompactedAtMs >= policy?.DeleteRetentionMs;
+
+    /// <summary><paramref name="marks"/> and this one. Above the bound the two that are closest in time share the later time.</summary>
+    public IReadOnlyList<TombstoneMark> AddTo(IEnumerable<TombstoneMark> marks)
+    {
+        List<TombstoneMark> all = [.. marks, this];
+        if (all.Count > MaxCount)
+        {
+            var at = Enumerable.Range(0, all.Count - 1).MinBy(i => all[i + 1].CompactedAtMs - all[i].CompactedAtMs);
+            all[at] = all[at] with { CompactedAtMs = Math.Max(all[at].CompactedAtMs, all[at + 1].CompactedAtMs) };
+            all.RemoveAt(at + 1);
+        }
+
+        return all;
+    }
+}

@@ -1,0 +1,179 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using Baton.Core.Replication;
+using Baton.Core.Wal;
+using Baton.Kafka;
+using Baton.Kafka.Records;
+using Baton.Node.Kafka;
+using Baton.Node.Messages;
+using Baton.Node.Mirror;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Compaction;
+
+/// <summary>What a pass must leave in the log although its key may not need it.</summary>
+/// <param name="LastMessageLsns">Where the partition ends for each isolation. Consumers could not reach an end that has no record.</param>
+/// <param name="ProducerLsns">The last write of each producer. A new secondary learns its sequence from it.</param>
+/// <param name="Voids">Tails that were lost in a promotion. They replace nothing, and stay to be salvaged.</param>
+internal sealed record KeptRecords((long All, long Committed) LastMessageLsns, IReadOnlySet<long> ProducerLsns, IReadOnlyList<LsnRange> Voids);
+
+/// <summary>
+/// One pass of compaction: collects the keys of the dirty records, then reads the log from its start and gives what stays.
+/// <code>
+/// message without a key, broadcast, configuration, gap   stays
+/// message with a later record of its key                 goes
+/// tombstone                                              goes when its mark has expired
+/// transaction that did not commit                        goes, and replaces nothing
+/// begin and commit                                       stay while a message between them does
+/// batch that cannot be unpacked                          stays, and so do all tombstones behind it
+/// </code>
+/// </summary>
+/// <param name="log">The records, void or not.</param>
+/// <param name="lastLsn">The log's end. No transaction that the pass meets is open there.</param>
+/// <param name="kept">What stays in any case.</param>
+internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept)
+{
+    private readonly KeyOffsets _keys = new();
+    private bool _hasUnknownKeys;
+
+    /// <summary>The LSN of the last tombstone that stayed; 0 where none has.</summary>
+    public long LastTombstoneLsn { get; private set; }
+
+    /// <summary>Collects keys until there are <paramref name="maxKeys"/>. Returns the LSN through which the pass can compact.</summary>
+    public async Task<long> CollectAsync(long fromLsn, long throughLsn, int maxKeys, CancellationToken ct)
+    {
+        var outcomes = NewOutcomes();
+        await foreach (var entry in Effective(fromLsn, throughLsn, ct))
+        {
+            var record = entry.Record;
+            outcomes.Pass(record);
+            if (record.Type == WalRecordType.KafkaBatch)
+            {
+                Collect(entry);
+            }
+            else if (record.Key is { } key
+                && (record.Type == WalRecordType.Message
+                    || (record.Type == WalRecordType.TxnBody && await outcomes.IsCommittedAsync(entry, ct))))
+            {
+                _keys.Put(record.VChannel, Encoding.UTF8.GetBytes(key), entry.Lsn);
+            }
+
+            if (_keys.Count >= maxKeys)
+            {
+                return entry.Lsn;
+            }
+        }
+
+        return throughLsn;
+    }
+
+    /// <summary>The compacted log from the record that holds <paramref name="startLsn"/> on, without a gap.</summary>
+    /// <param name="startLsn">Where the log starts for readers.</param>
+    /// <param name="throughLsn">What <see cref="CollectAsync"/> returned.</param>
+    /// <param name="expiredThroughLsn">Tombstones through it may go.</param>
+    /// <param name="ct">Gives up.</param>
+    public async IAsyncEnumerable<WalEntry> RewriteAsync(
+        long startLsn, long throughLsn, long expiredThroughLsn, [EnumeratorCancellation] CancellationToken ct)
+    {
+        var (outcomes, output) = (NewOutcomes(), new CompactedRecords());
+        await foreach (var entry in log(startLsn, throughLsn, ct))
+        {
+            var record = entry.Record;
+            if (kept.Voids.Any(v => v.FirstLsn <= entry.Lsn && entry.Lsn <= v.LastLsn))
+            {
+                output.Keep(entry);
+            }
+            else
+            {
+                outcomes.Pass(record);
+                var isAborted = record.Type is WalRecordType.TxnBegin or WalRecordType.TxnBody && !await outcomes.IsCommittedAsync(entry, ct);
+                output.Add(entry, isAborted && !IsLast(entry.Lsn) ? null : Filter(entry, startLsn, expiredThroughLsn));
+            }
+
+            while (output.TryTake(isEnd: false, out var ready))
+            {
+                yield return ready;
+            }
+        }
+
+        while (output.TryTake(isEnd: true, out var ready))
+        {
+            yield return ready;
+        }
+    }
+
+    private IAsyncEnumerable<WalEntry> Effective(long fromLsn, long throughLsn, CancellationToken ct) =>
+        VoidFilter.ReadAsync(log, kept.Voids, fromLsn, throughLsn, ct);
+
+    private TransactionOutcomes NewOutcomes() => new(Effective, lastLsn);
+
+    private bool IsLast(long lsn) => lsn == kept.LastMessageLsns.All || lsn == kept.LastMessageLsns.Committed;
+
+    private void Collect(WalEntry entry)
+    {
+        var batch = RecordBatch.First(entry.Record.Payload);
+        KafkaRecord[] records;
+        try
+        {
+            records = [.. batch.Records(KafkaMessages.MaxUnpackedBytes)];
+        }
+        catch (KafkaFormatException)
+        {
+            // No consumer gets a value from it, so it replaces none.
+            return;
+        }
+
+        foreach (var record in records.Where(r => r.Key is not null))
+        {
+            _keys.Put(entry.Record.VChannel, record.Key!.Value.Span, entry.FirstLsn + record.Offset - batch.BaseOffset);
+        }
+    }
+
+    /// <summary>What stays of a record; null for nothing.</summary>
+    private WalRecord? Filter(WalEntry entry, long startLsn, long expiredThroughLsn) => entry.Record switch
+    {
+        { Type: WalRecordType.KafkaBatch } => FilterBatch(entry, startLsn, expiredThroughLsn),
+        { Type: WalRecordType.Message or WalRecordType.TxnBody, Key: { } key } record
+            when !IsLast(entry.Lsn) && _keys.IsReplaced(record.VChannel, Encoding.UTF8.GetBytes(key), entry.Lsn) => null,
+        { Type: WalRecordType.Hole or WalRecordType.TxnRollback } or { Type: WalRecordType.TimeTick, Source: null } => null,
+        var record => record,
+    };
+
+    private WalRecord? FilterBatch(WalEntry entry, long startLsn, long expiredThroughLsn)
+    {
+        var batch = RecordBatch.First(entry.Record.Payload);
+        try
+        {
+            var left = batch.Retain(Stays, KafkaMessages.MaxUnpackedBytes);
+            return left.Count > 0 || (batch.ProducerId >= 0 && kept.ProducerLsns.Contains(entry.Lsn))
+                ? entry.Record with { Payload = left.Bytes }
+                : null;
+        }
+        catch (KafkaFormatException)
+        {
+            _hasUnknownKeys = true;
+            return entry.Record;
+        }
+
+        bool Stays(KafkaRecord record)
+        {
+            var lsn = entry.FirstLsn + record.Offset - batch.BaseOffset;
+            if (lsn < startLsn || (record.Key is { } key && _keys.IsReplaced(entry.Record.VChannel, key.Span, lsn)))
+            {
+                return false;
+            }
+
+            if (record is { Key: not null, Value: null })
+            {
+                if (lsn <= expiredThroughLsn && !IsLast(lsn) && !_hasUnknownKeys)
+                {
+                    return false;
+                }
+
+                LastTombstoneLsn = lsn;
+            }
+
+            return true;
+        }
+    }
+}

@@ -1,0 +1,96 @@
+using System.Runtime.CompilerServices;
+using Baton.Core.Topics;
+using Baton.Node.Channels;
+using Baton.Node.Kafka;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Compaction;
+
+/// <summary>Compacts one led partition when <see cref="CompactionPlan"/> says so. <see cref="WalCompaction"/> has the crash table.</summary>
+internal sealed class PartitionCompaction(LedChannel led, WalWriter writer, WalStore store, ChannelSurroundings around)
+{
+    private long _attemptedLsn;
+
+    /// <summary>The last LSN that is compacted, or may be by a pass in flight.</summary>
+    public long ThroughLsn => Math.Max(Volatile.Read(ref _attemptedLsn), writer.Manifest.CompactedLsn);
+
+    private long NowMs => around.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>What is due now. It costs no call.</summary>
+    public CompactionPlan Plan(TopicPolicy policy, long neededFromLsn)
+    {
+        var (open, manifest) = (writer.OpenSegment, writer.Manifest);
+        var fromLsn = Math.Max(manifest.CompactedLsn + 1, led.StartLsn);
+        var dirty = manifest.Segments.Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
+            .Where(s => s.LastLsn >= Math.Max(fromLsn, s.FirstLsn))
+            .Select(s => new DirtySegment(s.LastLsn!.Value, s.LengthBytes ?? 0, s.SealedAt?.ToUnixTimeMilliseconds()));
+        var state = new CompactionState(
+            manifest.CompactedLsn,
+            manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0,
+            manifest.Compacted?.Tombstones ?? [],
+            [.. dirty],
+            led.Index.Read(i => i.Ranges.FirstOrDefault(r => r.LastLsn >= fromLsn).FirstAppendMs),
+            neededFromLsn);
+        return CompactionPlan.Of(state, policy, Math.Min(CompactionPlan.MinDirtyBytes, around.Cleanup.MaxSegmentBytes), NowMs);
+    }
+
+    /// <summary>Compacts through an LSN, in as many passes as its keys need. Stops where the topic's policy changes meanwhile.</summary>
+    public async Task CompactAsync(long throughLsn, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        Volatile.Write(ref _attemptedLsn, throughLsn);
+        var hasListed = true;
+        while (hasListed && currentPolicy() is { Compacts: true } policy && led.StartLsn <= throughLsn)
+        {
+            var output = await writer.BeginCompactionAsync(ct);
+            try
+            {
+                hasListed = await PassAsync(output, Math.Max(throughLsn, output.From.CompactedLsn), policy, currentPolicy, ct);
+            }
+            finally
+            {
+                led.Index.FollowCompaction();
+                await (led.Ended || ct.IsCancellationRequested ? Task.CompletedTask : output.AbandonAsync(ct));
+            }
+
+            await store.SweepAsync(led.Name, ct);
+            if (writer.Manifest.CompactedLsn >= throughLsn)
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task<bool> PassAsync(
+        WalCompaction output, long throughLsn, TopicPolicy policy, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        var (startLsn, cleanLsn, nowMs) = (led.StartLsn, output.From.CompactedLsn, NowMs);
+        var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, await led.KeptRecordsAsync(ct));
+        throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), throughLsn, around.Cleanup.MaxKeys, ct);
+        TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
+        var hasOutput = false;
+        await foreach (var (lsn, _, record) in pass.RewriteAsync(startLsn, throughLsn, marks is [var m, ..] ? m.FirstLsn - 1 : cleanLsn, ct))
+        {
+            await output.AddAsync(lsn, record, MessageTimes.Max(record), ct);
+            hasOutput = true;
+        }
+
+        if (!hasOutput || currentPolicy() != policy)
+        {
+            return false;
+        }
+
+        await output.ListAsync(pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks, ct);
+        around.Metrics.Compacted(writer.Manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0);
+        return true;
+    }
+
+    // Past the clients' reads that rest: those may still be in the segments that the last pass has replaced.
+    private async IAsyncEnumerable<WalEntry> ReadAsync(long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)
+    {
+        await foreach (var entry in store.ReadCompactedAsync(led.Name, fromLsn, throughLsn, ct))
+        {
+            led.ThrowIfEnded();
+            yield return entry;
+        }
+    }
+}

@@ -1,0 +1,76 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Topics;
+using Baton.Node.Channels;
+using Baton.Node.Metadata;
+using Baton.Node.Settings;
+using Baton.Node.Status;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Retention;
+
+/// <summary>Runs retention and compaction for the partitions that this node leads. One that is slow or fails holds up no other.</summary>
+internal sealed partial class LogCleaner(
+    ChannelTable channels,
+    TopicPolicies policies,
+    MetadataCopy metadata,
+    NodeMetrics metrics,
+    IOptions<NodeSettings> node,
+    TimeProvider time,
+    ILogger<LogCleaner> log) : BackgroundService
+{
+    /// <summary>Intervals that a partition is left alone after a failure.</summary>
+    private const int BackoffIntervals = 6;
+
+    /// <summary>A node whose metadata is older deletes nothing: the topic may have been told to keep more.</summary>
+    private static readonly TimeSpan MaxMetadataAge = TimeSpan.FromSeconds(3);
+
+    private readonly TimeSpan _interval = TimeSpan.FromMilliseconds(node.Value.CleanupIntervalMs);
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var running = new Dictionary<LedChannel, Task>();
+        using var timer = new PeriodicTimer(_interval, time);
+        await using var stop = stoppingToken.Register(timer.Dispose);
+        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+        {
+            running = running.Where(r => !r.Value.IsCompleted).ToDictionary();
+            foreach (var led in channels.Held().Where(led => !running.ContainsKey(led) && CurrentPolicy(led.Name) is not null))
+            {
+                running[led] = CleanAsync(led, stoppingToken);
+            }
+        }
+
+        await Task.WhenAll(running.Values);
+    }
+
+    private TopicPolicy? CurrentPolicy(string channel) =>
+        channels.Find(MetadataChannel.Name) is not null || metadata.Age <= MaxMetadataAge ? policies.Find(channel) : null;
+
+    private async Task CleanAsync(LedChannel led, CancellationToken ct)
+    {
+        try
+        {
+            await led.Cleanup.RunAsync(() => CurrentPolicy(led.Name), ct);
+        }
+        catch (Exception e) when (ct.IsCancellationRequested
+            || e is WalFencedException or ObjectDisposedException or ApiException { Error.Code: ApiErrorCode.NotLeader })
+        {
+            LogStopped(log, led.Name, e.Message);
+        }
+        catch (Exception e)
+        {
+            metrics.CleanupFailed();
+            LogFailed(log, e, led.Name, (long)(_interval * BackoffIntervals).TotalMilliseconds);
+            await Task.Delay(_interval * BackoffIntervals, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Stopped cleaning channel {Channel}, and its next leader continues: {Reason}")]
+    private static partial void LogStopped(ILogger log, string channel, string reason);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning, Message = "Failed to apply retention or compaction to channel {Channel}; retrying in {BackoffMs} ms")]
+    private static partial void LogFailed(ILogger log, Exception exception, string channel, long backoffMs);
+}

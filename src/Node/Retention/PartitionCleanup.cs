@@ -1,0 +1,164 @@
+using Baton.Core.Topics;
+using Baton.Node.Channels;
+using Baton.Node.Compaction;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Retention;
+
+/// <summary>How far a partition may be cleaned now.</summary>
+/// <param name="NeededFromLsn">The lowest LSN that an open transaction, a secondary or a write in flight needs.</param>
+/// <param name="Expires">It applies retention itself. A mirrored copy starts where its primary does instead.</param>
+/// <param name="Compacts">It may be compacted. A copy may have a tail to void until it has heard from its primary.</param>
+internal sealed record CleanupBounds(long NeededFromLsn, bool Expires, bool Compacts);
+
+/// <summary>
+/// Applies a topic's policy to one led partition. One caller at a time. Every step is worked out from the manifest and the time index, so
+/// a later leader continues wherever this one stops.
+/// <code>
+/// step                                    changes                                 a crash behind it leaves
+/// expire: move the start                  the manifest, as DeleteRecords does     records that no reader is shown
+/// roll a segment that is due              the manifest                            one more sealed segment
+/// compact                                 see WalCompaction                       segments that no reader is shown
+/// snapshot at the end, drop older ones    the manifest, then blobs                segments that nothing needs
+/// trim                                    the manifest, then blobs                blobs that the next sweep deletes
+/// </code>
+/// </summary>
+internal sealed partial class PartitionCleanup(LedChannel led, WalWriter writer, WalStore store, ChannelSurroundings around)
+{
+    /// <summary>
+    /// A sweep has followed the last change. An earlier leader may have died between the two, and a quiet partition takes no snapshot.
+    /// </summary>
+    private bool _isSwept = writer.Manifest is { FirstLsn: 1, Compacted: null };
+
+    /// <summary>Its compaction.</summary>
+    public PartitionCompaction Compaction { get; } = new(led, writer, store, around);
+
+    /// <summary>The opening is over: the manifest has the end of the previous leader's segment.</summary>
+    public bool IsReady => writer.IsListed;
+
+    /// <summary>Does what is due. That costs no call where nothing is.</summary>
+    /// <param name="currentPolicy">The topic's policy; null while it is not known to be current.</param>
+    /// <param name="ct">Gives up.</param>
+    public async Task RunAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        await InSlotAsync(around.Cleanup.Deletions, currentPolicy, IsDeletionDue, DeleteAsync, ct);
+        await InSlotAsync(around.Cleanup.Compactions, currentPolicy, IsCompactionDue, CompactAsync, ct);
+
+        async Task DeleteAsync(TopicPolicy policy, CleanupBounds bounds)
+        {
+            var plan = PlanRetention(policy, bounds);
+            if (plan.StartLsn > led.StartLsn)
+            {
+                await writer.GiveUpBelowAsync(plan.StartLsn, ct);
+                around.Mirror.News.Pulse();
+                LogExpired(around.Log, led.Name, plan.StartLsn);
+            }
+
+            await EraseAsync(bounds.NeededFromLsn, ct);
+            await (plan.ToRefine is { } coarse ? led.Index.RefineAsync(coarse, ct) : Task.CompletedTask);
+        }
+
+        async Task CompactAsync(TopicPolicy policy, CleanupBounds bounds)
+        {
+            if (Compaction.Plan(policy, bounds.NeededFromLsn).Rolls)
+            {
+                await writer.RollAsync();
+            }
+
+            if (await led.CleanupBoundsAsync() is { Compacts: true } now
+                && Compaction.Plan(policy, now.NeededFromLsn).ThroughLsn is > 0 and var throughLsn)
+            {
+                var (began, before) = (around.Time.GetTimestamp(), led.SizeBytes);
+                _isSwept = false;
+                await Compaction.CompactAsync(throughLsn, currentPolicy, ct);
+                _isSwept = true;
+                await EraseAsync(now.NeededFromLsn, ct);
+                var elapsedMs = (long)around.Time.GetElapsedTime(began).TotalMilliseconds;
+                LogCompacted(around.Log, led.Name, writer.Manifest.CompactedLsn, before, led.SizeBytes, elapsedMs);
+            }
+        }
+    }
+
+    /// <summary>The policy and the bounds are read again behind the wait, which may be long.</summary>
+    private async Task InSlotAsync(
+        SemaphoreSlim slots,
+        Func<TopicPolicy?> currentPolicy,
+        Func<TopicPolicy, CleanupBounds, bool> isDue,
+        Func<TopicPolicy, CleanupBounds, Task> workAsync,
+        CancellationToken ct)
+    {
+        if (await DueAsync() is null)
+        {
+            return;
+        }
+
+        await slots.WaitAsync(ct);
+        try
+        {
+            await (await DueAsync() is var (policy, bounds) ? workAsync(policy, bounds) : Task.CompletedTask);
+        }
+        finally
+        {
+            slots.Release();
+        }
+
+        async Task<(TopicPolicy, CleanupBounds)?> DueAsync() =>
+            IsReady && await led.CleanupBoundsAsync() is { } bounds && currentPolicy() is { } policy && isDue(policy, bounds)
+                ? (policy, bounds)
+                : null;
+    }
+
+    private bool IsDeletionDue(TopicPolicy policy, CleanupBounds bounds) =>
+        !_isSwept || OpenSegmentHasDeleted || HasObsolete(bounds.NeededFromLsn)
+        || (PlanRetention(policy, bounds) is var plan && (plan.StartLsn > led.StartLsn || plan.ToRefine is not null));
+
+    private bool IsCompactionDue(TopicPolicy policy, CleanupBounds bounds) =>
+        policy.Compacts && bounds.Compacts && Compaction.Plan(policy, bounds.NeededFromLsn) is { Rolls: true } or { ThroughLsn: > 0 };
+
+    private RetentionPlan PlanRetention(TopicPolicy policy, CleanupBounds bounds)
+    {
+        var (upgradedAtMs, nowMs) = (led.UpgradedAt?.ToUnixTimeMilliseconds() ?? 0, around.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return bounds.Expires
+            ? led.Index.Read(index => RetentionPlan.Of(index, policy, led.StartLsn, bounds.NeededFromLsn, upgradedAtMs, nowMs))
+            : new RetentionPlan(led.StartLsn, null);
+    }
+
+    private bool OpenSegmentHasDeleted => writer.OpenSegment.FirstLsn < writer.WantedFromLsn;
+
+    private bool HasObsolete(long neededFromLsn) => writer.ObsoleteThroughLsn(neededFromLsn) > 0
+        || writer.Manifest.Compacted?.Segments[0].LastLsn < Math.Min(neededFromLsn, writer.WantedFromLsn);
+
+    /// <summary>Deletes the bytes of what is expired, deleted by a client, or compacted.</summary>
+    private async Task EraseAsync(long neededFromLsn, CancellationToken ct)
+    {
+        if (OpenSegmentHasDeleted)
+        {
+            await writer.RollAsync();
+        }
+
+        var wasSwept = _isSwept;
+        _isSwept = false;
+        if (writer.ObsoleteThroughLsn(neededFromLsn) > writer.Manifest.SnapshotLsn)
+        {
+            using var turn = await around.SnapshotTurns.TakeAsync(ct);
+            await led.WriteSnapshotAsync(ct);
+        }
+
+        if (HasObsolete(neededFromLsn))
+        {
+            await writer.EraseAsync(neededFromLsn, ct);
+            led.Index.ForgetTrimmed();
+        }
+
+        await (wasSwept ? Task.CompletedTask : store.SweepAsync(led.Name, ct));
+        _isSwept = true;
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the start of channel {Channel} to LSN {StartLsn}")]
+    private static partial void LogExpired(ILogger log, string channel, long startLsn);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Compacted channel {Channel} through LSN {Lsn}, from {BytesBefore} to {BytesAfter} bytes, in {ElapsedMs} ms")]
+    private static partial void LogCompacted(ILogger log, string channel, long lsn, long bytesBefore, long bytesAfter, long elapsedMs);
+}

@@ -1,0 +1,14 @@
+using Baton.Core.Topics;
+
+namespace Baton.Storage.Wal;
+
+/// <summary>The compacted beginning of a log: the output of one pass, which the next pass replaces whole.</summary>
+/// <param name="Segments">At least one, in the format of all segments and without a gap. Holes take the LSNs of what was removed.</param>
+/// <param name="Tombstones">Since when the tombstones in them have been compacted.</param>
+public sealed record WalCompacted(IReadOnlyList<WalSegment> Segments, IReadOnlyList<TombstoneMark> Tombstones);
+
+/// <summary>The times of a compacted segment, in Unix milliseconds, so that retention and lookups need not read it.</summary>
+/// <param name="FirstAppendMs">When its first record was appended.</param>
+/// <param name="LastAppendMs">When its last was.</param>
+/// <param name="MaxTimestamp">The highest timestamp of its messages.</param>
+public sealed record WalTimes(long FirstAppendMs, long LastAppendMs, long MaxTimestamp);

@@ -1,0 +1,44 @@
+using Baton.Core.Topics;
+
+namespace Baton.Core.Tests.Topics;
+
+public sealed class TimeIndexTests
+{
+    [Theory]
+    [InlineData(100, 2_000)]
+    [InlineData(16_000, 1)]
+    [InlineData(1_000_000, 10)]
+    public void The_index_of_a_long_log_is_bounded_covers_every_record_and_has_no_large_range(int recordBytes, int intervalMs)
+    {
+        const int Records = 200_000;
+        var (index, random, timestamps) = (new TimeIndex(), new Random(recordBytes), new long[Records + 1]);
+        for (var lsn = 1; lsn <= Records; lsn++)
+        {
+            timestamps[lsn] = random.NextInt64(-1, long.MaxValue);
+            index.Add(new TimeRange(lsn, lsn, recordBytes, (long)lsn * intervalMs, (long)lsn * intervalMs, timestamps[lsn]));
+        }
+
+        Assert.Equal((long)Records * recordBytes, index.Bytes);
+        Assert.InRange(index.Ranges.Count, 256, 2_048 + (index.Bytes >> 24));
+        Assert.Equal(index.Ranges.Select(r => r.LastLsn + 1).Prepend(1), index.Ranges.Select(r => r.FirstLsn).Append(Records + 1));
+        Assert.All(index.Ranges, r =>
+        {
+            Assert.Equal(timestamps[(int)r.FirstLsn..((int)r.LastLsn + 1)].Max(), r.MaxTimestamp);
+            Assert.InRange(r.Bytes, 1, Math.Min(index.Bytes / 256, 64 << 20));
+        });
+    }
+
+    [Fact]
+    public void An_index_is_decoded_as_it_was_and_a_cut_one_is_refused()
+    {
+        var index = new TimeIndex();
+        index.ReplaceBeginning([new TimeRange(5, 9, 70, 0, 1_000, long.MaxValue) { IsCoarse = true }]);
+        index.Add(new TimeRange(10, 1L << 40, 13, 2_000, 2_000, TimeIndex.NoTimestamp));
+        index.Add(new TimeRange((1L << 40) + 1, (1L << 40) + 1, 80, 9_000, 9_000, -1));
+        index.Locate(lsn => (lsn - 1, 4_096));
+        var bytes = index.Encode();
+
+        Assert.Equal(index.Ranges, TimeIndex.TryDecode(bytes)!.Ranges);
+        Assert.Null(TimeIndex.TryDecode(bytes[..^1]));
+    }
+}

@@ -1,0 +1,89 @@
+using Baton.Node.Channels;
+using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Retention;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Baton.Node.Tests.Kafka;
+
+public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
+{
+    private const int Batches = 100;
+    private const int PerBatch = 50;
+
+    private readonly List<Message> _written = [];
+    private PartitionScene _scene = null!;
+
+    public async Task InitializeAsync()
+    {
+        _scene = await PartitionScene.StartAsync(fixture);
+        var (random, value) = (new Random(4), new string('x', 1_000));
+        for (var batch = 0; batch < Batches; batch++)
+        {
+            // Times rise roughly. One batch is dated far ahead, and a later one further.
+            var ahead = batch == 40 ? 1_000_000 : batch == 80 ? 2_000_000 : 0;
+            var messages = Enumerable.Range(batch * PerBatch, PerBatch).Select(i => new Message("k", value, ahead + i + random.Next(200), i));
+            _written.AddRange(messages);
+            await _scene.ProduceAsync([.. _written.TakeLast(PerBatch)]);
+        }
+    }
+
+    public async Task DisposeAsync() => await _scene.DisposeAsync();
+
+    [Fact]
+    public async Task A_new_leader_finds_every_timestamp_exactly_and_reads_a_small_part_of_the_log_for_it()
+    {
+        await _scene.Led.WriteSnapshotAsync(default);
+        await _scene.FailOverAsync();
+        await _scene.ListOffsetsAsync(-1);
+
+        foreach (var timestamp in new long[] { 2_000_000, 0, 1_900, 2_500, 4_900, 1_002_100, 1_500_000, 3_000_000, -3 })
+        {
+            _scene.Calls.Reset();
+            await AssertFoundAsync(timestamp, _written);
+            Assert.InRange(_scene.Calls.ReadBytes, 0, _scene.Led.SizeBytes / 10);
+        }
+    }
+
+    [Fact]
+    public async Task Messages_below_the_start_are_not_found()
+    {
+        const int Start = (80 * PerBatch) + 45;
+        await _scene.Led.Kafka.DeleteMessagesAsync(Start + 1, default);
+
+        foreach (var timestamp in new long[] { 0, 4_900, 2_004_200, -3 })
+        {
+            await AssertFoundAsync(timestamp, _written[Start..]);
+        }
+    }
+
+    [Fact]
+    public async Task A_log_whose_snapshot_has_no_index_is_read_once()
+    {
+        await _scene.Led.WriteSnapshotAsync(default);
+        await AppendWithoutIndexAsync();
+        await _scene.FailOverAsync();
+        await AssertFoundAsync(-3, _written);
+
+        _scene.Calls.Reset();
+        await AssertFoundAsync(1_000_000, _written);
+
+        Assert.InRange(_scene.Calls.ReadBytes, 1, _scene.Led.SizeBytes / 10);
+    }
+
+    /// <summary>Leads the log as an earlier version does: one more record, and a snapshot without an index.</summary>
+    private async Task AppendWithoutIndexAsync()
+    {
+        await _scene.ProduceAsync(new Message("k", "last", Timestamp: 0));
+        var recovery = new ChannelRecovery(TestNode.ClusterId, _scene.Channel, NullLogger.Instance);
+        await using var writer = await fixture.OpenStore().OpenAsync(_scene.Channel, _scene.SkipTerms(), "old", recovery.Replay, default);
+        var snapshot = new ChannelSnapshot(ChannelSnapshot.Present, recovery.Machine.EncodeSnapshot(), [], []);
+        await writer.WriteSnapshotAsync(recovery.Machine.LastLsn, snapshot.Encode(), default);
+    }
+
+    private async Task AssertFoundAsync(long timestamp, List<Message> messages)
+    {
+        var expected = timestamp == -3 ? messages.MaxBy(m => m.Timestamp) : messages.Find(m => m.Timestamp >= timestamp);
+        var found = await _scene.ListOffsetsAsync(timestamp);
+        Assert.Equal((null, expected?.Offset ?? -1, expected?.Timestamp ?? -1), (found.Error, found.Lsn - 1, found.Timestamp));
+    }
+}

@@ -1,0 +1,179 @@
+using System.Buffers.Binary;
+using System.Net.Http.Headers;
+using System.Text;
+using System.Text.Json;
+using Azure.Core;
+using Azure.Storage.Blobs;
+using Azure.Storage.Blobs.Models;
+using Baton.Core.Api;
+using Baton.Core.Topics;
+using Baton.Node.Channels;
+using Baton.Node.Tests.Harness;
+using Baton.Storage;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Node.Tests.Retention;
+
+/// <summary>Two nodes that lead one log in turn. The test holds the clock and the topic's policy, and says when the log is cleaned.</summary>
+internal sealed class PartitionScene : IAsyncDisposable
+{
+    private readonly ScriptedControlPlane _plane;
+    private readonly BatonStorage _storage;
+    private readonly List<(TestNode Node, StorageCalls Calls)> _nodes = [];
+    private long _term;
+
+    private PartitionScene(ScriptedControlPlane plane, BatonStorage storage) => (_plane, _storage) = (plane, storage);
+
+    public ShiftedTime Time { get; } = new();
+
+    public string Channel { get; private set; } = "";
+
+    public TopicPolicy Policy { get; private set; } = TopicPolicy.Of(new Dictionary<string, string>(), TopicDefaults.Standard);
+
+    public TestNode Leader => _nodes[(int)(_term % 2)].Node;
+
+    /// <summary>The leader's calls to the storage.</summary>
+    public StorageCalls Calls => _nodes[(int)(_term % 2)].Calls;
+
+    public LedChannel Led => Leader.Services.GetRequiredService<ChannelTable>().Led(Channel);
+
+    public BatonStorage Storage => _storage;
+
+    private BlobContainerClient Segments => _storage.Blobs.GetBlobContainerClient("wal");
+
+    public static async Task<PartitionScene> StartAsync(NodeFixture fixture, params (string Key, string Value)[] settings)
+    {
+        var options = new StorageOptions { ConnectionString = fixture.ConnectionString };
+        var scene = new PartitionScene(await ScriptedControlPlane.StartAsync(), BatonStorage.Open(options));
+        for (var i = 0; i < 2; i++)
+        {
+            var calls = new StorageCalls();
+            var storage = BatonStorage.Open(
+                options,
+                configureTables: tables => tables.AddPolicy(calls, HttpPipelinePosition.PerCall),
+                configureBlobs: blobs => blobs.AddPolicy(calls, HttpPipelinePosition.PerCall));
+            var node = await TestNode.StartAsync(
+                fixture,
+                scene._plane,
+                $"node-{i}",
+                builder => builder.Services.AddSingleton<TimeProvider>(scene.Time).AddSingleton(storage),
+                [("Node:RehearseOpening", "false"), ("Node:MaxRecentBytes", "0"), ("Wal:MaxAttempts", "2"), .. settings]);
+            scene._nodes.Add((node, calls));
+        }
+
+        await scene.NewLogAsync();
+        return scene;
+    }
+
+    /// <summary>Sets the topic's configs, as in <c>retention.ms=1000 cleanup.policy=compact</c>.</summary>
+    public void Configure(string configs) => Policy = TopicPolicy.Of(
+        configs.Split(' ').Select(c => c.Split('=')).ToDictionary(c => c[0], c => c[1], StringComparer.Ordinal), TopicDefaults.Standard);
+
+    public Task NewLogAsync()
+    {
+        Channel = $"{NodeFixture.NewChannel()}x";
+        return FailOverAsync();
+    }
+
+    /// <summary>The other node takes over. The old leader is not told.</summary>
+    public async Task FailOverAsync()
+    {
+        _term++;
+        Calls.Reset();
+        _plane.Assign(Leader.Id, new Assignment(Channel, "leader", _term, null));
+        await Leader.LeadsAsync(Channel, _term);
+        await Eventually.HoldsAsync(() => Led.Cleanup.IsReady, "the leader's segment is listed");
+    }
+
+    /// <summary>A term for somebody else to open the log with.</summary>
+    public long SkipTerms() => _term += 2;
+
+    public Task CleanAsync() => Led.Cleanup.RunAsync(() => Policy, CancellationToken.None);
+
+    public Task<AppendResponse> ProduceAsync(params Message[] messages) => ProduceAsync(TestBatches.Of(messages));
+
+    public async Task<AppendResponse> ProduceAsync(byte[] batch)
+    {
+        using var content = new ByteArrayContent(batch) { Headers = { ContentType = new MediaTypeHeaderValue(KafkaBatch.MediaType) } };
+        return await TestNode.OkAsync<AppendResponse>(
+            Leader.Client.PostAsync(new Uri($"channels/{Channel}/messages", UriKind.Relative), content));
+    }
+
+    /// <summary>Appends over the HTTP API, in a transaction where one is given.</summary>
+    public Task<AppendResponse> AppendAsync(string? key, string value, long? txnId = null) => TestNode.OkAsync<AppendResponse>(
+        Leader.PostAsync(
+            txnId is null ? $"channels/{Channel}/messages" : $"channels/{Channel}/transactions/{txnId}/messages",
+            new AppendRequest([new MessageBody(Encoding.UTF8.GetBytes(value), Key: key)])));
+
+    public async Task<long> BeginAsync() => (await TestNode.OkAsync<BeginTransactionResponse>(
+        Leader.PostAsync($"channels/{Channel}/transactions", new BeginTransactionRequest(3_600_000)))).TxnId;
+
+    public Task EndAsync(long txnId, bool commits) => TestNode.OkAsync<AppendResponse>(
+        Leader.PostRawAsync($"channels/{Channel}/transactions/{txnId}/{(commits ? "commit" : "rollback")}", ""));
+
+    public async Task<(FetchedChannel Head, List<Message> Messages)> FetchAsync(
+        long offset, Isolation isolation = Isolation.Committed, int maxBytes = int.MaxValue)
+    {
+        var request = new FetchRequest([new ChannelToFetch(Channel, offset + 1, MaxBytes: maxBytes)], Isolation: isolation);
+        using var response = await Leader.PostAsync("channels/fetch", request);
+        var body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync();
+        var length = BinaryPrimitives.ReadInt32LittleEndian(body);
+        var head = JsonSerializer.Deserialize<FetchHead>(body.AsSpan(4, length), BatonJson.Options)!.Channels[0];
+        return (head, [.. TestBatches.Read(body.AsMemory(4 + length)).Where(m => m.Offset >= offset)]);
+    }
+
+    /// <summary>Reads as a consumer that takes its next offset from the last message, and must get to the partition's end so.</summary>
+    public async Task<List<Message>> ConsumeAsync(Isolation isolation = Isolation.Committed, int maxBytes = int.MaxValue)
+    {
+        var all = new List<Message>();
+        for (var offset = await StartOffsetAsync(); ; offset = all[^1].Offset + 1)
+        {
+            var (head, messages) = await FetchAsync(offset, isolation, maxBytes);
+            Assert.Null(head.Error);
+            if (messages.Count == 0)
+            {
+                Assert.Equal((isolation == Isolation.All ? head.EndLsn : head.StableLsn) - 1, offset);
+                return all;
+            }
+
+            all.AddRange(messages);
+        }
+    }
+
+    public async Task<FoundOffset> ListOffsetsAsync(long timestamp) => (await TestNode.OkAsync<OffsetsAnswer>(
+        Leader.PostAsync("channels/offsets", new OffsetsRequest([new ChannelTime(Channel, timestamp)])))).Channels[0];
+
+    public async Task<long> StartOffsetAsync() => (await ListOffsetsAsync(-2)).Lsn - 1;
+
+    /// <summary>The log's blobs in the container <c>wal</c>, with their bytes as text.</summary>
+    public async Task<Dictionary<string, string>> BlobsAsync()
+    {
+        var blobs = new Dictionary<string, string>(StringComparer.Ordinal);
+        await foreach (var blob in Segments.GetBlobsAsync(new GetBlobsOptions { Prefix = $"{Channel}/" }))
+        {
+            blobs[blob.Name] = Encoding.Latin1.GetString((await Segments.GetBlobClient(blob.Name).DownloadContentAsync()).Value.Content);
+        }
+
+        return blobs;
+    }
+
+    /// <summary>Verifies the log as <c>baton wal verify</c> does, and returns its manifest.</summary>
+    public async Task<WalManifest> VerifyAsync()
+    {
+        var verifier = new WalVerifier(_storage, new WalOptions(), TimeProvider.System);
+        var manifest = (await verifier.ReadManifestAsync(Channel, default))!;
+        Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
+        return manifest;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var (node, _) in _nodes)
+        {
+            await node.DisposeAsync();
+        }
+
+        await _plane.DisposeAsync();
+    }
+}
