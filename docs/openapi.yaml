@@ -3101,6 +3101,7 @@ components:
         durableLsn: {type: integer, format: int64}
         startLsn: {type: integer, format: int64}
         compactedLsn: {type: integer, format: int64}
+        removedTombstoneLsn: {type: integer, format: int64}
     PartitionView:
       description: A partition of a topic.
       type: object

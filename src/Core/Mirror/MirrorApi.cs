@@ -30,7 +30,17 @@ public sealed record TopicPositions(string Name, TopicOrigin Origin, IReadOnlyLi
 /// <param name="DurableLsn">How far the log is durable.</param>
 /// <param name="StartLsn">Where it begins for readers.</param>
 /// <param name="CompactedLsn">Records through it may have replaced earlier ones, so they cannot be voided.</param>
-public sealed record PartitionPosition(int Partition, LogEnd End, long DurableLsn, long StartLsn, long CompactedLsn = 0);
+/// <param name="RemovedTombstoneLsn">The last tombstone that the log lacks, and needs not: it has no value that one of those deleted.</param>
+public sealed record PartitionPosition(
+    int Partition, LogEnd End, long DurableLsn, long StartLsn, long CompactedLsn = 0, long RemovedTombstoneLsn = 0)
+{
+    /// <summary>Whether compaction, here or at the primary, rules out that appends make this log equal to the primary's.</summary>
+    /// <param name="keptLsn">The last LSN through which both logs had the same history.</param>
+    /// <param name="startLsn">Where the primary's partition starts.</param>
+    /// <param name="removedTombstoneLsn">The last tombstone that the primary lacks.</param>
+    public bool IsLostToCompaction(long keptLsn, long startLsn, long removedTombstoneLsn) =>
+        keptLsn < CompactedLsn || (keptLsn >= startLsn && Math.Max(keptLsn, RemovedTombstoneLsn) < removedTombstoneLsn);
+}
 
 /// <summary>The partitions about which there is something to say. All others are equal on both clusters.</summary>
 public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts);
@@ -41,7 +51,9 @@ public sealed record MirrorFetchHead(IReadOnlyList<MirrorPart> Parts);
 /// <param name="StartLsn">Where the partition begins for readers at the primary.</param>
 /// <param name="Bytes">The size of its batches.</param>
 /// <param name="Behind">How many LSNs the primary has behind those.</param>
-public sealed record MirrorPart(int Index, MirrorOutcome Outcome, long StartLsn = 0, int Bytes = 0, long Behind = 0);
+/// <param name="RemovedTombstoneLsn">The last tombstone that the secondary will never get; 0 where it gets all.</param>
+public sealed record MirrorPart(
+    int Index, MirrorOutcome Outcome, long StartLsn = 0, int Bytes = 0, long Behind = 0, long RemovedTombstoneLsn = 0);
 
 /// <summary>What came of fetching one partition.</summary>
 public enum MirrorOutcome

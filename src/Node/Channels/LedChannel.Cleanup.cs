@@ -23,6 +23,13 @@ internal sealed partial class LedChannel
     /// <summary>When it was first opened after a version that did not apply topic configs had written it.</summary>
     public DateTimeOffset? UpgradedAt => _writer.Manifest.UpgradedAt;
 
+    /// <summary>The last tombstone that its log lacks.</summary>
+    public long RemovedTombstoneLsn => _writer.Manifest.RemovedTombstoneLsn;
+
+    /// <summary>The records that a copy gets next come from a log without the tombstones through <paramref name="lsn"/>.</summary>
+    public Task NoteRemovedTombstoneAsync(long lsn) =>
+        lsn > RemovedTombstoneLsn ? SettledAsync(_writer.NoteRemovedTombstoneAsync(lsn, CancellationToken.None)) : Task.CompletedTask;
+
     /// <summary>Null where nothing may be deleted now.</summary>
     public Task<CleanupBounds?> CleanupBoundsAsync() => InTurnAsync(() =>
     {

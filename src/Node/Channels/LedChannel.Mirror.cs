@@ -40,8 +40,8 @@ internal sealed partial class LedChannel
     public IReadOnlyList<LsnRange> Voids => _machine.Voids;
 
     /// <summary>Where a partition is, for a request to another cluster.</summary>
-    public Task<PartitionPosition> PositionAsync(int partition) =>
-        InTurnAsync(() => new PartitionPosition(partition, _machine.End, LastDurableLsn, _writer.WantedFromLsn, Cleanup.Compaction.ThroughLsn));
+    public Task<PartitionPosition> PositionAsync(int partition) => InTurnAsync(() => new PartitionPosition(
+        partition, _machine.End, LastDurableLsn, _writer.WantedFromLsn, Cleanup.Compaction.ThroughLsn, RemovedTombstoneLsn));
 
     /// <summary>The metadata with every command that was accepted so far.</summary>
     public Task<MetadataState> MetadataHeadAsync() => InTurnAsync(() => _metadata!.Head);

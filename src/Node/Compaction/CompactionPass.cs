@@ -39,6 +39,9 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
     /// <summary>The LSN of the last tombstone that stayed; 0 where none has.</summary>
     public long LastTombstoneLsn { get; private set; }
 
+    /// <summary>The LSN of the last tombstone that expired; 0 where none has.</summary>
+    public long RemovedTombstoneLsn { get; private set; }
+
     /// <summary>Collects keys until there are <paramref name="maxKeys"/>. Returns the LSN through which the pass can compact.</summary>
     public async Task<long> CollectAsync(long fromLsn, long throughLsn, int maxKeys, CancellationToken ct)
     {
@@ -167,6 +170,7 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
             {
                 if (lsn <= expiredThroughLsn && !IsLast(lsn) && !_hasUnknownKeys)
                 {
+                    RemovedTombstoneLsn = lsn;
                     return false;
                 }
 

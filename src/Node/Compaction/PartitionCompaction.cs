@@ -79,7 +79,8 @@ internal sealed class PartitionCompaction(LedChannel led, WalWriter writer, WalS
             return false;
         }
 
-        await output.ListAsync(pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks, ct);
+        var tombstones = pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks;
+        await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, ct);
         around.Metrics.Compacted(writer.Manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0);
         return true;
     }

@@ -114,8 +114,9 @@ internal sealed class FetchHandler(
         }
 
         var hasTail = plan.KeptLsn < target.End.Lsn;
-        if (plan.Step != ShipmentStep.Send
-            || (hasTail ? plan.KeptLsn < target.CompactedLsn : !await HoldsAsync(led, secondary, target.End, ct)))
+        var removedLsn = led.RemovedTombstoneLsn;
+        if (plan.Step != ShipmentStep.Send || target.IsLostToCompaction(plan.KeptLsn, led.StartLsn, removedLsn)
+            || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
         {
             await led.ConfirmLeadershipAsync(ct);
             part.Outcome = MirrorOutcome.Diverged;
@@ -123,7 +124,7 @@ internal sealed class FetchHandler(
             return;
         }
 
-        part.Plan = plan;
+        (part.Plan, part.RemovedTombstoneLsn) = (plan, plan.KeptLsn < removedLsn ? removedLsn : 0);
         var problem = hasTail ? "it has not voided its old tail yet" : null;
         led.Secondaries.Acked(secondary, Math.Min(plan.KeptLsn, target.DurableLsn), standing.Version, target.StartLsn, problem);
     }
@@ -180,7 +181,8 @@ internal sealed class FetchHandler(
             }
         }
 
-        part.Batches = shipment.ToBatches();
+        // A pass that began before the secondary was attached may have removed a tombstone since the plan. The next request finds out.
+        part.Batches = led.RemovedTombstoneLsn > Math.Max(plan.KeptLsn, part.RemovedTombstoneLsn) ? [] : shipment.ToBatches();
         (part.StartLsn, part.Behind) = (led.StartLsn, end.PositionsAfter(part.Batches.Count > 0 ? shipment.LastLsn : plan.KeptLsn));
     }
 
@@ -223,9 +225,11 @@ internal sealed class FetchHandler(
 
         public long Behind { get; set; }
 
+        public long RemovedTombstoneLsn { get; set; }
+
         public bool HasNews =>
             Outcome != MirrorOutcome.Shipped || Led!.Ended || Led.LastDurableLsn >= Plan!.FromLsn || Led.StartLsn != Position.StartLsn;
 
-        public MirrorPart ToPart() => new(Index, Outcome, StartLsn, Batches.Sum(b => b.Length), Behind);
+        public MirrorPart ToPart() => new(Index, Outcome, StartLsn, Batches.Sum(b => b.Length), Behind, RemovedTombstoneLsn);
     }
 }

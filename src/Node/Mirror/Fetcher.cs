@@ -143,6 +143,7 @@ internal sealed class Fetcher(
         var writes = new List<Task>();
         try
         {
+            await partition.Led.NoteRemovedTombstoneAsync(part.RemovedTombstoneLsn);
             for (; !batches.IsEmpty; batches = batches[WalBatchCodec.SizeOf(batches.Span)..])
             {
                 var batch = WalBatchCodec.Decode(batches[..WalBatchCodec.SizeOf(batches.Span)]);

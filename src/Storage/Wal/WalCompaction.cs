@@ -93,7 +93,7 @@ public sealed class WalCompaction
     /// <summary>Makes the records that were added the log's compacted beginning. <see cref="WalStore.SweepAsync"/> deletes the old one.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: it is listed or not.</exception>
-    public async Task ListAsync(IReadOnlyList<TombstoneMark> tombstones, CancellationToken cancellationToken)
+    public async Task ListAsync(IReadOnlyList<TombstoneMark> tombstones, long removedTombstoneLsn, CancellationToken cancellationToken)
     {
         if (_lastLsn < Math.Max(1, Math.Max(From.CompactedLsn, From.FirstLsn - 1)))
         {
@@ -115,7 +115,8 @@ public sealed class WalCompaction
         WalManifest List(WalManifest there) => there.Compacted?.Segments[^1] switch
         {
             var last when last == compacted.Segments[^1] => there,
-            var last when last == From.Compacted?.Segments[^1] && there.FirstLsn <= _lastLsn + 1 => there with { Compacted = compacted },
+            var last when last == From.Compacted?.Segments[^1] && there.FirstLsn <= _lastLsn + 1 =>
+                there with { Compacted = compacted, RemovedTombstoneLsn = Math.Max(there.RemovedTombstoneLsn, removedTombstoneLsn) },
             _ => throw new WalFaultedException($"The log of channel '{From.Channel}' has changed under a pass of compaction."),
         };
     }

@@ -28,6 +28,13 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>What compaction has left of the log's beginning. It reaches at least to the LSN before <see cref="FirstLsn"/>.</summary>
     public WalCompacted? Compacted { get; init; }
 
+    /// <summary>
+    /// The last tombstone that the log lacks, removed here or in the log that it was filled from. A copy that ends before it may have a
+    /// value that nothing would delete any more.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long RemovedTombstoneLsn { get; init; }
+
     /// <summary>The last LSN that is compacted; 0 where none is.</summary>
     [JsonIgnore]
     public long CompactedLsn => Compacted?.Segments[^1].LastLsn ?? 0;

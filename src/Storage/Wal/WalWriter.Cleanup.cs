@@ -54,6 +54,17 @@ public sealed partial class WalWriter
         return await _history.BeginCompactionAsync(Manifest, ++_passes, Hold, cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Raises <see cref="WalManifest.RemovedTombstoneLsn"/>, before the log is filled from one that lacks those tombstones.</summary>
+    /// <exception cref="WalFencedException">Another opener has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not answer: doing it again is right.</exception>
+    public async Task NoteRemovedTombstoneAsync(long lsn, CancellationToken cancellationToken)
+    {
+        await _listed.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        var change = await _fence.ChangeAsync(
+            _held, m => m.RemovedTombstoneLsn >= lsn ? m : m with { RemovedTombstoneLsn = lsn }, cancellationToken).ConfigureAwait(false);
+        Hold(change.Now);
+    }
+
     /// <summary>
     /// The last LSN of the segments that <see cref="EraseAsync"/> deletes once a snapshot covers it; 0 where there are none.
     /// </summary>

@@ -62,7 +62,10 @@ public sealed class CompactedTopicTests : IDisposable
         await ProduceAsync(b, "third");
         await AssertCompactedAsync(b);
         await Mirroring.RestartAsync(a, default);
+
+        // The old primary has values whose tombstones came and went while it was away.
         await Mirroring.AttachAsync(b, a, default);
+        await Mirroring.EqualAsync(b, default);
         await AssertCompactedAsync(a);
         Assert.Equal("lost", await a.SalvageAsync(Topic));
     }
@@ -149,7 +152,7 @@ public sealed class CompactedTopicTests : IDisposable
 
     private async Task AssertCompactedAsync(LocalCluster cluster)
     {
-        await ErasedAsync(cluster, Channel, _lastOffset + 2);
+        await ErasedAsync(cluster, await cluster.ChannelAsync(Topic), _lastOffset + 2);
         var expected = string.Join('\n', _live.Values.Order(StringComparer.Ordinal));
         await ClusterClient.UntilAsync(
             $"{cluster.ClusterId} has the live keys alone",
