@@ -11,13 +11,13 @@ public sealed record TombstoneMark(long FirstLsn, long CompactedAtMs)
     /// <summary>Whether its tombstones may be removed.</summary>
     public bool IsExpired(TopicPolicy policy, long nowMs) => nowMs - CompactedAtMs >= policy?.DeleteRetentionMs;
 
-    /// <summary><paramref name="marks"/> and this one. Above the bound the two that are closest in time share the later time.</summary>
+    /// <summary><paramref name="marks"/> and this one. Above the bound, the two neighbours that span the least time are merged.</summary>
     public IReadOnlyList<TombstoneMark> AddTo(IEnumerable<TombstoneMark> marks)
     {
         List<TombstoneMark> all = [.. marks, this];
         if (all.Count > MaxCount)
         {
-            var at = Enumerable.Range(0, all.Count - 1).MinBy(i => all[i + 1].CompactedAtMs - all[i].CompactedAtMs);
+            var at = Enumerable.Range(1, all.Count - 2).MinBy(i => all[i + 1].CompactedAtMs - all[i - 1].CompactedAtMs);
             all[at] = all[at] with { CompactedAtMs = Math.Max(all[at].CompactedAtMs, all[at + 1].CompactedAtMs) };
             all.RemoveAt(at + 1);
         }
