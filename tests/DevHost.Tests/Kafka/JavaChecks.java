@@ -111,6 +111,40 @@ public class JavaChecks {
         expectError("deleted", "UnknownTopicOrPartitionException", admin.describeTopics(List.of("managed")).allTopicNames());
     }
 
+    /** What the kafka-* tools and MirrorMaker ask. */
+    static void tools() throws Exception {
+        var created = admin.createTopics(List.of(new NewTopic("inspected", 2, (short) 3).configs(Map.of("min.insync.replicas", "2"))));
+        var id = created.topicId("inspected").get();
+        expect("created factor", 3, () -> created.replicationFactor("inspected").get());
+        expect("created config", "2", () -> created.config("inspected").get().get("min.insync.replicas").value());
+        var topic = admin.describeTopics(List.of("inspected")).allTopicNames().get().get("inspected");
+        expect("id", id, topic::topicId);
+        expect("replicas", 3, () -> topic.partitions().get(0).replicas().size());
+        expect("in sync", 3, () -> topic.partitions().get(0).isr().size());
+        expect("by id", "inspected", () ->
+            admin.describeTopics(TopicCollection.ofTopicIds(List.of(id))).allTopicIds().get().get(id).name());
+        expect("reassignments", Map.of(), () -> admin.listPartitionReassignments().reassignments().get());
+        expectError("ACLs", "SecurityDisabledException", admin.describeAcls(AclBindingFilter.ANY).values());
+
+        var partition = new TopicPartition("inspected", 0);
+        try (var producer = producer(Map.of())) {
+            producer.send(new ProducerRecord<>("inspected", 0, "k", "v".repeat(10_000))).get();
+        }
+
+        var leader = topic.partitions().get(0).leader().id();
+        expect("log size", true, () -> admin.describeLogDirs(List.of(leader)).allDescriptions().get().get(leader).values().stream()
+            .anyMatch(dir -> dir.replicaInfos().get(partition).size() >= 10_000));
+        var broker = new ConfigResource(ConfigResource.Type.BROKER, String.valueOf(leader));
+        expect("broker config", "3", () -> config(broker, "default.replication.factor").value());
+        expect("config type", "LONG", () ->
+            config(new ConfigResource(ConfigResource.Type.TOPIC, "inspected"), "retention.ms").type().name());
+        var mistyped = new NewTopic("mistyped", 1, (short) 1).configs(Map.of("retention.ms", "soon"));
+        expectError("invalid config", "InvalidConfigurationException", admin.createTopics(List.of(mistyped)).all());
+
+        admin.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all().get();
+        expect("deleted by id", false, () -> admin.listTopics().names().get().contains("inspected"));
+    }
+
     /** Internal topics as Streams and Connect create, verify and purge them. */
     static void internalTopics() throws Exception {
         var repartition = create("app-repartition", Map.of(

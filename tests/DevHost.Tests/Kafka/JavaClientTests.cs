@@ -31,6 +31,9 @@ public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaClu
     public Task Topics_are_created_described_altered_and_deleted() => CheckAsync("topics");
 
     [JavaFact]
+    public Task Tools_get_topic_ids_replicas_log_sizes_and_typed_configs() => CheckAsync("tools");
+
+    [JavaFact]
     public Task Streams_and_connect_can_create_verify_and_purge_their_internal_topics() => CheckAsync("internalTopics");
 
     [JavaFact]
