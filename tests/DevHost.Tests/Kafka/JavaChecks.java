@@ -166,6 +166,26 @@ public class JavaChecks {
             .lowWatermarks().get(repartition).get().lowWatermark());
     }
 
+    static void compaction() throws Exception {
+        var partition = create("table", Map.of("cleanup.policy", "compact", "segment.ms", "100", "min.cleanable.dirty.ratio", "0.01"));
+        var latest = new HashMap<String, String>();
+        for (var codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
+            try (var producer = producer(Map.of("compression.type", codec, "linger.ms", 100))) {
+                for (var i = 0; i < 1_000; i++) {
+                    var record = new ProducerRecord<>("table", (i % 2 == 0 ? codec : "shared") + i % 20, i == 999 ? null : codec + i);
+                    producer.send(record);
+                    latest.put(record.key(), record.value());
+                }
+            }
+        }
+
+        until("the topic is compacted", () -> readAll(partition).size() == latest.size());
+        var restored = new HashMap<String, String>();
+        readAll(partition).forEach(record -> restored.put(record.key(), record.value()));
+        expect("restored", latest, () -> restored);
+        expect("latest offset", 5_000L, () -> offset(partition, OffsetSpec.latest()));
+    }
+
     private static TopicPartition create(String topic, Map<String, String> config) throws Exception {
         admin.createTopics(List.of(new NewTopic(topic, Optional.of(1), Optional.empty()).configs(config))).all().get();
         return new TopicPartition(topic, 0);

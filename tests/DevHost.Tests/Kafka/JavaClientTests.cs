@@ -37,6 +37,9 @@ public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaClu
     public Task Streams_and_connect_can_create_verify_and_purge_their_internal_topics() => CheckAsync("internalTopics");
 
     [JavaFact]
+    public Task A_compacted_topic_is_restored_to_the_last_value_of_each_key() => CheckAsync("compaction");
+
+    [JavaFact]
     public async Task Killed_leaders_cost_no_error_no_rebalance_and_no_record_lost_twice_or_out_of_order()
     {
         const string Topic = "killed";
