@@ -8,6 +8,9 @@ public sealed record TopicPolicy
     /// <summary><c>cleanup.policy</c> has <c>compact</c>.</summary>
     public bool Compacts { get; init; }
 
+    /// <summary><c>cleanup.policy</c> has <c>delete</c>.</summary>
+    public bool Deletes { get; init; }
+
     /// <summary><c>retention.ms</c>; null where nothing is deleted by age.</summary>
     public long? RetentionMs { get; init; }
 
@@ -50,6 +53,7 @@ public sealed record TopicPolicy
         long? Limit(string name) => cleanup.Contains("delete") && Number(name) is >= 0 and var limit ? limit : null;
         return new TopicPolicy
         {
+            Deletes = cleanup.Contains("delete"),
             Compacts = cleanup.Contains("compact"),
             RetentionMs = Limit("retention.ms"),
             RetentionBytes = Limit("retention.bytes"),

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Topics;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -41,6 +42,11 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
             if (await topics.FindAsync(topic, asked.Index, ct) is not { Channel: var channel })
             {
                 return Refused(KafkaError.UnknownTopicOrPartition);
+            }
+
+            if (await topics.LookUpAsync(topic, ct) is { } known && !TopicPolicy.Of(known.View.Config, TopicDefaults.Standard).Deletes)
+            {
+                return Refused(KafkaError.PolicyViolation);
             }
 
             // The end is fixed first. An attempt that reached the leader late would otherwise delete what the client has produced since.
