@@ -29,7 +29,7 @@ public enum Compression
 /// <summary>Unpacks, and never more than it may: a few bytes can stand for gigabytes.</summary>
 internal static class Unpacking
 {
-    private const int FirstBuffer = 16 * 1024;
+    private const int ReadBytes = 64 * 1024;
 
     /// <summary>The least that snappy packs a byte into: one that claims more is not looked at.</summary>
     private const int SnappyRatio = 64;
@@ -43,15 +43,23 @@ internal static class Unpacking
     /// <exception cref="KafkaFormatException">It is damaged, or longer than <paramref name="maxBytes"/>.</exception>
     public static ReadOnlyMemory<byte> Unpack(Compression compression, ReadOnlyMemory<byte> packed, int maxBytes)
     {
+        using var buffer = new UnpackBuffer();
+        var records = Unpack(compression, packed, maxBytes, buffer);
+        return compression == Compression.None ? records : records.ToArray();
+    }
+
+    /// <summary>The same, valid until <paramref name="buffer"/> is disposed of.</summary>
+    public static ReadOnlyMemory<byte> Unpack(Compression compression, ReadOnlyMemory<byte> packed, int maxBytes, UnpackBuffer buffer)
+    {
         try
         {
             return compression switch
             {
                 Compression.None => packed,
-                Compression.Gzip => ReadAll(new GZipStream(AsStream(packed), CompressionMode.Decompress), maxBytes),
-                Compression.Snappy => UnpackSnappy(packed.Span, maxBytes),
-                Compression.Lz4 => ReadAll(LZ4Stream.Decode(AsStream(packed)), maxBytes),
-                Compression.Zstd => ReadAll(new DecompressionStream(AsStream(packed)), maxBytes),
+                Compression.Gzip => ReadAll(new GZipStream(AsStream(packed), CompressionMode.Decompress), maxBytes, buffer),
+                Compression.Snappy => UnpackSnappy(packed.Span, maxBytes, buffer),
+                Compression.Lz4 => ReadAll(LZ4Stream.Decode(AsStream(packed)), maxBytes, buffer),
+                Compression.Zstd => ReadAll(new DecompressionStream(AsStream(packed)), maxBytes, buffer),
                 _ => throw new KafkaFormatException(
                     KafkaError.UnsupportedCompressionType, $"compression {(int)compression} is not known here"),
             };
@@ -64,25 +72,28 @@ internal static class Unpacking
         }
     }
 
-    private static byte[] UnpackSnappy(ReadOnlySpan<byte> packed, int maxBytes)
+    private static ReadOnlyMemory<byte> UnpackSnappy(ReadOnlySpan<byte> packed, int maxBytes, UnpackBuffer buffer)
     {
         if (!packed.StartsWith(JavaFrame))
         {
-            var whole = new byte[SnappyLength(packed, maxBytes)];
-            return Snappy.Decompress(packed, whole) == whole.Length ? whole : throw new InvalidDataException();
+            AddSnappyBlock(packed, maxBytes, buffer);
+            return buffer.Written;
         }
 
-        var unpacked = new MemoryStream();
         for (var blocks = packed[JavaFrameHeader..]; !blocks.IsEmpty;)
         {
             var end = sizeof(int) + BinaryPrimitives.ReadInt32BigEndian(blocks);
-            var block = blocks[sizeof(int)..end];
-            var part = new byte[SnappyLength(block, maxBytes - (int)unpacked.Length)];
-            unpacked.Write(part, 0, Snappy.Decompress(block, part));
+            AddSnappyBlock(blocks[sizeof(int)..end], maxBytes, buffer);
             blocks = blocks[end..];
         }
 
-        return unpacked.ToArray();
+        return buffer.Written;
+    }
+
+    private static void AddSnappyBlock(ReadOnlySpan<byte> block, int maxBytes, UnpackBuffer buffer)
+    {
+        var length = SnappyLength(block, maxBytes - buffer.Written.Length);
+        buffer.Advance(Snappy.Decompress(block, buffer.Next(length)) == length ? length : throw new InvalidDataException());
     }
 
     private static int SnappyLength(ReadOnlySpan<byte> block, int maxBytes)
@@ -93,27 +104,16 @@ internal static class Unpacking
             : length;
     }
 
-    private static ReadOnlyMemory<byte> ReadAll(Stream stream, int maxBytes)
+    private static ReadOnlyMemory<byte> ReadAll(Stream stream, int maxBytes, UnpackBuffer buffer)
     {
         using (stream)
         {
-            var buffer = new byte[Math.Min(FirstBuffer, maxBytes + 1)];
-            var length = 0;
-            while (stream.Read(buffer.AsSpan(length)) is > 0 and var read)
+            while (stream.Read(buffer.Next(ReadBytes)) is > 0 and var read)
             {
-                length += read;
-                if (length > maxBytes)
-                {
-                    throw TooLong(maxBytes);
-                }
-
-                if (length == buffer.Length)
-                {
-                    Array.Resize(ref buffer, (int)Math.Min(buffer.Length * 2L, maxBytes + 1L));
-                }
+                buffer.Advance(read <= maxBytes - buffer.Written.Length ? read : throw TooLong(maxBytes));
             }
 
-            return buffer.AsMemory(0, length);
+            return buffer.Written;
         }
     }
 

@@ -151,10 +151,11 @@ public readonly struct RecordBatch
     /// <exception cref="KafkaFormatException">They are not what the batch says.</exception>
     public RecordSummary? Summarize(Action<int, RecordSummary>? visit = null)
     {
+        using var buffer = new UnpackBuffer();
         ReadOnlyMemory<byte> records;
         try
         {
-            records = Unpacking.Unpack(Compression, Bytes[HeaderBytes..], MaxCheckedBytes);
+            records = Unpacking.Unpack(Compression, Bytes[HeaderBytes..], MaxCheckedBytes, buffer);
         }
         catch (KafkaFormatException e) when (e.Error == KafkaError.MessageTooLarge)
         {
