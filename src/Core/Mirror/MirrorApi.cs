@@ -30,7 +30,7 @@ public sealed record TopicPositions(string Name, TopicOrigin Origin, IReadOnlyLi
 /// <param name="DurableLsn">How far the log is durable.</param>
 /// <param name="StartLsn">Where it begins for readers.</param>
 /// <param name="CompactedLsn">Records through it may have replaced earlier ones, so they cannot be voided.</param>
-/// <param name="RemovedTombstoneLsn">The last tombstone that the log lacks, and needs not: it has no value that one of those deleted.</param>
+/// <param name="RemovedTombstoneLsn">The last tombstone that the log lacks. It has no value that such a tombstone deleted.</param>
 public sealed record PartitionPosition(
     int Partition, LogEnd End, long DurableLsn, long StartLsn, long CompactedLsn = 0, long RemovedTombstoneLsn = 0)
 {

@@ -12,7 +12,7 @@ public readonly record struct TimeRange(long FirstLsn, long LastLsn, long Bytes,
     /// <summary>It stands for a whole segment that was not read. Reading it gives finer ranges.</summary>
     public bool IsCoarse { get; init; }
 
-    /// <summary>A batch at or before <see cref="FirstLsn"/> and its offset in its segment, where a read can start; 0 where not known.</summary>
+    /// <summary>A batch at or before <see cref="FirstLsn"/> and its offset in its segment; 0 where not known.</summary>
     public (long Lsn, long Offset) Place { get; init; }
 
     internal TimeRange Join(TimeRange next) => this with

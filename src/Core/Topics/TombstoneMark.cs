@@ -1,6 +1,6 @@
 namespace Baton.Core.Topics;
 
-/// <summary>The tombstones from an LSN up to the next mark were first compacted at a time. <c>delete.retention.ms</c> counts from it.</summary>
+/// <summary>When the tombstones from an LSN up to the next mark were first compacted: <c>delete.retention.ms</c> starts there.</summary>
 /// <param name="FirstLsn">The LSN.</param>
 /// <param name="CompactedAtMs">The time, in Unix milliseconds.</param>
 public sealed record TombstoneMark(long FirstLsn, long CompactedAtMs)

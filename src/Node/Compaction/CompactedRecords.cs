@@ -59,7 +59,8 @@ internal sealed class CompactedRecords
     public void Keep(WalEntry entry)
     {
         // The payload is a slice of a whole batch of the log, which would be held with it.
-        _held.AddLast(_undecided.Count == 0 ? entry : entry with { Record = entry.Record with { Payload = entry.Record.Payload.ToArray() } });
+        var payload = _undecided.Count == 0 ? entry.Record.Payload : entry.Record.Payload.ToArray();
+        _held.AddLast(entry with { Record = entry.Record with { Payload = payload } });
         _heldBytes += SizeOf(entry);
     }
 

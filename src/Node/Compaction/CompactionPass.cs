@@ -15,7 +15,8 @@ namespace Baton.Node.Compaction;
 /// <param name="LastMessageLsns">Where the partition ends for each isolation. Consumers could not reach an end that has no record.</param>
 /// <param name="ProducerLsns">The last write of each producer. A new secondary learns its sequence from it.</param>
 /// <param name="Voids">Tails that were lost in a promotion. They replace nothing, and stay to be salvaged.</param>
-internal sealed record KeptRecords((long All, long Committed) LastMessageLsns, IReadOnlySet<long> ProducerLsns, IReadOnlyList<LsnRange> Voids);
+internal sealed record KeptRecords(
+    (long All, long Committed) LastMessageLsns, IReadOnlySet<long> ProducerLsns, IReadOnlyList<LsnRange> Voids);
 
 /// <summary>
 /// One pass of compaction: collects the keys of the dirty records, then reads the log from its start and gives what stays.
@@ -89,7 +90,8 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
             else
             {
                 outcomes.Pass(record);
-                var isAborted = record.Type is WalRecordType.TxnBegin or WalRecordType.TxnBody && !await outcomes.IsCommittedAsync(entry, ct);
+                var isAborted = record.Type is WalRecordType.TxnBegin or WalRecordType.TxnBody
+                    && !await outcomes.IsCommittedAsync(entry, ct);
                 output.Add(entry, isAborted && !IsLast(entry.Lsn) ? null : Filter(entry, startLsn, expiredThroughLsn));
             }
 

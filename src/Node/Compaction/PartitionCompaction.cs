@@ -6,7 +6,7 @@ using Baton.Storage.Wal;
 
 namespace Baton.Node.Compaction;
 
-/// <summary>Compacts one led partition when <see cref="CompactionPlan"/> says so. <see cref="WalCompaction"/> has the crash table.</summary>
+/// <summary>Compacts one led partition by its <see cref="CompactionPlan"/>. <see cref="WalCompaction"/> has the crash table.</summary>
 internal sealed class PartitionCompaction(LedChannel led, WalWriter writer, WalStore store, ChannelSurroundings around)
 {
     private long _attemptedLsn;
@@ -67,8 +67,8 @@ internal sealed class PartitionCompaction(LedChannel led, WalWriter writer, WalS
         var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, await led.KeptRecordsAsync(ct));
         throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), throughLsn, around.Cleanup.MaxKeys, ct);
         TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
-        var hasOutput = false;
-        await foreach (var (lsn, _, record) in pass.RewriteAsync(startLsn, throughLsn, marks is [var m, ..] ? m.FirstLsn - 1 : cleanLsn, ct))
+        var (expiredThroughLsn, hasOutput) = (marks is [var oldest, ..] ? oldest.FirstLsn - 1 : cleanLsn, false);
+        await foreach (var (lsn, _, record) in pass.RewriteAsync(startLsn, throughLsn, expiredThroughLsn, ct))
         {
             await output.AddAsync(lsn, record, MessageTimes.Max(record), ct);
             hasOutput = true;

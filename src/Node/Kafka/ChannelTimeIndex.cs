@@ -104,7 +104,7 @@ internal sealed class ChannelTimeIndex(TimeIndex index, WalWriter writer, ReadLo
     public Task<TimeRange?> FindAsync(long fromLsn, long endLsn, long timestamp, CancellationToken ct) =>
         PickAsync(fromLsn, endLsn, ranges => ranges.Where(r => r.MaxTimestamp >= timestamp), ct);
 
-    /// <summary>The ranges within these LSNs from the highest maximum down, while <paramref name="isWanted"/> by first LSN and maximum.</summary>
+    /// <summary>The ranges within these LSNs that are wanted by first LSN and maximum, from the highest maximum down.</summary>
     public async IAsyncEnumerable<TimeRange> ByMaxTimestampAsync(
         long fromLsn, long endLsn, Func<long, long, bool> isWanted, [EnumeratorCancellation] CancellationToken ct)
     {

@@ -32,7 +32,8 @@ internal static class MessageTimes
         var batch = RecordBatch.First(entry.Record.Payload);
         try
         {
-            return [.. batch.Records(KafkaMessages.MaxUnpackedBytes).Select(r => (entry.FirstLsn + r.Offset - batch.BaseOffset, r.Timestamp))];
+            var records = batch.Records(KafkaMessages.MaxUnpackedBytes);
+            return [.. records.Select(r => (entry.FirstLsn + r.Offset - batch.BaseOffset, r.Timestamp))];
         }
         catch (KafkaFormatException)
         {

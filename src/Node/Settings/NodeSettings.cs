@@ -64,10 +64,10 @@ internal sealed class NodeSettings
     /// <summary>Snapshots that the channels of this node take at the same time. More are done sooner when many are due at once; each is in memory whole while it is written, and takes its share of the storage from the appends.</summary>
     public int MaxSnapshotsAtOnce { get; set; } = 2;
 
-    /// <summary>Milliseconds between two checks of the led partitions for retention and compaction. A check costs no storage call.</summary>
+    /// <summary>Milliseconds between two checks of partitions for retention and compaction. A check costs no storage call.</summary>
     public int CleanupIntervalMs { get; set; } = 5_000;
 
-    /// <summary>Keys that a pass of compaction holds in memory, about 50 bytes each. A partition with more new keys takes several passes.</summary>
+    /// <summary>Keys that a pass of compaction holds in memory, about 50 bytes each. More new keys take several passes.</summary>
     public int MaxCompactionKeys { get; set; } = 1_000_000;
 
     /// <summary>

@@ -51,7 +51,8 @@ public sealed partial class ReplicaLog
     public async Task EraseAsync(long fromLsn, CancellationToken cancellationToken)
     {
         _erasedBelowLsn = fromLsn;
-        await (LastLsn + 1 == fromLsn ? ResetAsync(fromLsn, cancellationToken) : TrimAsync(fromLsn, cancellationToken)).ConfigureAwait(false);
+        await (LastLsn + 1 == fromLsn ? ResetAsync(fromLsn, cancellationToken) : TrimAsync(fromLsn, cancellationToken))
+            .ConfigureAwait(false);
     }
 
     /// <summary>Drops everything; the next append begins at <paramref name="nextLsn"/>, also after the log was opened again.</summary>

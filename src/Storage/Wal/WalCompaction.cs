@@ -90,7 +90,7 @@ public sealed class WalCompaction
         }
     }
 
-    /// <summary>Makes the records that were added the log's compacted beginning. <see cref="WalStore.SweepAsync"/> deletes the old one.</summary>
+    /// <summary>Makes the added records the log's compacted beginning. <see cref="WalStore.SweepAsync"/> deletes the old one.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: it is listed or not.</exception>
     public async Task ListAsync(IReadOnlyList<TombstoneMark> tombstones, long removedTombstoneLsn, CancellationToken cancellationToken)
@@ -140,7 +140,8 @@ public sealed class WalCompaction
         await _retry.RunAsync("create a segment", token => _storage.Segments.CreateAsync(blob, token), cancellationToken)
             .ConfigureAwait(false);
         (_blob, _batchLsn, _times) = (new WalBlobAppender(_storage.Segments, _retry, blob), firstLsn, null);
-        _block.Write(new WalSegmentHeader(From.Channel, From.Term, firstLsn, _time.GetUtcNow()) { Version = segment.FormatVersion }.Encode());
+        var header = new WalSegmentHeader(From.Channel, From.Term, firstLsn, _time.GetUtcNow()) { Version = segment.FormatVersion };
+        _block.Write(header.Encode());
     }
 
     private void EndBatch()

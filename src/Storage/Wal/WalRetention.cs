@@ -27,7 +27,7 @@ internal static class WalRetention
         };
     }
 
-    /// <summary>The last LSN of the segments that are given up or compacted, and that only snapshots keep; 0 where there are none.</summary>
+    /// <summary>The last LSN of the segments that are given up or compacted, and that only snapshots keep; 0 for none.</summary>
     public static long ObsoleteThroughLsn(WalManifest manifest, long neededFromLsn, DateTimeOffset now)
     {
         var keptFrom = manifest.Pins.Where(p => p.ExpiresAt > now).Select(p => p.FromLsn)

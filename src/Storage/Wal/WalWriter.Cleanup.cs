@@ -54,7 +54,7 @@ public sealed partial class WalWriter
         return await _history.BeginCompactionAsync(Manifest, ++_passes, Hold, cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Raises <see cref="WalManifest.RemovedTombstoneLsn"/>, before the log is filled from one that lacks those tombstones.</summary>
+    /// <summary>Raises <see cref="WalManifest.RemovedTombstoneLsn"/>, before the log is filled from a compacted one.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: doing it again is right.</exception>
     public async Task NoteRemovedTombstoneAsync(long lsn, CancellationToken cancellationToken)

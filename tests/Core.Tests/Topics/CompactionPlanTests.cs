@@ -51,7 +51,8 @@ public sealed class CompactionPlanTests
         }
 
         Assert.Equal(TombstoneMark.MaxCount, marks.Count);
-        Assert.All(Enumerable.Range(1, 500), lsn => Assert.InRange((marks.Last(m => m.FirstLsn <= lsn).CompactedAtMs / 1_000) - lsn, 0, 125));
+        Assert.All(
+            Enumerable.Range(1, 500), lsn => Assert.InRange((marks.Last(m => m.FirstLsn <= lsn).CompactedAtMs / 1_000) - lsn, 0, 125));
     }
 
     private static CompactionPlan Plan(CompactionState state, TopicPolicy policy) =>

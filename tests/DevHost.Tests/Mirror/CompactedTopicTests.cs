@@ -132,7 +132,12 @@ public sealed class CompactedTopicTests : IDisposable
     {
         foreach (var codec in Enum.GetValues<CompressionType>())
         {
-            var config = new ProducerConfig { BootstrapServers = cluster.Kafka.ToString(), CompressionType = codec, EnableIdempotence = true };
+            var config = new ProducerConfig
+            {
+                BootstrapServers = cluster.Kafka.ToString(),
+                CompressionType = codec,
+                EnableIdempotence = true,
+            };
             using var producer = new ProducerBuilder<string, string?>(config).Build();
             var messages = Enumerable.Range(0, 60)
                 .Select(i => (Key: $"{codec}{i % 20}", Value: _random.Next(5) == 0 ? null : $"{mark} {mark} {mark} {i}"))
@@ -156,9 +161,8 @@ public sealed class CompactedTopicTests : IDisposable
         var expected = string.Join('\n', _live.Values.Order(StringComparer.Ordinal));
         await ClusterClient.UntilAsync(
             $"{cluster.ClusterId} has the live keys alone",
-            async () => string.Join('\n', (await Task.Run(() => Consume(cluster))).Order(StringComparer.Ordinal)) is var read && read == expected
-                ? null
-                : $"{read}\nis not\n{expected}",
+            async () => string.Join('\n', (await Task.Run(() => Consume(cluster))).Order(StringComparer.Ordinal)) is var read
+                && read == expected ? null : $"{read}\nis not\n{expected}",
             TwoClusters.Patience,
             default);
     }

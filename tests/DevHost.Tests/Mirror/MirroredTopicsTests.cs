@@ -24,7 +24,8 @@ public sealed partial class MirroredTopicsTests(MirroredPair pair) : IClassFixtu
         await Primary.AppendAsync("r-brief-0", "one", "two");
         MessageBody[] updates = [new("old"u8.ToArray(), Key: "k"), new("new"u8.ToArray(), Key: "k")];
         _ = (await Primary.SendAsync<AppendResponse>("channels/r-table-0/messages", new AppendRequest(updates))).Value;
-        await MirrorClient.UntilAsync("it is mirrored", async () => (await Secondary.DescribeAsync("r-brief")) is [var p] && p.EndsWith('o'));
+        await MirrorClient.UntilAsync(
+            "it is mirrored", async () => (await Secondary.DescribeAsync("r-brief")) is [var p] && p.EndsWith('o'));
 
         await Primary.RunAsync(new UpdateTopicConfig("r-brief", Config("retention.ms", "1")));
 

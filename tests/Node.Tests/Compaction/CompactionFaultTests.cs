@@ -56,7 +56,8 @@ public sealed class CompactionFaultTests(NodeFixture fixture) : IClassFixture<No
         };
         calls.After = fault is Fault.DiesBehindTheCall or Fault.LosesTheStorageForAWhile ? StorageCalls.FailFrom(nth) : calls.After;
         var failure = await Record.ExceptionAsync(() => CleanAsync(scene));
-        Assert.True(failure is null or WalFaultedException or WalFencedException or WalTrimmedException or ApiException, $"{nth}: {failure}");
+        Assert.True(
+            failure is null or WalFaultedException or WalFencedException or WalTrimmedException or ApiException, $"{nth}: {failure}");
         var made = calls.Count;
 
         if (fault == Fault.LosesTheStorageForAWhile && nth > RollCalls)

@@ -21,7 +21,8 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         {
             // Times rise roughly. One batch is dated far ahead, and a later one further.
             var ahead = batch == 40 ? 1_000_000 : batch == 80 ? 2_000_000 : 0;
-            var messages = Enumerable.Range(batch * PerBatch, PerBatch).Select(i => new Message("k", value, ahead + i + random.Next(200), i));
+            var messages = Enumerable.Range(batch * PerBatch, PerBatch)
+                .Select(i => new Message("k", value, ahead + i + random.Next(200), i));
             _written.AddRange(messages);
             await _scene.ProduceAsync([.. _written.TakeLast(PerBatch)]);
         }

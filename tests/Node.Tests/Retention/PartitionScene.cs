@@ -15,7 +15,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Retention;
 
-/// <summary>Two nodes that lead one log in turn. The test holds the clock and the topic's policy, and says when the log is cleaned.</summary>
+/// <summary>Two nodes that lead one log in turn. The test holds the clock and the policy, and says when the log is cleaned.</summary>
 internal sealed class PartitionScene : IAsyncDisposable
 {
     private readonly ScriptedControlPlane _plane;

@@ -29,7 +29,7 @@ internal static class FeedFrame
     /// <summary>The stream's media type.</summary>
     public const string MediaType = "application/x-baton-feed";
 
-    /// <summary>The request header by which a replica asks for <see cref="FeedFrameKind.Trimmed"/>, which earlier versions reject.</summary>
+    /// <summary>The header by which a replica asks for <see cref="FeedFrameKind.Trimmed"/>, which earlier versions reject.</summary>
     public const string TrimsHeader = "X-Baton-Feed-Trims";
 
     /// <summary>Bytes before the payload.</summary>
