@@ -66,6 +66,8 @@ public sealed partial class RequestBodyTests
         ["ReadMessage.commitLsn"] = "readers alone are told",
         ["ReadMessage.source"] = "written by the source itself",
         ["MirrorFetchRequest.waitMs"] = "no wait",
+        ["PartitionPosition.compactedLsn"] = "nothing is compacted",
+        ["PartitionPosition.removedTombstoneLsn"] = "the log lacks no tombstone",
         ["MirrorMetadataRequest.waitMs"] = "no wait",
         ["WantedTopicRequest.partitions"] = "the primary's default",
         ["WantedTopicRequest.replicationFactor"] = "the primary's default",
