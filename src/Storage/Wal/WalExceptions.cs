@@ -20,6 +20,9 @@ public sealed class WalFencedException : Exception
         : base(string.Create(CultureInfo.InvariantCulture, $"The writer of channel '{channel}' at term {term} is fenced: {how}."))
     {
     }
+
+    /// <summary>The change of the manifest that fails with this lost a response, and may have come in before the other opener.</summary>
+    internal bool IsChangeUncertain { get; set; }
 }
 
 /// <summary>The storage could not be reached, or refused, for longer than the bounds allow. What fails with this may or may not be in the log: open again and read.</summary>

@@ -26,6 +26,7 @@ namespace Baton.Storage.Wal;
 /// after 3                  append sent before 3, answer lost         BlobIsSealed, its bytes are there: it counts, 4 reads it; the next one is fenced
 /// after 3                  append still on its way                   arrives at a sealed blob: refused; it never counted
 /// at 6                     —                                         another's OpenId means that an opener above T has passed its 2: this opener is fenced
+/// after 2                  its own step 6, response lost             6 may have come in before 2: an append beside it fails as unknown
 /// has trimmed since        roll: seal                               misses the blob, looks at the manifest, and is fenced: no damage
 /// has trimmed since        append, answer lost; read back            the blob is gone, what became of the append is not known: it faults, its owner opens again and looks
 ///
@@ -206,6 +207,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
 
     private async Task<WalChange> ChangeAsync(VersionedManifest from, Func<VersionedManifest?, VersionedManifest> check, Func<WalManifest, WalManifest> change, CancellationToken cancellationToken)
     {
+        var isUncertain = false;
         for (var attempts = retry.Begin("write the manifest"); ;)
         {
             var next = change(from.Manifest);
@@ -225,10 +227,20 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
             }
             catch (WalStorageUncertainException failure)
             {
-                lost = failure;
+                (lost, isUncertain) = (failure, true);
             }
 
-            var there = check(await ReadAsync(next.Channel, cancellationToken).ConfigureAwait(false));
+            VersionedManifest there;
+            try
+            {
+                there = check(await ReadAsync(next.Channel, cancellationToken).ConfigureAwait(false));
+            }
+            catch (WalFencedException fenced) when (isUncertain)
+            {
+                fenced.IsChangeUncertain = true;
+                throw;
+            }
+
             if (there.ETag != from.ETag)
             {
                 // Somebody's change is in. If it is this one, what it was worked out from still tells what it dropped; if not, no copy of it can come in any more.

@@ -337,7 +337,11 @@ public sealed partial class WalWriter : IAsyncDisposable
         _queue.Close(Refusal(end.Reason, cause), out _);
         _logger.LogWarning(cause, "The writer of channel {Channel} at term {Term} has ended: {Reason}, durable through LSN {LastDurableLsn}", Channel, Term, end.Reason, LastDurableLsn);
         _ended.TrySetResult(end);
-        inFlight?.Durable.SetException(cause);
+
+        // The first append is in its blob before the listing is over. If the listing came in, the next leader has read it.
+        var isUnknown = cause is WalFencedException { IsChangeUncertain: true } && _listed.Task.IsFaulted;
+        inFlight?.Durable.SetException(
+            isUnknown ? new WalFaultedException($"Channel '{Channel}' may have the first append of term {Term}.", cause) : cause);
         foreach (var batch in _queue.Drain())
         {
             batch.Durable.SetException(cause);

@@ -10,6 +10,7 @@ internal sealed class HeldStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
     private readonly Lock _gate = new();
     private readonly List<int> _counts = [];
     private readonly TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _appended = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _held = Done();
 
     public IAppendBlobs Segments => this;
@@ -18,6 +19,9 @@ internal sealed class HeldStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
 
     /// <summary>Happens after each read of a segment, before its reader has it.</summary>
     public Func<Task> AfterRead { get; set; } = () => Task.CompletedTask;
+
+    /// <summary>Completes when the first batch is in its blob.</summary>
+    public Task FirstAppended => _appended.Task;
 
     public int Batches => Counts.Count;
 
@@ -56,7 +60,13 @@ internal sealed class HeldStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
             }
         }
 
-        return await inner.Segments.AppendAsync(blob, position, block, cancellationToken);
+        var outcome = await inner.Segments.AppendAsync(blob, position, block, cancellationToken);
+        if (position > 0)
+        {
+            _appended.TrySetResult();
+        }
+
+        return outcome;
     }
 
     public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) => inner.ListChannelsAsync(cancellationToken);
