@@ -25,8 +25,23 @@ public sealed record WantedPort(int Number, string Purpose, string Option)
         }
     }
 
-    /// <summary>Whether anything may listen at a port.</summary>
-    public static bool IsFree(int port) => Refusal(port) is null;
+    /// <summary>
+    /// Reserves a free port against other local clusters, until the result is disposed of or the process ends. Null where it is taken.
+    /// A gateway binds its port seconds after this check, and a cluster that starts at the same moment would find it free too.
+    /// </summary>
+    public static IDisposable? TryReserve(int port)
+    {
+        var path = Path.Combine(Path.GetTempPath(), FormattableString.Invariant($"baton-port-{port}.lock"));
+        try
+        {
+            // Read access only, so that the file of another user can be locked too.
+            return Refusal(port) is null ? new FileStream(path, FileMode.OpenOrCreate, FileAccess.Read, FileShare.None) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
 
     private static SocketException? Refusal(int port)
     {

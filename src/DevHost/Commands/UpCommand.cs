@@ -109,10 +109,6 @@ internal static class UpCommand
         }
     }
 
-    // Whoever has a Kafka on this machine, or a second cluster, need not say where this one shall be.
-    private static int FreeKafkaPort(IEnumerable<WantedPort> others) =>
-        others.All(p => p.Number != KafkaPortOfAll) && WantedPort.IsFree(KafkaPortOfAll) ? KafkaPortOfAll : 0;
-
     private static async Task<int> RunAsync(
         DirectoryInfo folder,
         string clusterId,
@@ -128,13 +124,18 @@ internal static class UpCommand
 
         CheckDifferent(ports);
         WantedPort.EnsureFree(ports);
+
+        // Beside a Kafka broker or a second cluster on this machine, the gateway takes any free port.
+        using var reserved = kafkaPort == KafkaPortOfAll || (kafkaPort is null && ports.All(p => p.Number != KafkaPortOfAll))
+            ? WantedPort.TryReserve(KafkaPortOfAll)
+            : null;
+        kafkaPort ??= reserved is null ? 0 : KafkaPortOfAll;
         var data = DataOption.Prepare(folder);
         try
         {
             Terminal.Console.MarkupLine($"[grey]Starting cluster {clusterId}; data in {Markup.Escape(data)}[/]");
             await using var machine = await LocalMachine.StartAsync(data, [clusterId], keepData: true, cancellationToken);
-            var cluster = await machine.StartClusterAsync(
-                clusterId, o => configure(o) with { KafkaPort = kafkaPort ?? FreeKafkaPort(ports) }, cancellationToken);
+            var cluster = await machine.StartClusterAsync(clusterId, o => configure(o) with { KafkaPort = kafkaPort }, cancellationToken);
             await PrintAsync(cluster, new DataFolder(data), cancellationToken);
             try
             {

@@ -1,0 +1,27 @@
+using System.Net;
+using System.Net.Sockets;
+using Baton.DevHost.Clusters;
+
+namespace Baton.DevHost.Tests.Clusters;
+
+public sealed class PortReservationTests
+{
+    [Fact]
+    public void A_port_that_is_bound_or_reserved_by_another_cluster_cannot_be_reserved()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var port = ((IPEndPoint)listener.LocalEndpoint).Port;
+        Assert.Null(WantedPort.TryReserve(port));
+        listener.Stop();
+
+        using (var first = WantedPort.TryReserve(port))
+        {
+            Assert.NotNull(first);
+            Assert.Null(WantedPort.TryReserve(port));
+        }
+
+        using var again = WantedPort.TryReserve(port);
+        Assert.NotNull(again);
+    }
+}
