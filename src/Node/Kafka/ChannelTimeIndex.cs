@@ -156,7 +156,7 @@ internal sealed class ChannelTimeIndex(TimeIndex index, WalWriter writer, ReadLo
         var fine = new TimeIndex();
         await foreach (var entry in records(Math.Max(coarse.FirstLsn, writer.Manifest.FirstStoredLsn), coarse.LastLsn, default))
         {
-            fine.Add(RangeOf(entry.Lsn, entry.Record) with { FirstLsn = Math.Max(entry.FirstLsn, coarse.FirstLsn) });
+            fine.Add(RangeOf(entry.Lsn, entry.Record));
         }
 
         lock (_gate)

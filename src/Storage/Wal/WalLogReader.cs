@@ -34,7 +34,11 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
         {
             foreach (var entry in batch.Between(fromLsn, throughLsn, segment.Term))
             {
-                yield return entry;
+                // A pass that was listed meanwhile may have one hole for records that were given already and some that were not.
+                yield return entry.Record.Type == WalRecordType.Hole && entry.FirstLsn < fromLsn
+                    ? entry with { Record = entry.Record with { Positions = entry.Lsn - fromLsn + 1 } }
+                    : entry;
+                fromLsn = entry.Lsn + 1;
             }
         }
     }
