@@ -14,7 +14,8 @@ namespace Baton.Functions.Failover;
 /// The fast path's five steps, for a node that was reported and for one that leaves by itself: read the state, plan, write it on condition, tell the new leaders once,
 /// and the message that hands the rest to the routine queue. It never waits for the node that goes, and never retries another.
 /// </summary>
-internal sealed class FastPath(NodeFailover failover, OpenHints hints, IMessageQueues queues, TimeProvider time, ILogger<FastPath> logger)
+internal sealed class FastPath(
+    NodeFailover failover, OpenHints hints, IMessageQueues queues, TimelineStore timeline, TimeProvider time, ILogger<FastPath> logger)
 {
     /// <summary>What runs it has a span of this name around it, of which its steps are parts.</summary>
     public const string Span = "Failover";
@@ -62,7 +63,18 @@ internal sealed class FastPath(NodeFailover failover, OpenHints hints, IMessageQ
             done.Plan.Outcome == FailoverOutcome.Planned
                 ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), Orders.Present)
                 : null);
-        await queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(routine, BatonJson.Options), RoutineDelay, cancellationToken);
+        var message = JsonSerializer.Serialize(routine, BatonJson.Options);
+        try
+        {
+            await queues.SendAsync(QueueNames.Routine, message, RoutineDelay, cancellationToken);
+        }
+        catch (ApiException) when (routine.Failover is { } report)
+        {
+            // The redelivered report plans nothing, so its message has no entry to carry.
+            await timeline.AddAsync(report.ToEntry(routine), cancellationToken);
+            throw;
+        }
+
         return done.Plan;
     }
 

@@ -22,8 +22,14 @@ internal sealed record ReconcileRequest(
     LookMessage? Look = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Hooks = false);
 
-/// <summary>What the fast path did, for the timeline: the fast path itself writes nothing but the state.</summary>
-internal sealed record FailoverReport(string Summary, IReadOnlyList<TimelineStep> Steps, OrderNote? Order = null);
+/// <summary>What the fast path did, for the timeline: the fast path adds the entry itself only where it cannot send this.</summary>
+internal sealed record FailoverReport(string Summary, IReadOnlyList<TimelineStep> Steps, OrderNote? Order = null)
+{
+    /// <summary>Its entry. The same request gives the same entry, whoever adds it.</summary>
+    public TimelineEntry ToEntry(ReconcileRequest request) =>
+        new TimelineEntry($"failover-{request.EventId}", TimelineKinds.Failover, request.RequestedAt, Summary, Steps: Steps)
+            .OrderedBy(Order);
+}
 
 /// <summary>What a routine message becomes, besides an operation.</summary>
 /// <param name="DeadLetter">The message itself, where nobody can act on it.</param>
@@ -79,11 +85,7 @@ internal sealed class RoutineReconcile(
 
         if (request.Failover is { } failover)
         {
-            await timeline.AddAsync(
-                new TimelineEntry(
-                    $"failover-{request.EventId}", TimelineKinds.Failover, request.RequestedAt, failover.Summary, Steps: failover.Steps)
-                    .OrderedBy(failover.Order),
-                cancellationToken);
+            await timeline.AddAsync(failover.ToEntry(request), cancellationToken);
             await outbox.WakeAsync(TimeSpan.Zero);
         }
 

@@ -189,6 +189,22 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
         Assert.Equal(["Queue", "Read", "Plan", "Write", "Open"], entry.Steps!.Select(s => s.Name), StringComparer.Ordinal);
     }
 
+    [Fact]
+    public async Task The_failover_is_on_the_timeline_although_its_routine_message_could_not_be_sent()
+    {
+        await using var plane = await StartAsync();
+        var report = UrgentQueue.Report("n1");
+        plane.Sent.Away = true;
+        await Assert.ThrowsAsync<ApiException>(() => plane.HandleAsync(report));
+
+        plane.Sent.Away = false;
+        var routine = Encoding.UTF8.GetBytes((await plane.HandleAsync(report)).Reconcile!);
+        await plane.RunAsync<RoutineReconcile, RoutineReconcileOutputs>(f => f.RunAsync(routine, plane.Engine, default));
+
+        var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
+        Assert.StartsWith("Node n1 is gone", entry.Summary, StringComparison.Ordinal);
+    }
+
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
