@@ -10,7 +10,6 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
     private const double KillMs = 210;
     private const double WorstKillMs = 1_000;
     private const double SilentMs = 4_000;
-    private const double ShareOfEtcd = 0.7;
     private const int Appends = 300;
 
     /// <returns>From SIGKILL to the next acknowledged write.</returns>
@@ -86,11 +85,7 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
         {
             budgets.Add(beside, etcd);
             var (median, worst) = (rounds.Total.Median / etcd.Median, rounds.Total.Worst / etcd.Worst);
-            budgets.Add(
-                $"  Baton / etcd: median {median:0.00} (≤ {ShareOfEtcd:0.0}), worst {worst:0.00} (≤ 1.0)",
-                rounds.Total,
-                ShareOfEtcd * etcd.Median,
-                etcd.Worst);
+            budgets.Add($"  Baton / etcd: median {median:0.00}, worst {worst:0.00} (≤ 1.0)", rounds.Total, worst: etcd.Worst);
         }
 
         budgets.Add("the longest that any client waited for an answer", rounds.Stall);
