@@ -239,7 +239,7 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
         plane.ClearCalls();
         plane.Sent.Away = true;
         await Assert.ThrowsAnyAsync<Exception>(() => plane.HandleAsync(UrgentQueue.Report("n1")));
-        Assert.Equal(["GET ClusterState", "PUT ClusterState"], plane.Storage.Calls);
+        Assert.Equal(["GET ClusterState", "PUT ClusterState", "POST Timeline"], plane.Storage.Calls);
         plane.Sent.Away = false;
 
         await plane.FiveMinutesLaterAsync();
