@@ -8,7 +8,6 @@ namespace Baton.Cli.Topics;
 /// <summary>What the leaders report of their partitions' logs: the size, and when the log was upgraded.</summary>
 internal sealed class PartitionLogs
 {
-    private const int Earliest = -2;
     private const int MaxRunning = 8;
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -45,7 +44,7 @@ internal sealed class PartitionLogs
         limit.CancelAfter(Timeout);
         try
         {
-            var request = new OffsetsRequest([.. partitions.Select(p => new ChannelTime(p.Channel, Earliest))]);
+            var request = new OffsetsRequest([.. partitions.Select(p => new ChannelTime(p.Channel, ChannelTime.Earliest))]);
             return (await PostAsync(cluster, partitions[0].Leader!, request, limit.Token))?.Channels ?? [];
         }
         catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException && !ct.IsCancellationRequested)

@@ -56,7 +56,11 @@ public sealed record OffsetsRequest(IReadOnlyList<ChannelTime>? Channels, Isolat
 /// <param name="Timestamp">Unix milliseconds; −1 for the end, −2 for the beginning, −3 for the latest message.</param>
 /// <param name="Term">Its term by the route; 0 where that is not known.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ChannelTime(string Channel, long Timestamp, long Term = 0);
+public sealed record ChannelTime(string Channel, long Timestamp, long Term = 0)
+{
+    /// <summary>The timestamp that asks for the beginning. The leader reports the log's size with it.</summary>
+    public const long Earliest = -2;
+}
 
 /// <summary>200 of <c>POST /channels/offsets</c>.</summary>
 /// <param name="Channels">As asked for, in that order.</param>

@@ -13,8 +13,8 @@ public readonly struct RecordBatch
     /// <summary>Bytes before the records.</summary>
     public const int HeaderBytes = 61;
 
-    /// <summary>The most that a producer's records are unpacked to in order to be checked.</summary>
-    public const int MaxCheckedBytes = 32 * 1024 * 1024;
+    /// <summary>The most that a batch's records are unpacked to, in order to check, compact or show them.</summary>
+    public const int MaxUnpackedBytes = 32 * 1024 * 1024;
 
     /// <summary>Bytes before those that the length counts.</summary>
     internal const int UncountedBytes = 12;
@@ -22,8 +22,11 @@ public readonly struct RecordBatch
     internal const int ChecksummedFrom = 21;
     internal const byte Magic = 2;
 
-    private const int CompressionBits = 0x07;
-    private const int AppendTimeBit = 0x08;
+    internal const int MaxTimestampAt = 35;
+    internal const int CountAt = 57;
+    internal const int CompressionBits = 0x07;
+    internal const int AppendTimeBit = 0x08;
+
     private const int TransactionalBit = 0x10;
     private const int ControlBit = 0x20;
 
@@ -42,7 +45,7 @@ public readonly struct RecordBatch
     public long FirstTimestamp => Int64(27);
 
     /// <summary>The latest time of a record.</summary>
-    public long MaxTimestamp => Int64(35);
+    public long MaxTimestamp => Int64(MaxTimestampAt);
 
     /// <summary>The idempotent producer that sent it; below 0 without one, and then the two below mean nothing.</summary>
     public long ProducerId => Int64(43);
@@ -54,7 +57,7 @@ public readonly struct RecordBatch
     public int FirstSequence => Int32(53);
 
     /// <summary>How many records it has.</summary>
-    public int Count => Int32(57);
+    public int Count => Int32(CountAt);
 
     /// <summary>How they are packed.</summary>
     public Compression Compression => (Compression)(Attributes & CompressionBits);
@@ -72,7 +75,7 @@ public readonly struct RecordBatch
 
     /// <summary>The batch that a producer sent: whole, alone, undamaged, and one that a log may take.</summary>
     /// <param name="bytes">What was sent.</param>
-    /// <param name="summary">What its records are; null where they unpack to more than <see cref="MaxCheckedBytes"/>.</param>
+    /// <param name="summary">What its records are; null where they unpack to more than <see cref="MaxUnpackedBytes"/>.</param>
     /// <exception cref="KafkaFormatException">What is wrong, with the error that the producer is to get.</exception>
     public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes, out RecordSummary? summary)
     {
@@ -146,7 +149,7 @@ public readonly struct RecordBatch
         return RecordReader.Read(this, records, (Attributes & AppendTimeBit) != 0);
     }
 
-    /// <summary>Checks the records of a producer's batch; null where they unpack to more than <see cref="MaxCheckedBytes"/>.</summary>
+    /// <summary>Checks the records of a producer's batch; null where they unpack to more than <see cref="MaxUnpackedBytes"/>.</summary>
     /// <param name="visit">Is given the index and the summary of each record.</param>
     /// <exception cref="KafkaFormatException">They are not what the batch says.</exception>
     public RecordSummary? Summarize(Action<int, RecordSummary>? visit = null)
@@ -155,7 +158,7 @@ public readonly struct RecordBatch
         ReadOnlyMemory<byte> records;
         try
         {
-            records = Unpacking.Unpack(Compression, Bytes[HeaderBytes..], MaxCheckedBytes, buffer);
+            records = Unpacking.Unpack(Compression, Bytes[HeaderBytes..], MaxUnpackedBytes, buffer);
         }
         catch (KafkaFormatException e) when (e.Error == KafkaError.MessageTooLarge)
         {

@@ -6,6 +6,7 @@ using Baton.Kafka.Wire;
 using K4os.Compression.LZ4.Streams;
 using Snappier;
 using ZstdSharp;
+using static Baton.Kafka.Records.RecordBatch;
 
 namespace Baton.Kafka.Records;
 
@@ -18,17 +19,13 @@ public static class RecordBatchFilter
     private const int LengthAt = 8;
     private const int ChecksumAt = 17;
     private const int AttributesLowAt = 22;
-    private const int MaxTimestampAt = 35;
-    private const int CountAt = 57;
-    private const int CompressionBits = 0x07;
-    private const int AppendTimeBit = 0x08;
 
     /// <summary>The batch with the records that <paramref name="keeps"/> accepts, which may be none; itself where that is all.</summary>
     /// <exception cref="KafkaFormatException">The records cannot be read, or are above <paramref name="maxUnpackedBytes"/>.</exception>
     public static RecordBatch Retain(this RecordBatch batch, Func<KafkaRecord, bool> keeps, int maxUnpackedBytes)
     {
         ArgumentNullException.ThrowIfNull(keeps);
-        var unpacked = Unpacking.Unpack(batch.Compression, batch.Bytes[RecordBatch.HeaderBytes..], maxUnpackedBytes);
+        var unpacked = Unpacking.Unpack(batch.Compression, batch.Bytes[HeaderBytes..], maxUnpackedBytes);
         var (raw, kept) = (new WireReader(unpacked, KafkaError.InvalidRecord), new ArrayBufferWriter<byte>());
         var (count, maxTimestamp) = (0, long.MinValue);
         foreach (var record in RecordReader.Read(batch, unpacked, (batch.Bytes.Span[AttributesLowAt] & AppendTimeBit) != 0))
@@ -47,12 +44,12 @@ public static class RecordBatchFilter
             return batch;
         }
 
-        byte[] bytes = [.. batch.Bytes.Span[..RecordBatch.HeaderBytes], .. count == 0 ? [] : Pack(batch.Compression, kept.WrittenSpan)];
+        byte[] bytes = [.. batch.Bytes.Span[..HeaderBytes], .. count == 0 ? [] : Pack(batch.Compression, kept.WrittenSpan)];
         bytes[AttributesLowAt] &= (byte)(count == 0 ? ~CompressionBits & 0xFF : 0xFF);
-        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), bytes.Length - RecordBatch.UncountedBytes);
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), bytes.Length - UncountedBytes);
         BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(MaxTimestampAt), count == 0 ? batch.MaxTimestamp : maxTimestamp);
         BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(CountAt), count);
-        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(ChecksumAt), Crc32C.Compute(bytes.AsSpan(RecordBatch.ChecksummedFrom)));
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(ChecksumAt), Crc32C.Compute(bytes.AsSpan(ChecksummedFrom)));
         return RecordBatch.First(bytes);
     }
 

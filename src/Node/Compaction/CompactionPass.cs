@@ -120,7 +120,7 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
         KafkaRecord[] records;
         try
         {
-            records = [.. batch.Records(KafkaMessages.MaxUnpackedBytes)];
+            records = [.. batch.Records(RecordBatch.MaxUnpackedBytes)];
         }
         catch (KafkaFormatException)
         {
@@ -149,7 +149,7 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
         var batch = RecordBatch.First(entry.Record.Payload);
         try
         {
-            var left = batch.Retain(Stays, KafkaMessages.MaxUnpackedBytes);
+            var left = batch.Retain(Stays, RecordBatch.MaxUnpackedBytes);
             return left.Count > 0 || (batch.ProducerId >= 0 && kept.ProducerLsns.Contains(entry.Lsn))
                 ? entry.Record with { Payload = left.Bytes }
                 : null;

@@ -85,7 +85,6 @@ internal sealed class PartitionCompaction(LedChannel led, WalWriter writer, WalS
         return true;
     }
 
-    // Past the clients' reads that rest: those may still be in the segments that the last pass has replaced.
     private async IAsyncEnumerable<WalEntry> ReadAsync(long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)
     {
         await foreach (var entry in store.ReadCompactedAsync(led.Name, fromLsn, throughLsn, ct))

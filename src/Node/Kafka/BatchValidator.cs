@@ -48,7 +48,7 @@ internal sealed class BatchValidator(TopicPolicies policies, MetadataCopy copy, 
             var limitsTime = !policy.UsesAppendTime && Math.Min(policy.TimestampBeforeMaxMs, policy.TimestampAfterMaxMs) < long.MaxValue;
             return !policy.Compacts && !limitsTime ? null : new ApiError(
                 ApiErrorCode.PayloadTooLarge,
-                $"the records unpack to more than {RecordBatch.MaxCheckedBytes} bytes, too much to check their keys and timestamps: "
+                $"the records unpack to more than {RecordBatch.MaxUnpackedBytes} bytes, too much to check their keys and timestamps: "
                     + "send smaller batches");
         }
 

@@ -54,7 +54,7 @@ internal static class FetchEndpoints
 
     private static async Task<FoundOffset> FindAsync(LedChannel? led, ChannelTime wanted, Isolation isolation, CancellationToken ct)
     {
-        const int Latest = -1, Earliest = -2, HighestTime = -3;
+        const long Latest = -1, Earliest = ChannelTime.Earliest, HighestTime = -3;
         try
         {
             if (led is null)

@@ -11,9 +11,6 @@ namespace Baton.Node.Kafka;
 /// <summary>Messages of Kafka's clients as those of the HTTP API read them.</summary>
 internal static class KafkaMessages
 {
-    /// <summary>What a batch may take unpacked. One that takes more is shown as it is, so that nobody's reading ends at it.</summary>
-    public const int MaxUnpackedBytes = 32 * 1024 * 1024;
-
     /// <summary>
     /// The messages of a record batch from an LSN on, each with an LSN and a time tick of its own; the batch itself where it cannot be
     /// unpacked. Each is made when it is asked for: a reader may take a batch in many pages.
@@ -28,7 +25,7 @@ internal static class KafkaMessages
         try
         {
             var batch = RecordBatch.First(record.Payload);
-            var records = batch.Records(MaxUnpackedBytes).ToArray();
+            var records = batch.Records(RecordBatch.MaxUnpackedBytes).ToArray();
             return batch.LastOffsetDelta + 1 == record.Positions
                 ? records.Where(r => lsn + r.Offset - batch.BaseOffset >= fromLsn)
                     .Select(r => Of(r, (int)(r.Offset - batch.BaseOffset), lsn, tick, source))

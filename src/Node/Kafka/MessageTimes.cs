@@ -32,7 +32,7 @@ internal static class MessageTimes
         var batch = RecordBatch.First(entry.Record.Payload);
         try
         {
-            var records = batch.Records(KafkaMessages.MaxUnpackedBytes);
+            var records = batch.Records(RecordBatch.MaxUnpackedBytes);
             return [.. records.Select(r => (entry.FirstLsn + r.Offset - batch.BaseOffset, r.Timestamp))];
         }
         catch (KafkaFormatException)

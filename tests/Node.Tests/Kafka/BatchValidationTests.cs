@@ -125,7 +125,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
         await CreateAsync();
         var damaged = Gzipped(Batch((1, "k")));
         damaged[RecordBatch.HeaderBytes] ^= 0xFF;
-        var huge = Gzipped(OfSize(RecordBatch.MaxCheckedBytes + 1_000));
+        var huge = Gzipped(OfSize(RecordBatch.MaxUnpackedBytes + 1_000));
 
         await TestNode.ProblemAsync(SendAsync(Node, Summed(damaged)), ApiErrorCode.InvalidArgument);
         Assert.Equal(1, (await AppendAsync(huge)).FirstLsn);

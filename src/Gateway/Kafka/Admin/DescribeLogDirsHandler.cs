@@ -16,9 +16,6 @@ namespace Baton.Gateway.Kafka.Admin;
 /// </summary>
 internal sealed class DescribeLogDirsHandler(TopicDirectory topics, ChannelReads reads, Brokers brokers, IOptions<GatewaySettings> settings)
 {
-    /// <summary>A leader reports a partition's size with its earliest offset.</summary>
-    private const long Earliest = -2;
-
     public async Task<DescribeLogDirsResponse> HandleAsync(DescribeLogDirsRequest request, CancellationToken ct)
     {
         var path = $"/baton/{(await brokers.ReadAsync(ct)).Role.ClusterId}";
@@ -54,7 +51,8 @@ internal sealed class DescribeLogDirsHandler(TopicDirectory topics, ChannelReads
 
     private async Task AskAsync(LeaderAsked<Wanted> leader, CancellationToken ct)
     {
-        var body = new OffsetsRequest([.. leader.Wanted.Select(w => new ChannelTime(w.What.Channel, Earliest, w.Term))], Isolation.All);
+        var body = new OffsetsRequest(
+            [.. leader.Wanted.Select(w => new ChannelTime(w.What.Channel, ChannelTime.Earliest, w.Term))], Isolation.All);
         using var response = await reads.SendAsync(leader, "/channels/offsets", body, TimeSpan.Zero, ct);
         if (response is not null)
         {

@@ -11,8 +11,6 @@ namespace Baton.Gateway.Kafka.Messages;
 /// <summary>Offsets by time: where partitions begin and end, and where the messages of a time are.</summary>
 internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, IOptions<GatewaySettings> settings)
 {
-    private const long Earliest = -2;
-
     // There is one tier: all of a log is local, and none of it is remote.
     private const long EarliestLocal = -4;
     private const long LatestTiered = -5;
@@ -49,7 +47,9 @@ internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, IOp
             return partition is null ? new Wanted(asked, null, KafkaError.UnknownTopicOrPartition)
                 : asked.Timestamp == LatestTiered ? new Wanted(asked, null, KafkaError.None)
                 : new Wanted(
-                    asked.Timestamp == EarliestLocal ? asked with { Timestamp = Earliest } : asked, partition, KafkaError.RequestTimedOut);
+                    asked.Timestamp == EarliestLocal ? asked with { Timestamp = ChannelTime.Earliest } : asked,
+                    partition,
+                    KafkaError.RequestTimedOut);
         }
         catch (ApiException e)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -13,8 +14,6 @@ namespace Baton.Gateway.Kafka.Topics;
 /// </summary>
 internal sealed class ConfigPropagation(LeaderCalls leaders, RouteTable routes, ILogger<ConfigPropagation> log)
 {
-    private const sbyte OfTopic = 2;
-
     /// <summary>The change is committed, so a leader that is slower than this must not make it fail.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
 
@@ -26,7 +25,7 @@ internal sealed class ConfigPropagation(LeaderCalls leaders, RouteTable routes, 
         try
         {
             var (channels, lsn) = (new List<string>(), 0L);
-            foreach (var changed in response.Responses.Where(r => r is { Type: OfTopic, Error: KafkaError.None }))
+            foreach (var changed in response.Responses.Where(r => r is { Type: ConfigResources.Topic, Error: KafkaError.None }))
             {
                 var path = $"/metadata/topics/{KafkaNames.TopicOf(changed.Name)}";
                 if (await leaders.GetAsync<MetadataAnswer>(null, path, QueryString.Empty, end.Token) is { Topic: { } topic } read)
