@@ -7,7 +7,7 @@ folder=${1:-${XDG_CACHE_HOME:-$HOME/.cache}/baton-bench/etcd}
 
 found() {
   "$1" --version | head -n 1
-  echo "dotnet run -c Release --project bench/Baton.Bench -- failover --etcd $1"
+  echo "dotnet run -c Release --project bench/Baton.Bench -- failover --only partitions --etcd $1"
   exit 0
 }
 

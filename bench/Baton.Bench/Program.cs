@@ -32,6 +32,7 @@ root.Subcommands.Add(MetadataKilledProof.Command());
 root.Subcommands.Add(LeadershipBench.Command());
 root.Subcommands.Add(RebalanceBench.Command());
 root.Subcommands.Add(IdleBench.Command());
+root.Subcommands.Add(CostBench.Command());
 root.Subcommands.Add(KafkaBench.Command());
 root.Subcommands.Add(CompactionBench.Command());
 return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) });

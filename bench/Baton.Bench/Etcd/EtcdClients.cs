@@ -4,9 +4,7 @@ using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Etcd;
 
-/// <summary>
-/// Writers that load etcd as those of a <see cref="ClientLoad"/> load Baton: each has one message under way, and pauses as they do.
-/// </summary>
+/// <summary>Writers that load etcd. Each has one write in flight, and pauses at random after it.</summary>
 internal sealed class EtcdClients(EtcdCluster etcd, int writers, int seed, int longestPauseMs) : IAsyncDisposable
 {
     /// <summary>

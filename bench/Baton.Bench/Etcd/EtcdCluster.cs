@@ -87,8 +87,9 @@ internal sealed class EtcdCluster : IAsyncDisposable
         ]);
     }
 
-    /// <summary>SIGKILL to a member.</summary>
-    public Task KillAsync(int member, CancellationToken cancellationToken) => _members[member]!.KillAsync(cancellationToken);
+    /// <summary>SIGKILL or SIGSTOP to a member.</summary>
+    public Task FailAsync(int member, LeaderFault fault, CancellationToken cancellationToken) =>
+        fault == LeaderFault.Kill ? _members[member]!.KillAsync(cancellationToken) : _members[member]!.FreezeAsync(cancellationToken);
 
     /// <summary>SIGSTOP to all.</summary>
     public Task FreezeAsync(CancellationToken cancellationToken) => Task.WhenAll(_members.Select(m => m!.FreezeAsync(cancellationToken)));

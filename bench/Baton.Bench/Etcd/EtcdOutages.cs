@@ -1,49 +1,43 @@
-using System.Globalization;
-
 namespace Baton.Bench.Etcd;
 
-/// <summary>Leaders of an etcd cluster under load, killed one after the other.</summary>
-internal sealed class EtcdKills : IAsyncDisposable
+/// <summary>Leaders of an etcd cluster under load, killed or frozen one after the other.</summary>
+internal sealed class EtcdOutages : IAsyncDisposable
 {
     private const int Settled = 20;
     private readonly EtcdCluster _etcd;
     private readonly EtcdClients _clients;
-    private readonly Action<string> _say;
 
-    private EtcdKills(EtcdCluster etcd, EtcdClients clients, Action<string> say)
+    private EtcdOutages(EtcdCluster etcd, EtcdClients clients)
     {
         _etcd = etcd;
         _clients = clients;
-        _say = say;
     }
 
-    /// <summary>From SIGKILL to the next acknowledged write.</summary>
-    public Samples Total { get; } = new();
-
-    /// <summary>Starts the cluster, which takes nothing of the machine between two rounds.</summary>
-    public static async Task<EtcdKills> StartAsync(
-        string program, string folder, int writers, int seed, int longestPauseMs, Action<string> say, CancellationToken cancellationToken)
+    /// <summary>Starts the cluster. It is frozen between rounds, so that it uses no processor time.</summary>
+    public static async Task<EtcdOutages> StartAsync(
+        string program, string folder, int writers, int seed, int longestPauseMs, CancellationToken cancellationToken)
     {
         var etcd = await EtcdCluster.StartAsync(program, folder, cancellationToken);
         await etcd.FreezeAsync(cancellationToken);
-        return new EtcdKills(etcd, new EtcdClients(etcd, writers, seed, longestPauseMs), say);
+        return new EtcdOutages(etcd, new EtcdClients(etcd, writers, seed, longestPauseMs));
     }
 
-    /// <summary>SIGKILL to the leader; started again when another one leads.</summary>
-    public async Task KillAsync(CancellationToken cancellationToken)
+    /// <summary>Kills or freezes the leader, and brings it back when another member leads.</summary>
+    /// <returns>Milliseconds from the signal to the next acknowledged write.</returns>
+    public async Task<double> MeasureAsync(LeaderFault fault, CancellationToken cancellationToken)
     {
         await _etcd.ThawAsync(cancellationToken);
         _clients.Begin();
         var (leader, term) = await SettledAsync(cancellationToken);
-        var killed = DateTimeOffset.UtcNow;
+        var began = DateTimeOffset.UtcNow;
         var first = _clients.FirstAboveAsync(term, cancellationToken);
-        await _etcd.KillAsync(leader, cancellationToken);
-        Total.Add((await first - killed).TotalMilliseconds);
-        _say(string.Create(CultureInfo.InvariantCulture, $"etcd's leader was killed: {Total.Last:0} ms"));
-        await _etcd.StartMemberAsync(leader);
+        await _etcd.FailAsync(leader, fault, cancellationToken);
+        var outage = await first - began;
+        await (fault == LeaderFault.Kill ? _etcd.StartMemberAsync(leader) : _etcd.ThawAsync(cancellationToken));
         await SettledAsync(cancellationToken);
         await _clients.RestAsync();
         await _etcd.FreezeAsync(cancellationToken);
+        return outage.TotalMilliseconds;
     }
 
     public async ValueTask DisposeAsync()

@@ -14,7 +14,7 @@ namespace Baton.Bench.Failover;
 internal sealed class ClientTurns : IAsyncDisposable
 {
     /// <summary>Writers of single messages: two for each channel.</summary>
-    public const int WritersEach = 2;
+    private const int WritersEach = 2;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
     private readonly LocalCluster _cluster;
     private readonly ClientLoadOptions _options;

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using Baton.Bench.Etcd;
 using Baton.Bench.FarStorage;
+using Baton.Bench.Kafka;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Failover;
@@ -12,6 +13,8 @@ internal static class FailoverBench
     public static Command Command()
     {
         var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 1, 10_000, () => 30);
+        var partitions = WholeNumber.Option(
+            "--partitions", "Partitions of the Kafka client's topic", 1, 1_000, () => ReplicatedTopic.DefaultPartitions);
         var seed = WholeNumber.Option("--seed", "What is drawn: whom a round hits", 0, int.MaxValue, () => 1121);
         var seconds = WholeNumber.Option("--seconds", "No further round begins after so many seconds of a part", 1, 100_000, () => 1_200);
         var routine = WholeNumber.Option("--routine", "Routine messages that wait while urgent ones are sent", 1, 100_000, () => 5_000);
@@ -23,14 +26,15 @@ internal static class FailoverBench
         etcd.AcceptExistingOnly();
         var only = new Option<string?>("--only")
         {
-            Description = $"{FailoverRun.OnlyKills}: nothing but SIGKILL. "
+            Description = $"{FailoverRun.OnlyPartitions}: SIGKILL and SIGSTOP under a Kafka client, beside etcd. "
+                + $"{FailoverRun.OnlyKills}: SIGKILL under HTTP clients, step by step. "
                 + $"{FailoverRun.OnlyLeaders}: that, and leaders that hang, hand over and are removed. "
                 + $"{FailoverRun.OnlyStandIns}: what is measured with made-up nodes.",
         };
-        only.AcceptOnlyFromAmong(FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
+        only.AcceptOnlyFromAmong(FailoverRun.OnlyPartitions, FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
         var command = new Command("failover", "Failovers: every budget, median and worst, and etcd beside them.")
         {
-            kills, seed, seconds, routine, pause, delay, only, etcd,
+            kills, partitions, seed, seconds, routine, pause, delay, only, etcd,
         };
         command.SetAction((parsed, cancellationToken) =>
         {
@@ -39,6 +43,7 @@ internal static class FailoverBench
             var run = new FailoverRun
             {
                 Kills = parsed.GetValue(kills),
+                Partitions = parsed.GetValue(partitions),
                 Seed = parsed.GetValue(seed),
                 Time = TimeSpan.FromSeconds(parsed.GetValue(seconds)),
                 Routine = parsed.GetValue(routine),
@@ -59,9 +64,14 @@ internal static class FailoverBench
         var budgets = new Budgets();
         try
         {
-            string[] clusterIds = ["a", "b", FarStoragePart.ClusterId];
+            string[] clusterIds = ["a", "b", FarStoragePart.ClusterId, PartitionsPart.ClusterId];
             await using var machine = await LocalMachine.StartAsync(run.Folder, clusterIds, keepData: false, cancellationToken);
-            if (run.Only is not FailoverRun.OnlyStandIns)
+            if (run.Only is null or FailoverRun.OnlyPartitions)
+            {
+                await new PartitionsPart(machine, run, budgets, cancellationToken).RunAsync();
+            }
+
+            if (run.Only is null or FailoverRun.OnlyKills or FailoverRun.OnlyLeaders)
             {
                 var near = await new LeadersPart(machine, run, budgets, cancellationToken).RunAsync();
                 if (run.StorageDelayMs > 0)

@@ -3,6 +3,9 @@ namespace Baton.Bench.Failover;
 /// <summary>What one run of the benchmark is to measure.</summary>
 internal sealed record FailoverRun
 {
+    /// <summary>Leaders of a topic's partitions killed and frozen under a Kafka client, beside etcd.</summary>
+    public const string OnlyPartitions = "partitions";
+
     /// <summary>Leaders killed, and nothing else.</summary>
     public const string OnlyKills = "kills";
 
@@ -14,6 +17,9 @@ internal sealed record FailoverRun
 
     /// <summary>Leaders killed by SIGKILL. Other things are done in proportion.</summary>
     public required int Kills { get; init; }
+
+    /// <summary>Partitions of the Kafka client's topic.</summary>
+    public required int Partitions { get; init; }
 
     /// <summary>What is drawn.</summary>
     public required int Seed { get; init; }

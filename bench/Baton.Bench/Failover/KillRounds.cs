@@ -38,13 +38,13 @@ internal sealed class KillRounds(
     public Samples Removal { get; } = new();
 
     /// <summary>SIGKILL to a leader; started again when its channels are served elsewhere.</summary>
-    /// <returns>The moments of the failover, and the first message that the new leader stored.</returns>
+    /// <returns>The moments of the failover, and the first new message of the slowest channel.</returns>
     public async Task<(FailoverTimes Times, NewWrite First)> KillAsync()
     {
         var (index, led) = await DrawAsync();
         var killed = DateTimeOffset.UtcNow;
         var dying = cluster.KillNodeAsync(index);
-        var first = await newWrites.FirstAsync(clients.Now, led, cancellationToken);
+        var first = await newWrites.SlowestAsync(clients.Now, led, cancellationToken);
         await dying;
         var times = await FailoverTimes.OfAsync(cluster.Client, cluster.NodeId(index), killed, cancellationToken);
         Total.Add((first.At - killed).TotalMilliseconds);
@@ -74,7 +74,7 @@ internal sealed class KillRounds(
         await cluster.FreezeNodeAsync(index, cancellationToken);
         try
         {
-            Silent.Add(((await newWrites.FirstAsync(clients.Now, led, cancellationToken)).At - frozen).TotalMilliseconds);
+            Silent.Add(((await newWrites.SlowestAsync(clients.Now, led, cancellationToken)).At - frozen).TotalMilliseconds);
         }
         finally
         {

@@ -1,10 +1,9 @@
 using System.Diagnostics;
-using Baton.Bench.Etcd;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Failover;
 
-/// <summary>Leaders of one cluster that die in turn with etcd's, and then leaders that hang, hand over and are removed.</summary>
+/// <summary>Leaders of two channels with HTTP clients: killed, with the time of each step, then frozen, moved and removed.</summary>
 internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets budgets, CancellationToken cancellationToken)
 {
     private const double KillMs = 210;
@@ -12,7 +11,7 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
     private const double SilentMs = 4_000;
     private const int Appends = 300;
 
-    /// <returns>From SIGKILL to the next acknowledged write.</returns>
+    /// <returns>From SIGKILL until every channel has accepted a write.</returns>
     public async Task<Samples> RunAsync()
     {
         var cluster = await machine.StartClusterAsync(
@@ -24,8 +23,9 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
             await using var route = RouteWatch.Start(cluster.Client, cancellationToken);
             var newWrites = new NewWrites(cluster.StorageConnectionString);
             var rounds = new KillRounds(cluster, clients, newWrites, route, run.Seed, run.Say, cancellationToken);
-            var etcd = await KillAsync(rounds, clients, cluster.Channels.Count * ClientTurns.WritersEach);
-            ReportKills(rounds, etcd);
+            await clients.BeginAsync();
+            await run.RepeatAsync("SIGKILL of a leader", run.Kills, rounds.KillAsync);
+            ReportKills(rounds);
             if (run.Only is not FailoverRun.OnlyKills)
             {
                 await run.RepeatAsync("SIGSTOP of a leader", Math.Max(1, run.Kills / 6), rounds.FreezeAsync);
@@ -45,56 +45,19 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
         }
     }
 
-    /// <summary>Kills leaders of both in turn, so that both see the same machine. Whoever is not measured has nothing to do.</summary>
-    /// <returns>The times of etcd, or null where there is none.</returns>
-    private async Task<Samples?> KillAsync(KillRounds rounds, ClientTurns clients, int writers)
+    private void ReportKills(KillRounds rounds)
     {
-        if (run.Etcd is not { } program)
-        {
-            await clients.BeginAsync();
-            await run.RepeatAsync("SIGKILL of a leader", run.Kills, rounds.KillAsync);
-            return null;
-        }
-
-        await using var etcd = await EtcdKills.StartAsync(
-            program, Path.Combine(run.Folder, "etcd"), writers, run.Seed, run.PauseMs, run.Say, cancellationToken);
-        await run.RepeatAsync("SIGKILL of a leader, and of etcd's", run.Kills, async () =>
-        {
-            await etcd.KillAsync(cancellationToken);
-            await clients.BeginAsync();
-            await rounds.KillAsync();
-            await clients.RestAsync();
-        });
-        await clients.BeginAsync();
-        return etcd.Total;
-    }
-
-    private void ReportKills(KillRounds rounds, Samples? etcd)
-    {
-        budgets.Add("SIGKILL → next acknowledged write through the gateway", rounds.Total, KillMs, WorstKillMs);
+        budgets.Add("SIGKILL → both channels have accepted a write from an HTTP client", rounds.Total, KillMs, WorstKillMs);
         budgets.Add("  detection: SIGKILL → report taken", rounds.Detection);
         budgets.Add("  decision: report taken → state written", rounds.Decision);
-        budgets.Add("  redirect: state written → next acknowledged write", rounds.Redirect);
-        var beside = $"  etcd beside it ({EtcdCluster.Members} members, {EtcdCluster.HeartbeatMs} ms heartbeat, "
-            + $"{EtcdCluster.ElectionMs} ms election timeout)";
-        if (etcd is null)
-        {
-            budgets.AddText(beside, EtcdProgram.Missing, "");
-        }
-        else
-        {
-            budgets.Add(beside, etcd);
-            var (median, worst) = (rounds.Total.Median / etcd.Median, rounds.Total.Worst / etcd.Worst);
-            budgets.Add($"  Baton / etcd: median {median:0.00}, worst {worst:0.00} (≤ 1.0)", rounds.Total, worst: etcd.Worst);
-        }
-
-        budgets.Add("the longest that any client waited for an answer", rounds.Stall);
+        budgets.Add("  redirect: state written → that write", rounds.Redirect);
+        budgets.Add("the longest that any client waited for a response", rounds.Stall);
         budgets.Add("handler start → new state readable", rounds.Readable, median: 100);
     }
 
     private void ReportOthers(KillRounds rounds)
     {
-        budgets.Add("SIGSTOP → next acknowledged write (heartbeat timeout 3 s, and 1 s)", rounds.Silent, worst: SilentMs);
+        budgets.Add("SIGSTOP → both channels have accepted a write (heartbeat timeout 3 s)", rounds.Silent, worst: SilentMs);
         budgets.Add("move: the longest that any client waited", rounds.Move);
         budgets.Add("DELETE of a node: the longest that any client waited", rounds.Removal);
     }

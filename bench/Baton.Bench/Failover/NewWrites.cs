@@ -27,11 +27,11 @@ internal sealed class NewWrites(string storageConnectionString)
         TimeProvider.System,
         NullLoggerFactory.Instance);
 
-    /// <summary>The first new write to any of some channels since they had these terms, once each of them has one.</summary>
-    public async Task<NewWrite> FirstAsync(ClientLoad load, IEnumerable<ChannelView> before, CancellationToken cancellationToken)
+    /// <summary>The first new write to the channel that was the last to accept one since the channels had these terms.</summary>
+    public async Task<NewWrite> SlowestAsync(ClientLoad load, IEnumerable<ChannelView> before, CancellationToken cancellationToken)
     {
         var firsts = await Task.WhenAll(before.Select(c => FirstAsync(load, c.Name, c.Term, cancellationToken)));
-        return firsts.MinBy(w => w.At)!;
+        return firsts.MaxBy(w => w.At)!;
     }
 
     private async Task<NewWrite> FirstAsync(ClientLoad load, string channel, long term, CancellationToken cancellationToken)

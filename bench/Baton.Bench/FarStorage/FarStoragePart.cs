@@ -45,7 +45,7 @@ internal sealed class FarStoragePart(LocalMachine machine, FailoverRun run, Budg
     private void Report(LocalCluster cluster, Samples total, double nearMs, string where)
     {
         var delays = (total.Median - nearMs) / run.StorageDelayMs;
-        budgets.Add($"SIGKILL → next acknowledged write{where}", total);
+        budgets.Add($"SIGKILL → both channels have accepted a write{where}", total);
         budgets.Add(
             $"  median {delays:0.0} × the delay beyond what it is without (≤ {MostDelays})",
             total,

@@ -20,7 +20,7 @@ internal enum StorageKind
 /// <param name="ByApp">How many came from the function app and its host.</param>
 internal sealed record StorageUse(string What, StorageKind Kind, bool OfHub, int ByNodes, int ByApp)
 {
-    /// <summary>As in <c>src/Functions/host.json</c>.</summary>
+    /// <summary>As in <c>host.json</c>.</summary>
     public const string Hub = "BatonOperations";
 
     /// <summary>What is sent like a write, and has the price of a read.</summary>

@@ -9,29 +9,33 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
+using Confluent.Kafka;
 using Spectre.Console;
 
 namespace Baton.Bench.Kafka;
 
-/// <summary>A Kafka client at a whole local cluster, beside the HTTP path and the raw calls to the storage, in turns in one run.</summary>
+/// <summary>
+/// Kafka throughput and latency: the <see cref="DefaultCase"/>, then the best case of one node, no replicas and 1 MB batches, which
+/// alternates with raw calls to the storage.
+/// </summary>
 internal static class KafkaBench
 {
     private const string Topic = "bench";
-    private const int MessageBytes = 1_024;
-    private const int MostDelayMs = 15;
+    public const int MessageBytes = 1_024;
+    private const int MaxLatencyMs = 15;
 
     /// <summary>Each row takes turns with its raw call: the machine's own pace changes.</summary>
     private const int Turns = 5;
 
     /// <summary>What has just started still compiles its code, and takes half of the machine for it.</summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
+    public static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(15);
 
     public static Command Command()
     {
         var seconds = WholeNumber.Option("--seconds", "How long each row runs", 1, 600, () => 15);
-        var partitions = WholeNumber.Option("--partitions", "Partitions of the topic", 1, 256, () => 1);
+        var partitions = WholeNumber.Option("--partitions", "Partitions of the topic in the best case", 1, 256, () => 1);
         var command = new Command(
-            "kafka", "Kafka's clients: one producer, a consumer at the end of the log, and reading back, beside raw calls.")
+            "kafka", "Kafka throughput and latency: with three replicas and 16 KB batches, and in the best case beside raw calls.")
         {
             seconds,
             partitions,
@@ -45,7 +49,8 @@ internal static class KafkaBench
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         try
         {
-            await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, ct);
+            await DefaultCase.RunAsync(Path.Combine(folder, "default"), duration, ct);
+            await using var machine = await LocalMachine.StartAsync(Path.Combine(folder, "best"), ["a"], keepData: false, ct);
             var cluster = await machine.StartClusterAsync("a", o => o with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
             var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Topic, partitions, 1)]));
             var created = (await cluster.Client.NodeAsync<MetadataCommandsResponse>(
@@ -53,7 +58,7 @@ internal static class KafkaBench
             var channel = created.Topics![0].Partitions[0].Channel;
             var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
             await storage.Blobs.GetBlobContainerClient("raw").CreateIfNotExistsAsync(cancellationToken: ct);
-            using var client = new KafkaClients(cluster.Kafka.ToString(), Topic, partitions, MessageBytes);
+            using var client = new KafkaClients(cluster.Kafka.ToString(), Topic, partitions, MessageBytes, new ProducerConfig());
             (string, int)[] processes =
             [
                 ("client", Environment.ProcessId), ("gateway", cluster.GatewayProcessId), ("node", cluster.NodeProcessId(0)),
@@ -75,21 +80,21 @@ internal static class KafkaBench
                 () => Appends.RawRateAsync(storage, KafkaClients.BatchBytes, turn / 2, ct),
                 () => Appends.RawRateAsync(storage, block, turn / 2, ct));
             var http = await OverHttpAsync(cluster, turn, ct);
-            var delay = await client.DelaysAsync(turn, ct);
+            var latency = await client.LatenciesAsync(turn, ct);
 
-            var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio", "must reach");
+            var table = new Table().Border(TableBorder.Markdown).AddColumns("best case", "Baton", "raw", "ratio", "goal");
             var batches = Text($"AppendBlock of {KafkaClients.BatchBytes:N0} B, as its batches");
             AddRate($"one producer, {MessageBytes} B", written[0], written[1], batches);
             AddRate("the same beside blocks as large as the log's", written[0], written[2], Text($"AppendBlock of {block:N0} B"));
             AddRate("over HTTP, 64 producers of 200 messages", http, written[2], "the same");
             AddRate("reading back", read[0], read[1], "ranged download");
-            table.AddRow("from the acknowledgement to the consumer, p50", Samples.Ms(delay.Median), "", "", $"≤ {MostDelayMs} ms");
-            table.AddRow("the same, p99", Samples.Ms(delay.Percentile(0.99)), "", "", "");
+            table.AddRow("from send to consume, p50", Samples.Ms(latency.Median), "", "", $"≤ {MaxLatencyMs} ms");
+            table.AddRow("the same, p99", Samples.Ms(latency.Percentile(0.99)), "", "", "");
             AnsiConsole.Write(table);
             Console.WriteLine($"Milliseconds of processor time for a megabyte. Written: {producing}. Read back: {reading}.");
             Console.WriteLine(
                 $"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Azurite in memory, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
-            return delay.Median <= MostDelayMs ? 0 : 1;
+            return latency.Median <= MaxLatencyMs ? 0 : 1;
 
             void AddRate(string what, double baton, double raw, string call) =>
                 table.AddRow(what, MegaBytes(baton), $"{MegaBytes(raw)} ({call})", Ratio(baton / raw), "");
@@ -154,7 +159,7 @@ internal static class KafkaBench
 
     private static string Ratio(double ratio) => Text($"{ratio:0.00}");
 
-    private static string MegaBytes(double bytesPerSecond) => Text($"{bytesPerSecond / 1e6:0.0} MB/s");
+    public static string MegaBytes(double bytesPerSecond) => Text($"{bytesPerSecond / 1e6:0.0} MB/s");
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -4,10 +4,10 @@ using Confluent.Kafka;
 namespace Baton.Bench.Kafka;
 
 /// <summary>
-/// Confluent's client at one topic. It batches and fetches by its defaults. It shares the processor with what is measured, so the
-/// application makes as little of each message as the raw calls do: it asks for no report of each, and keeps no copy.
+/// Confluent's client at one topic. It shares the processor with what is measured, so the application makes as little of each message as
+/// the raw calls do: it asks for no delivery reports, and keeps no copy of what it reads.
 /// </summary>
-internal sealed class KafkaClients(string address, string topic, int partitions, int messageBytes) : IDisposable
+internal sealed class KafkaClients(string address, string topic, int partitions, int messageBytes, ProducerConfig batching) : IDisposable
 {
     /// <summary>The default of <c>batch.size</c>, which a producer that is never idle fills.</summary>
     public const int BatchBytes = 1_000_000;
@@ -19,7 +19,8 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
 
     // One for all turns, as the raw calls have one client: no turn waits for a connection.
     private readonly IProducer<Null, byte[]> _producer =
-        new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address, EnableDeliveryReports = false }).Build();
+        new ProducerBuilder<Null, byte[]>(new ProducerConfig(batching) { BootstrapServers = address, EnableDeliveryReports = false })
+            .Build();
 
     private long _written;
 
@@ -46,10 +47,8 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
             : throw new InvalidOperationException($"{_written} messages were produced, and the topic has {stored}.");
     }
 
-    /// <summary>
-    /// One message after the other; from its acknowledgement to the application of a consumer that waits at the end of the log.
-    /// </summary>
-    public async Task<Samples> DelaysAsync(TimeSpan duration, CancellationToken ct)
+    /// <summary>One message at a time; from its send until a consumer that waits at the end of the log returns it.</summary>
+    public async Task<Samples> LatenciesAsync(TimeSpan duration, CancellationToken ct)
     {
         using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address, LingerMs = 0 }).Build();
         using var consumer = Consumer();
@@ -60,10 +59,10 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
         while (clock.Elapsed < duration)
         {
             var read = Task.Run(() => (consumer.Consume(ct), Stopwatch.GetTimestamp()), ct);
+            var sent = Stopwatch.GetTimestamp();
             await producer.ProduceAsync(partition, new Message<Null, byte[]> { Value = new byte[messageBytes] }, ct);
-            var acknowledged = Stopwatch.GetTimestamp();
             var (_, consumed) = await read;
-            samples.Add(Math.Max(0, Stopwatch.GetElapsedTime(acknowledged, consumed).TotalMilliseconds));
+            samples.Add(Stopwatch.GetElapsedTime(sent, consumed).TotalMilliseconds);
             _written++;
         }
 

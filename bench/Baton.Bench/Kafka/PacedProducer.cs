@@ -1,0 +1,80 @@
+using System.Diagnostics;
+using Confluent.Kafka;
+
+namespace Baton.Bench.Kafka;
+
+/// <summary>A librdkafka producer that writes to a topic's partitions in turn, at a fixed rate.</summary>
+internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int messageBytes) : IDisposable
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    private readonly IProducer<Null, byte[]> _producer =
+        new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = topic.Bootstrap, EnableIdempotence = idempotent })
+            .Build();
+
+    private readonly byte[] _value = new byte[messageBytes];
+    private int _acknowledged;
+    private int _failed;
+
+    public int Acknowledged => Volatile.Read(ref _acknowledged);
+
+    public int Failed => Volatile.Read(ref _failed);
+
+    /// <summary>Writes until <paramref name="stop"/> is cancelled, and then waits for what is in flight.</summary>
+    public async Task RunAsync(int messagesPerSecond, CancellationToken stop)
+    {
+        var clock = Stopwatch.StartNew();
+        for (var sent = 0L; !stop.IsCancellationRequested; await Task.Delay(1, CancellationToken.None))
+        {
+            for (; sent < clock.Elapsed.TotalSeconds * messagesPerSecond; sent++)
+            {
+                _producer.Produce(Partition((int)(sent % topic.Partitions)), Message(), report => Count(report.Error.IsError));
+            }
+        }
+
+        if (_producer.Flush(Timeout) is > 0 and var left)
+        {
+            throw new TimeoutException($"{left} messages were not acknowledged within {Timeout.TotalSeconds} s.");
+        }
+    }
+
+    /// <summary>Sends one message to every partition now.</summary>
+    /// <returns>The <see cref="Stopwatch"/> timestamp of the last acknowledgement.</returns>
+    public Task<long> WriteToAllAsync(CancellationToken ct)
+    {
+        var (left, last) = (topic.Partitions, new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously));
+        for (var partition = 0; partition < topic.Partitions; partition++)
+        {
+            _producer.Produce(Partition(partition), Message(), report =>
+            {
+                Count(report.Error.IsError);
+                if (report.Error.IsError)
+                {
+                    last.TrySetException(new KafkaException(report.Error));
+                }
+                else if (Interlocked.Decrement(ref left) == 0)
+                {
+                    last.TrySetResult(Stopwatch.GetTimestamp());
+                }
+            });
+        }
+
+        return last.Task.WaitAsync(Timeout, ct);
+    }
+
+    /// <summary>Messages in the topic, by its end offsets.</summary>
+    public long Stored()
+    {
+        var config = new ConsumerConfig { BootstrapServers = topic.Bootstrap, GroupId = ReplicatedTopic.Name };
+        using var consumer = new ConsumerBuilder<Ignore, Ignore>(config).Build();
+        return Enumerable.Range(0, topic.Partitions).Sum(p => consumer.QueryWatermarkOffsets(Partition(p), Timeout).High);
+    }
+
+    public void Dispose() => _producer.Dispose();
+
+    private static TopicPartition Partition(int index) => new(ReplicatedTopic.Name, index);
+
+    private Message<Null, byte[]> Message() => new() { Value = _value };
+
+    private void Count(bool failed) => Interlocked.Increment(ref failed ? ref _failed : ref _acknowledged);
+}

@@ -1,0 +1,48 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.DevHost.Clusters;
+
+namespace Baton.Bench.Kafka;
+
+/// <summary>The default case: a topic with three replicas, on a cluster of three nodes with default settings.</summary>
+internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partitions)
+{
+    public const string Name = "bench";
+    public const int Nodes = 3;
+    public const int DefaultPartitions = 12;
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
+
+    public string Bootstrap => Cluster.Kafka.ToString();
+
+    /// <summary>Starts the cluster, creates the topic and waits until its replicas are in sync.</summary>
+    public static async Task<ReplicatedTopic> StartAsync(LocalMachine machine, string clusterId, int partitions, CancellationToken ct)
+    {
+        var cluster = await machine.StartClusterAsync(clusterId, o => o with { Nodes = Nodes, Channels = 1, KafkaPort = 0 }, ct);
+        var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Name, partitions, Nodes)]));
+        var created = await cluster.Client.NodeAsync<MetadataCommandsResponse>(
+            cluster.Gateway, HttpMethod.Post, "metadata/commands", create, asControlPlane: false, ct);
+        var topic = new ReplicatedTopic(cluster, created.Value.Topics![0].TopicId, partitions);
+        await topic.InSyncAsync(ct);
+        return topic;
+    }
+
+    /// <summary>Waits until every node is alive and every partition has a leader and two replicas in sync.</summary>
+    /// <returns>The partitions.</returns>
+    public async Task<IReadOnlyList<ChannelView>> InSyncAsync(CancellationToken ct)
+    {
+        List<ChannelView> partitions = [];
+        await Cluster.Client.WaitForNodesAsync(Nodes, Timeout, ct);
+        await ClusterClient.UntilAsync(
+            "every partition has a leader, and its replicas are in sync",
+            async () =>
+            {
+                partitions = [.. (await Cluster.Client.TopologyAsync(ct)).Channels.Where(c => c.TopicId == Id)];
+                return partitions.Count == Partitions && partitions.TrueForAll(
+                    p => p.Leader is not null && p.Replicas.Count(r => r.State == ReplicaProgress.InSync) == Nodes - 1);
+            },
+            Timeout,
+            ct);
+        return partitions;
+    }
+}

@@ -1,0 +1,11 @@
+namespace Baton.Bench;
+
+/// <summary>How a leader fails.</summary>
+internal enum LeaderFault
+{
+    /// <summary>SIGKILL: its peers get a TCP reset at once.</summary>
+    Kill,
+
+    /// <summary>SIGSTOP: its connections stay open and silent, like those of a crashed host.</summary>
+    Freeze,
+}
