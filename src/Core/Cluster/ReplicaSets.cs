@@ -73,6 +73,22 @@ public static class ReplicaSets
         return changed || nodes.Count < state.Nodes.Count ? state with { Version = state.Version + 1, Nodes = nodes, Channels = channels } : state;
     }
 
+    /// <summary>
+    /// The nodes that could take a replica that some channel lacks. <see cref="Repair"/> adds one if any of them sends heartbeats.
+    /// </summary>
+    public static IReadOnlySet<string> NodesForMissingReplicas(ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        var candidates = Placement.Candidates(state).ToHashSet(StringComparer.Ordinal);
+        var nodes = from channel in state.Channels.Values
+                    where channel.Leader is not null
+                    where channel.Replicas.Count(r => !r.Leaving && candidates.Contains(r.NodeId)) + 1 < channel.ReplicationFactor
+                    from node in candidates
+                    where node != channel.Leader && channel.Replicas.All(r => r.NodeId != node)
+                    select node;
+        return nodes.ToHashSet(StringComparer.Ordinal);
+    }
+
     /// <summary>What a replica that is not in sync is, by its own word.</summary>
     internal static ReplicaProgress ProgressOf(FollowState? following) => following switch
     {

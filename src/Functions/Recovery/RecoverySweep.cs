@@ -11,9 +11,9 @@ namespace Baton.Functions.Recovery;
 
 /// <summary>
 /// Sees to it that every replica that lives and is not in sync has a session, and asks for a reconciliation where the end of one is not in
-/// the state yet, or where copies that are leaving can go. While all replicas are in sync it costs three reads. Decides nothing twice:
-/// what a channel's recoveries should be follows from what was read (<see cref="RecoveryPlan"/>), and the same intent again changes
-/// nothing.
+/// the state yet, where copies that are leaving can go, or where a missing replica can be placed. While all replicas are in sync it costs
+/// three reads. Decides nothing twice: what a channel's recoveries should be follows from what was read (<see cref="RecoveryPlan"/>), and
+/// the same intent again changes nothing.
 /// </summary>
 internal sealed class RecoverySweep(
     RecoveryAssignments assignments,
@@ -36,7 +36,8 @@ internal sealed class RecoverySweep(
     public async Task<TimeSpan?> RunAsync(DurableTaskClient client, CancellationToken cancellationToken)
     {
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var plan = new RecoveryPlan(await heartbeats.ReadBeatsAsync(cancellationToken), failover.HeartbeatTimeout, options.ReadyLag, time.GetUtcNow());
+        var (beats, now) = (await heartbeats.ReadBeatsAsync(cancellationToken), time.GetUtcNow());
+        var plan = new RecoveryPlan(beats, failover.HeartbeatTimeout, options.ReadyLag, now);
         var known = await recoveries.ListAsync(cancellationToken);
         var active = known.Values.SelectMany(c => c.Senders).Where(s => s.HasActiveSession).ToList();
         RecoveryMetrics.RecordUnderWay(active.Count);
@@ -59,7 +60,11 @@ internal sealed class RecoverySweep(
             });
         var gone = known.Values.Where(c => !state.Channels.ContainsKey(c.Channel)).ToList();
         await Parallel.ForEachAsync(gone, parallel, async (c, ct) => await ForgetAsync(client, c, ct));
-        var isNews = LeavingCopies.CanGo(state) || !ReferenceEquals(plan.WithReadiness(state, state, known), state);
+
+        // A pass skips a node whose heartbeat is late, and nothing else requests another when that node catches up.
+        var free = ReplicaSets.NodesForMissingReplicas(state);
+        var isNews = LeavingCopies.CanGo(state) || !ReferenceEquals(plan.WithReadiness(state, state, known), state)
+            || free.Any(n => beats.GetValueOrDefault(n)?.Counts(failover.HeartbeatTimeout, now) == true);
         if (isNews)
         {
             await reconcile.RequestAsync(client, cancellationToken);
@@ -68,7 +73,7 @@ internal sealed class RecoverySweep(
         var behind = Behind(state).ToList();
         var isUnderWay = active.Count > 0 || intents.Sum(i => i.RecoveryTargets.Count) > resting.Count;
         return isNews || isUnderWay || behind.Exists(r => !resting.ContainsKey(r)) ? LookChain.Soon
-            : behind.Count > 0 || gone.Count > 0 || !resting.IsEmpty || LeavingCopies.UnderWay(state).Count > 0 ? LookChain.Pace
+            : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || !resting.IsEmpty || LeavingCopies.UnderWay(state).Count > 0 ? LookChain.Pace
             : null;
     }
 

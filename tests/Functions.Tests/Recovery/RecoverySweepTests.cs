@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
+using Baton.Functions.Looks;
+using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Reconcile;
 using Baton.Testing;
@@ -64,6 +66,32 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
         Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
         Assert.Single(await plane.PassesAsync());
         Assert.Single(await plane.EventsAsync(), e => e.Event == RecoveryEvents.SessionCreated);
+    }
+
+    [Fact]
+    public async Task A_channel_that_lacks_a_replica_gets_it_once_the_free_node_sends_heartbeats_again()
+    {
+        await using var plane = await azurite.StartRecoveriesAsync();
+        await plane.ChangeChannelsAsync(c => c with { Replicas = [] });
+        plane.Time.Advance(TimeSpan.FromSeconds(700));
+        await plane.BeatRecoveriesAsync(plane.Node("n1"));
+
+        Assert.Equal(LookChain.Pace, await plane.Get<RecoverySweep>().RunAsync(plane.Engine, default));
+        Assert.Empty(await plane.PassesAsync());
+
+        await plane.BeatRecoveriesAsync();
+        await plane.RecoverAsync();
+
+        Assert.Equal("n2", Assert.Single((await plane.StateAsync()).Channels["ch1"].Replicas).NodeId);
+    }
+
+    [Fact]
+    public async Task A_channel_that_wants_more_replicas_than_there_are_nodes_keeps_no_sweep_going()
+    {
+        await using var plane = await InSyncAsync();
+        await plane.ChangeChannelsAsync(c => c with { ReplicationFactor = 3 });
+
+        Assert.Null(await plane.Get<RecoverySweep>().RunAsync(plane.Engine, default));
     }
 
     [Fact]
