@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Baton.Core.Wal;
+using BitFaster.Caching.Lru;
 
 namespace Baton.Storage.Wal;
 
@@ -11,14 +12,25 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
     /// <summary>What all reads together fetch ahead, each its share: one alone is fast, and hundreds take no more memory for it.</summary>
     private const int AheadBytes = 64 * 1024 * 1024;
 
-    private readonly RecentlyUsed<WalManifest> _manifests = new(MaxManifests);
+    private readonly ClassicLru<string, WalManifest> _manifests = new(MaxManifests);
+    private readonly Lock _noting = new();
     private int _reads;
 
     /// <summary>Where batches begin, as far as reads and appends have shown.</summary>
     public WalSegmentIndex Index { get; } = new();
 
     /// <summary>Notes a manifest that was just read or written.</summary>
-    public void Note(WalManifest manifest) => _manifests.Put(manifest.Channel, known => known is null || IsNewer(manifest, known) ? manifest : known);
+    public void Note(WalManifest manifest)
+    {
+        // The cache has no conditional update, and an older manifest must not overwrite a newer one.
+        lock (_noting)
+        {
+            if (!_manifests.TryGet(manifest.Channel, out var known) || IsNewer(manifest, known))
+            {
+                _manifests.AddOrUpdate(manifest.Channel, manifest);
+            }
+        }
+    }
 
     /// <summary>
     /// Records from the one that holds <paramref name="fromLsn"/> to the last that ends at <paramref name="throughLsn"/> or before, as far

@@ -1,15 +1,17 @@
+using BitFaster.Caching.Lru;
+
 namespace Baton.Storage.Wal;
 
 /// <summary>Where in its segments a log's batches begin, sparsely, so that a read starts near what it wants. Only a memory: losing it costs a longer read.</summary>
 /// <remarks>
 /// The newest place of a segment is always among them: who polls a tail starts where it ends. At most two places fall into 128 KiB, so a segment of 256 MiB takes 64 KiB here.
 /// </remarks>
-/// <param name="maxSegments">Of how many segments places are remembered; those not used for longest are forgotten first.</param>
+/// <param name="maxSegments">How many segments are indexed, at least 3. The least recently used is evicted first.</param>
 internal sealed class WalSegmentIndex(int maxSegments = WalSegmentIndex.DefaultMaxSegments)
 {
     private const int DefaultMaxSegments = 1_024;
     private const long SpacingBytes = 128 * 1024;
-    private readonly RecentlyUsed<List<WalSegmentPlace>> _places = new(maxSegments);
+    private readonly ClassicLru<string, List<WalSegmentPlace>> _places = new(maxSegments);
 
     /// <summary>How many segments have a place here.</summary>
     public int Segments => _places.Count;
@@ -22,7 +24,7 @@ internal sealed class WalSegmentIndex(int maxSegments = WalSegmentIndex.DefaultM
             return;
         }
 
-        var places = _places.TryGet(blob, out var known) ? known : _places.Put(blob, raced => raced ?? []);
+        var places = _places.GetOrAdd(blob, static _ => []);
         lock (places)
         {
             var after = FirstAfter(places, place.Lsn);

@@ -85,14 +85,19 @@ public sealed class WalIndexTests
     {
         const int seed = 7;
         var random = new Random(seed);
-        var memory = new RecentlyUsed<string>(10);
+        var index = new WalSegmentIndex(maxSegments: 10);
         for (var i = 0; i < 10_000; i++)
         {
-            var key = $"{random.Next(30)}";
-            var put = random.Next(2) == 0 ? memory.Put(key, _ => key) : null;
-            Assert.True(put is null || memory.TryGet(key, out _), $"seed {seed}, step {i}: '{key}' is forgotten at once");
-            Assert.True(!memory.TryGet(key, out var found) || found == key, $"seed {seed}, step {i}: '{found}' under '{key}'");
-            Assert.InRange(memory.Count, 0, 10);
+            var lsn = 2 + random.Next(30);
+            var isNoted = random.Next(2) == 0;
+            if (isNoted)
+            {
+                index.Note($"{lsn}", Place(lsn));
+            }
+
+            var found = index.Find($"{lsn}", Segment, long.MaxValue);
+            Assert.True(found == Place(lsn) || (!isNoted && found.Offset == 0), $"seed {seed}, step {i}: {found} in segment {lsn}");
+            Assert.InRange(index.Segments, 0, 10);
         }
     }
 
