@@ -2,9 +2,11 @@ using System.Diagnostics;
 using Azure;
 using Baton.Core.Cluster;
 using Baton.Core.Hooks;
+using Baton.Core.Retries;
 using Baton.Functions.Hooks;
 using Baton.Functions.Tables;
 using Baton.Functions.Topology;
+using Baton.Storage.Retries;
 
 namespace Baton.Functions.Failover;
 
@@ -20,7 +22,7 @@ internal sealed record FailoverDone(FailoverPlan Plan, double ReadMs, double Pla
 /// Steps 1 to 3 of a failover: read the state, plan, write the plan on condition. The write is the failover.
 /// <para>
 /// A storage service that throttles or restarts is part of the very day on which nodes fail. So each call is a single short attempt, and a
-/// fault of the storage begins the three steps anew after a pause that never grows beyond <see cref="LongestPause"/>: the failover comes
+/// fault of the storage begins the three steps anew after a <see cref="Backoff"/> that stays short: the failover comes
 /// that soon after the storage is back. After <see cref="StorageRetryTime"/> the report fails, and the queue delivers it again: ten times
 /// that is what an outage may last before the message is set aside, and until then whoever watches has sent others.
 /// </para>
@@ -36,10 +38,7 @@ internal sealed class NodeFailover(
     /// <summary>How long one delivery of a report outlasts faults of the storage.</summary>
     public static readonly TimeSpan StorageRetryTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>The longest pause between two attempts.</summary>
-    public static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(80);
-
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 10, MaxMs: 80);
 
     /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>
     /// <exception cref="RequestFailedException">
@@ -48,36 +47,38 @@ internal sealed class NodeFailover(
     public async Task<FailoverDone> RunAsync(FailureEvidence evidence, CancellationToken cancellationToken)
     {
         var began = time.GetTimestamp();
-        var pause = FirstPause;
-        var lostRace = false;
+        Round? round = null;
         FailoverPlan? unsure = null;
-        while (true)
-        {
-            var round = new Round(time.GetElapsedTime(began).TotalMilliseconds);
-            try
+        var pipeline = RetryPipeline.Create(
+            Backoff,
+            time,
+            attempt => StorageFault.IsTransient(attempt.Outcome.Exception!) && time.GetElapsedTime(began) < StorageRetryTime,
+            retry =>
             {
-                return await OnceAsync(evidence, round, unsure, cancellationToken);
-            }
-            catch (RequestFailedException e) when (!lostRace && ConditionalWrite.IsLostRace(e))
-            {
-                // Another handler decided something: what is left of this report, if anything, is planned on top of that. Once; after that the
-                // queue delivers the message again, which costs less than a loop that nobody sees.
-                lostRace = true;
-            }
-            catch (Exception e) when (StorageFault.IsTransient(e) && time.GetElapsedTime(began) < StorageRetryTime)
-            {
-                // Whoever stops this meets a storage that refuses as easily as one that answers; it was stopped then, and has not failed.
-                cancellationToken.ThrowIfCancellationRequested();
-                if (pause == FirstPause)
+                if (retry.AttemptNumber == 0)
                 {
+                    var e = retry.Outcome.Exception!;
                     logger.LogWarning("The failover of node {NodeId} waits for the storage: {Reason}", evidence.NodeId, e.Message);
                 }
 
                 FailoverMetrics.StorageRetries.Add(1);
-                unsure = round.Written ?? unsure;
-                await Task.Delay(pause, time, cancellationToken);
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
-            }
+                unsure = round?.Written ?? unsure;
+            });
+        try
+        {
+            return await pipeline.ExecuteAsync(AttemptAsync, cancellationToken);
+        }
+        catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
+        {
+            // Another handler decided something: what is left of this report, if anything, is planned on top of that. Once; after that the
+            // queue delivers the message again, which costs less than a loop that nobody sees.
+            return await pipeline.ExecuteAsync(AttemptAsync, cancellationToken);
+        }
+
+        async ValueTask<FailoverDone> AttemptAsync(CancellationToken token)
+        {
+            round = new Round(time.GetElapsedTime(began).TotalMilliseconds);
+            return await OnceAsync(evidence, round, unsure, token);
         }
     }
 

@@ -1,3 +1,5 @@
+using Baton.Core.Retries;
+
 namespace Baton.Functions.Operations;
 
 /// <summary>Waits of an orchestration, doubling from the first to the longest; durable timers.</summary>
@@ -40,9 +42,6 @@ internal sealed record Backoff(TimeSpan First, TimeSpan Longest)
         new RetryPolicy(maxNumberOfAttempts: 6, firstRetryInterval: TimeSpan.FromMilliseconds(100), backoffCoefficient: 2, maxRetryInterval: TimeSpan.FromSeconds(5)));
 
     /// <summary>Waits after round <paramref name="round"/>, counted from 0.</summary>
-    public Task WaitAsync(TaskOrchestrationContext context, int round)
-    {
-        var wait = First * Math.Pow(2, Math.Min(round, 20));
-        return context.CreateTimer(wait < Longest ? wait : Longest, CancellationToken.None);
-    }
+    public Task WaitAsync(TaskOrchestrationContext context, int round) =>
+        context.CreateTimer(new ExponentialBackoff(First.TotalMilliseconds, Longest.TotalMilliseconds).Step(round), CancellationToken.None);
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Retries;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Timeline;
 
@@ -124,11 +125,8 @@ internal sealed class OperationSweep(
         }
     }
 
-    private static TimeSpan SilenceOf(OperationHead head)
-    {
-        var silence = FirstSilence * Math.Pow(2, Math.Min(head.Attempt - head.FirstAttempt, 10));
-        return silence < LongestSilence ? silence : LongestSilence;
-    }
+    private static TimeSpan SilenceOf(OperationHead head) =>
+        new ExponentialBackoff(FirstSilence.TotalMilliseconds, LongestSilence.TotalMilliseconds).Step(head.Attempt - head.FirstAttempt);
 
     private async Task GiveUpAsync(OperationHead head, string lost, CancellationToken cancellationToken)
     {

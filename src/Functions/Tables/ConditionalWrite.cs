@@ -1,6 +1,9 @@
 using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
+using Baton.Core.Retries;
+using Baton.Storage.Retries;
+using Polly;
 
 namespace Baton.Functions.Tables;
 
@@ -13,6 +16,13 @@ internal static class ConditionalWrite
     /// </summary>
     private const int MaxRounds = 32;
 
+    // Full jitter spreads writers that lost to each other, so that they do not meet again at once.
+    private static readonly ResiliencePipeline Pipeline = RetryPipeline.Create(
+        new ExponentialBackoff(FirstMs: 5, MaxMs: 100, Jitter: 1),
+        TimeProvider.System,
+        attempt => attempt.Outcome.Exception is RequestFailedException e && IsLostRace(e),
+        maxAttempts: MaxRounds);
+
     /// <summary>Runs <paramref name="round"/> until it does not lose to another writer.</summary>
     /// <param name="what">What is written, for the error's text.</param>
     /// <param name="round">Reads, decides and writes once.</param>
@@ -20,20 +30,17 @@ internal static class ConditionalWrite
     /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/> after too many lost rounds.</exception>
     public static async Task<T> RunAsync<T>(string what, Func<CancellationToken, Task<T>> round, CancellationToken cancellationToken)
     {
-        for (var lost = 0; lost < MaxRounds; lost++)
+        try
         {
-            try
-            {
-                return await round(cancellationToken);
-            }
-            catch (RequestFailedException e) when (IsLostRace(e))
-            {
-                // Spreads writers that lost to each other, so that they do not meet again at once.
-                await Task.Delay(Random.Shared.Next(1, 5 + (5 * lost)), cancellationToken);
-            }
+            return await Pipeline.ExecuteAsync(token => new ValueTask<T>(round(token)), cancellationToken);
         }
-
-        throw new ApiException(ApiErrorCode.Unavailable, $"Too many writers change {what} at once; try again.") { RetryAfterSeconds = 1 };
+        catch (RequestFailedException e) when (IsLostRace(e))
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"Too many writers change {what} at once; try again.")
+            {
+                RetryAfterSeconds = 1,
+            };
+        }
     }
 
     /// <summary>

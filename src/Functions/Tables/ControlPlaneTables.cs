@@ -1,7 +1,9 @@
 using Azure;
 using Azure.Data.Tables;
+using Baton.Core.Retries;
 using Baton.Storage;
 using Baton.Storage.Cluster;
+using Baton.Storage.Retries;
 using Baton.Storage.Status;
 
 namespace Baton.Functions.Tables;
@@ -16,8 +18,7 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
     public const int MaxTransactionActions = 100;
 
     private static readonly TimeSpan StartPatience = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(10);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 200, MaxMs: 10_000);
 
     /// <summary>The replicate configuration: one row.</summary>
     public TableClient ReplicateConfig { get; } = storage.Tables.GetTableClient(TableNames.ReplicateConfig);
@@ -63,18 +64,12 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         TableClient[] tables = [ReplicateConfig, ClusterState, Nodes, Operations, BroadcastTasks, CdcTasks, Recovery, Timeline];
-        for (var delay = FirstRetry; ; delay = delay * 2 < LongestRetry ? delay * 2 : LongestRetry)
-        {
-            try
-            {
-                await Task.WhenAll(tables.Select(t => t.CreateIfNotExistsAsync(stoppingToken)));
-                return;
-            }
-            catch (Exception e) when (e is RequestFailedException or AggregateException && !stoppingToken.IsCancellationRequested)
-            {
-                logger.LogError("The control plane's tables cannot be created yet: {Reason}", e.GetBaseException().Message);
-                await Task.Delay(delay, stoppingToken);
-            }
-        }
+        var pipeline = RetryPipeline.Create(
+            Backoff,
+            TimeProvider.System,
+            attempt => attempt.Outcome.Exception is RequestFailedException or AggregateException,
+            retry => logger.LogError(
+                "The control plane's tables cannot be created yet: {Reason}", retry.Outcome.Exception!.GetBaseException().Message));
+        await pipeline.ExecuteAsync(async token => await Task.WhenAll(tables.Select(t => t.CreateIfNotExistsAsync(token))), stoppingToken);
     }
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Retries;
 
 namespace Baton.Functions.Topology;
 
@@ -119,6 +120,7 @@ internal sealed class ClusterStateWatcher
     // Owned by the waiters, and never throws: it ends when nobody waits.
     private async Task WatchAsync()
     {
+        var backoff = new ExponentialBackoff(_options.Look.TotalMilliseconds, LongestPause.TotalMilliseconds);
         for (var failures = 0; !StopIfUnwatched();)
         {
             try
@@ -134,8 +136,7 @@ internal sealed class ClusterStateWatcher
                 }
             }
 
-            var pause = _options.Look * (failures + 1);
-            await Task.Delay(failures == 0 || pause < LongestPause ? pause : LongestPause, _time);
+            await Task.Delay(failures == 0 ? _options.Look : backoff.Step(failures), _time);
         }
     }
 

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Edge.Telemetry;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Status;
@@ -31,8 +31,7 @@ internal sealed partial class RouteFollower(
     /// <summary>For those who waited to find that a newer route is what they wanted.</summary>
     private static readonly TimeSpan AfterNews = TimeSpan.FromMilliseconds(20);
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 1_000);
 
     /// <summary>An answer without news comes after the wait. One that comes sooner must not be asked for over and over.</summary>
     private static readonly TimeSpan TooSoon = TimeSpan.FromSeconds(1);
@@ -53,14 +52,14 @@ internal sealed partial class RouteFollower(
     {
         // Past a node that does not answer the first goes the other way round, so as not to join the second.
         var (step, asksControlPlane) = rank == 0 ? (-1, true) : (1, false);
-        var (misses, pauses, isAway) = (0, NewPauses(), false);
+        var (misses, retries, isAway) = (0, 0, false);
         while (!ct.IsCancellationRequested)
         {
             if (looks && demand.Wanted is { IsCompleted: false } wanted)
             {
                 await wanted.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 await PauseAsync(rank * NextLookAfter, ct);
-                (misses, pauses) = (0, NewPauses());
+                (misses, retries) = (0, 0);
                 continue;
             }
 
@@ -68,7 +67,7 @@ internal sealed partial class RouteFollower(
             var failure = node is not null || asksControlPlane ? await AskAsync(node, looks, ct) : "no node answers";
             if (failure is null)
             {
-                (misses, pauses, isAway) = (0, NewPauses(), false);
+                (misses, retries, isAway) = (0, 0, false);
                 continue;
             }
 
@@ -84,7 +83,7 @@ internal sealed partial class RouteFollower(
             }
 
             (misses, isAway) = (0, true);
-            await PauseAsync(pauses.Next(), ct);
+            await PauseAsync(Backoff.Delay(retries++, Random.Shared), ct);
         }
     }
 
@@ -158,8 +157,6 @@ internal sealed partial class RouteFollower(
     }
 
     private static string Name(RouteEntry? node) => node is null ? "the control plane" : $"node {node.NodeId}";
-
-    private static Backoff NewPauses() => new(FirstPause, LongestPause);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Route {Version}: {Channels} channels with a leader, {Offline} without")]
     private static partial void LogRoute(ILogger log, long version, int channels, int offline);

@@ -1,3 +1,5 @@
+using Baton.Core.Retries;
+
 namespace Baton.Gateway.Routing;
 
 /// <summary>
@@ -7,14 +9,13 @@ namespace Baton.Gateway.Routing;
 /// <remarks>All fields change under the lock, but for <see cref="_closed"/>, which is also looked at without it: a request that is a moment late with it makes one attempt more.</remarks>
 internal sealed class Turns(TimeProvider time)
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(200);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 10, MaxMs: 200);
 
     private readonly TimeProvider _time = time;
     private readonly Lock _lock = new();
     private readonly LinkedList<TaskCompletionSource> _line = [];
     private ITimer? _timer;
-    private TimeSpan _pause = FirstPause;
+    private int _retries;
     private bool _isArmed;
     private volatile bool _closed;
 
@@ -35,7 +36,7 @@ internal sealed class Turns(TimeProvider time)
         lock (_lock)
         {
             _closed = false;
-            _pause = FirstPause;
+            _retries = 0;
             foreach (var place in _line)
             {
                 place.TrySetResult();
@@ -84,11 +85,8 @@ internal sealed class Turns(TimeProvider time)
             return;
         }
 
-        // Jitter: gateways that lost the same node must not come back to it together.
-        var pause = _pause * (0.5 + (Random.Shared.NextDouble() / 2));
         _timer ??= _time.CreateTimer(static turns => ((Turns)turns!).Next(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _isArmed = _timer.Change(pause, Timeout.InfiniteTimeSpan);
-        _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+        _isArmed = _timer.Change(Backoff.Delay(_retries++, Random.Shared), Timeout.InfiniteTimeSpan);
     }
 
     private void Next()

@@ -1,9 +1,10 @@
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Storage.Retries;
 
 namespace Baton.Node.Broadcasts;
 
@@ -30,8 +31,7 @@ internal sealed partial class BroadcastAcks : IAsyncDisposable
     public const int MaxPending = 1_000;
 
     private const int Senders = 4;
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(5);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 5_000);
 
     private readonly string _channel;
     private readonly ControlPlaneClient _controlPlane;
@@ -161,21 +161,17 @@ internal sealed partial class BroadcastAcks : IAsyncDisposable
             await NoneBelowAsync(ack.Lsn, _stop.Token);
         }
 
-        var backoff = new Backoff(FirstRetry, LongestRetry);
-        while (true)
-        {
-            try
+        var pipeline = RetryPipeline.Create(
+            Backoff,
+            _time,
+            attempt => attempt.Outcome.Exception is ControlPlaneException,
+            retry =>
             {
-                await _turns.TakeAsync(() => _controlPlane.AckBroadcastAsync(ack.BroadcastId, ack.Request, _stop.Token), _stop.Token);
-                return;
-            }
-            catch (ControlPlaneException e)
-            {
-                var delay = backoff.Next();
-                LogAckFailed(_log, ack.BroadcastId, ack.Request.VChannel, _channel, ack.Lsn, e.Message, (int)delay.TotalMilliseconds);
-                await Task.Delay(delay, _time, _stop.Token);
-            }
-        }
+                var (reason, delayMs) = (retry.Outcome.Exception!.Message, (int)retry.RetryDelay.TotalMilliseconds);
+                LogAckFailed(_log, ack.BroadcastId, ack.Request.VChannel, _channel, ack.Lsn, reason, delayMs);
+            });
+        await pipeline.ExecuteAsync(
+            async ct => await _turns.TakeAsync(() => _controlPlane.AckBroadcastAsync(ack.BroadcastId, ack.Request, ct), ct), _stop.Token);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Ack of broadcast {BroadcastId} on {VChannel} (channel {Channel}, LSN {Lsn}) failed: {Reason}; again in {DelayMs} ms")]

@@ -10,7 +10,7 @@ internal sealed partial class CdcRunner
     /// <summary>Ships until the direction has ended in the target too, and then gives null; or until the target says that it was promoted in this cluster's place.</summary>
     private async Task<ReplicateDeparture?> ShipAsync(CancellationToken ct)
     {
-        for (var pauses = _around.Pauses(); ;)
+        for (var retries = 0; ;)
         {
             Attempt attempt;
             try
@@ -36,8 +36,8 @@ internal sealed partial class CdcRunner
                     return departure;
                 case { Outcome: TargetOutcome.Retry or TargetOutcome.Refused } answer:
                     SetBack(attempt);
-                    pauses = attempt.Progressed ? _around.Pauses() : pauses;
-                    var pause = pauses.Next();
+                    retries = attempt.Progressed ? 0 : retries;
+                    var pause = _around.Backoff.Delay(retries++, Random.Shared);
                     var longest = TimeSpan.FromMilliseconds(_around.Settings.RetryMaxDelayMs);
                     await Task.Delay(answer.After is { } after && after > pause ? (after < longest ? after : longest) : pause, _around.Time, ct);
                     break;

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 
 namespace Baton.Node.Cdc;
 
@@ -11,7 +11,7 @@ internal sealed partial class CdcRunner
     private static readonly TimeSpan BetweenLooks = TimeSpan.FromSeconds(1);
 
     /// <summary>How rarely broadcasts are asked about that the target lacks, when it has lacked them for long.</summary>
-    private static readonly TimeSpan LongestBetweenAsking = TimeSpan.FromSeconds(60);
+    private static readonly ExponentialBackoff AskBackoff = new(BetweenLooks.TotalMilliseconds, MaxMs: 60_000);
 
     private async Task SalvageAsync(ReplicateDeparture departure, CancellationToken ct)
     {
@@ -27,8 +27,8 @@ internal sealed partial class CdcRunner
 
         var takenLsn = departure.From.HasAny ? departure.From.Lsn : _task.StartLsn - 1;
         var survey = new SalvageSurvey(_source, _terms, _around.Settings.KeptBytes, takenLsn, HasBroadcastAsync);
-        var failures = _around.Pauses();
-        var (asking, askAt) = (new Backoff(BetweenLooks, LongestBetweenAsking), _around.Time.GetUtcNow() + BetweenLooks);
+        var failures = 0;
+        var (asks, askAt) = (0, _around.Time.GetUtcNow() + BetweenLooks);
         while (true)
         {
             try
@@ -36,7 +36,8 @@ internal sealed partial class CdcRunner
                 var moved = _source.Progress.Moved;
                 if (_around.Time.GetUtcNow() >= askAt)
                 {
-                    askAt = _around.Time.GetUtcNow() + (await survey.AskAgainAsync(ct) ? BetweenLooks : asking.Next());
+                    askAt = _around.Time.GetUtcNow()
+                        + (await survey.AskAgainAsync(ct) ? BetweenLooks : AskBackoff.Delay(asks++, Random.Shared));
                 }
 
                 var found = await survey.LookAsync(ct);
@@ -46,14 +47,14 @@ internal sealed partial class CdcRunner
                     reported = found;
                 }
 
-                failures = _around.Pauses();
+                failures = 0;
                 await UntilAsync(moved, survey.MayShrink ? askAt : null, ct);
                 await Task.Delay(BetweenLooks, _around.Time, ct);
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
                 LogUnreadable(_around.Log, e, _source.Channel, _task.TargetCluster);
-                await Task.Delay(failures.Next(), _around.Time, ct);
+                await Task.Delay(_around.Backoff.Delay(failures++, Random.Shared), _around.Time, ct);
             }
         }
     }

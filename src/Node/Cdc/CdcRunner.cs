@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cdc;
 using Baton.Core.Time;
 using Baton.Node.Leadership;
+using Baton.Storage.Retries;
 
 namespace Baton.Node.Cdc;
 
@@ -156,23 +157,20 @@ internal sealed partial class CdcRunner : IAsyncDisposable
     /// <summary>Repeats a report until it is taken, or is known to be of a task that is another by now.</summary>
     private async Task ReportAsync(CdcReport report, CancellationToken ct)
     {
-        for (var pauses = _around.Pauses(); ;)
+        var pipeline = RetryPipeline.Create(
+            _around.Backoff,
+            _around.Time,
+            attempt => attempt.Outcome.Exception
+                is ControlPlaneException { Status: not (HttpStatusCode.Conflict or HttpStatusCode.NotFound) },
+            retry => LogReportFailed(_around.Log, _source.Channel, _task.TargetCluster, retry.Outcome.Exception!.Message));
+        try
         {
-            try
-            {
-                await _around.ControlPlane.ReportCdcAsync(_source.Channel, _task.TargetCluster, report, ct);
-                return;
-            }
-            catch (ControlPlaneException e) when (e.Status is HttpStatusCode.Conflict or HttpStatusCode.NotFound)
-            {
-                LogReportLate(_around.Log, _source.Channel, _task.TargetCluster, _task.BroadcastId, e.Message);
-                return;
-            }
-            catch (ControlPlaneException e)
-            {
-                LogReportFailed(_around.Log, _source.Channel, _task.TargetCluster, e.Message);
-                await Task.Delay(pauses.Next(), _around.Time, ct);
-            }
+            await pipeline.ExecuteAsync(
+                async token => await _around.ControlPlane.ReportCdcAsync(_source.Channel, _task.TargetCluster, report, token), ct);
+        }
+        catch (ControlPlaneException e) when (e.Status is HttpStatusCode.Conflict or HttpStatusCode.NotFound)
+        {
+            LogReportLate(_around.Log, _source.Channel, _task.TargetCluster, _task.BroadcastId, e.Message);
         }
     }
 

@@ -1,4 +1,4 @@
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Node.Leadership;
 using Baton.Node.Status;
 using Microsoft.Extensions.Options;
@@ -26,5 +26,5 @@ internal sealed record CdcSurroundings(
     public CdcSettings Settings => Options.Value;
 
     /// <summary>The pauses between tries of one thing.</summary>
-    public Backoff Pauses() => new(TimeSpan.FromMilliseconds(Settings.RetryDelayMs), TimeSpan.FromMilliseconds(Settings.RetryMaxDelayMs));
+    public ExponentialBackoff Backoff => new(Settings.RetryDelayMs, Settings.RetryMaxDelayMs);
 }

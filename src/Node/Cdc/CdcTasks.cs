@@ -36,7 +36,8 @@ internal sealed partial class CdcTasks(HeardStanding heard, ChannelTable channel
             {
                 // Without this loop no task of a later configuration is heard of; and the node has other things to do than to end with it.
                 LogBroken(log, e);
-                await Task.Delay(around.Pauses().Next(), around.Time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(around.Backoff.Delay(0, Random.Shared), around.Time, stoppingToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -56,7 +57,7 @@ internal sealed partial class CdcTasks(HeardStanding heard, ChannelTable channel
             return None;
         }
 
-        for (var pauses = around.Pauses(); ;)
+        for (var retries = 0; ; retries++)
         {
             try
             {
@@ -73,7 +74,7 @@ internal sealed partial class CdcTasks(HeardStanding heard, ChannelTable channel
                 LogFailed(log, e.Message);
             }
 
-            await Task.Delay(pauses.Next(), around.Time, ct);
+            await Task.Delay(around.Backoff.Delay(retries, Random.Shared), around.Time, ct);
         }
     }
 

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Retries;
 using Baton.Edge.Queries;
-using Baton.Edge.Retries;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Leadership;
@@ -18,12 +18,10 @@ namespace Baton.Node.Cluster;
 internal static class RouteEndpoint
 {
     /// <summary>
-    /// Between the first two looks at the stored version, at most. Later ones are further apart: a failover is decided at once or takes
+    /// Between reads of the stored version. Later ones are further apart: a failover is decided at once or takes
     /// its time, and the storage has better things to do meanwhile.
     /// </summary>
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(20);
-
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(250);
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 20, MaxMs: 250);
 
     /// <summary>Looks for one request. Later it waits like any other.</summary>
     private static readonly TimeSpan LooksFor = TimeSpan.FromSeconds(5);
@@ -51,7 +49,7 @@ internal static class RouteEndpoint
     private static async Task<ClusterState?> WaitAsync(
         ClusterTables cluster, long since, TimeSpan wait, bool look, TimeProvider time, CancellationToken ct)
     {
-        var (began, pauses, isTold) = (time.GetTimestamp(), new Backoff(FirstPause, LongestPause), false);
+        var (began, polls, isTold) = (time.GetTimestamp(), 0, false);
         string? unread = null;
         while (true)
         {
@@ -82,7 +80,7 @@ internal static class RouteEndpoint
                 return unread is null ? null : throw Unread(unread);
             }
 
-            var pause = looking && pauses.Next() is var next && next < left ? next : left;
+            var pause = looking && Backoff.Delay(polls++, Random.Shared) is var next && next < left ? next : left;
             await changed.WaitAsync(pause, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
             isTold = changed.IsCompleted;

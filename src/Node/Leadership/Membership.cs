@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
@@ -7,6 +7,7 @@ using Baton.Node.Rehearsal;
 using Baton.Node.Replicas;
 using Baton.Node.Replication;
 using Baton.Node.Settings;
+using Baton.Storage.Retries;
 using Baton.Storage.Wal;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -59,8 +60,7 @@ internal sealed partial class Membership(
     /// <summary>Exit code of a process that found its node's id in use by another: started again, it meets the same.</summary>
     public const int IdInUseExitCode = 5;
 
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(5);
+    private static readonly ExponentialBackoff JoinBackoff = new(FirstMs: 100, MaxMs: 5_000);
     private static readonly TimeSpan PrepareTimeout = TimeSpan.FromSeconds(15);
 
     private readonly Standing _standing = new(TimeSpan.FromMilliseconds(settings.Value.RejoinTimeoutMs), time);
@@ -156,8 +156,15 @@ internal sealed partial class Membership(
 
     private async Task JoinAsync(CancellationToken ct)
     {
-        var backoff = new Backoff(FirstRetry, LongestRetry);
-        while (true)
+        // Without its cluster a node has nothing to do but to ask again; the delay is bounded, the number of attempts is not.
+        var pipeline = RetryPipeline.Create(
+            JoinBackoff,
+            time,
+            _ => true,
+            retry => LogJoinFailed(log, settings.Value.Id, retry.Outcome.Exception!.Message, (int)retry.RetryDelay.TotalMilliseconds));
+        await pipeline.ExecuteAsync(_ => JoinOnceAsync(), ct);
+
+        async ValueTask JoinOnceAsync()
         {
             try
             {
@@ -176,7 +183,6 @@ internal sealed partial class Membership(
                 metadata.Hear(joined.Metadata);
                 channels.Follow(joined.Assignments);
                 replicas.Follow(joined.Assignments);
-                return;
             }
             catch (ControlPlaneException e) when (e is { IsConflict: true, IdHeldBy: not null })
             {
@@ -191,11 +197,7 @@ internal sealed partial class Membership(
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
                 await EndIfLostAsync(e.Message, ct);
-
-                // Without its cluster a node has nothing to do but to ask again; the delay is bounded, the number of attempts is not.
-                var delay = backoff.Next();
-                LogJoinFailed(log, settings.Value.Id, e.Message, (int)delay.TotalMilliseconds);
-                await Task.Delay(delay, time, ct);
+                throw;
             }
         }
     }

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
@@ -22,6 +22,8 @@ internal sealed partial class CatalogueKeeper(
     TimeProvider time,
     ILogger<CatalogueKeeper> log) : BackgroundService
 {
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 200, MaxMs: 5_000);
+
     /// <summary>Between two looks at the state.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(1);
 
@@ -46,7 +48,7 @@ internal sealed partial class CatalogueKeeper(
     {
         using var leading = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var ended = EndWithAsync(led, leading);
-        var backoff = NewBackoff();
+        var retries = 0;
         var seen = (Version: 0L, Lsn: -1L);
         while (!leading.IsCancellationRequested)
         {
@@ -59,13 +61,14 @@ internal sealed partial class CatalogueKeeper(
                     seen = await AlignAsync(led, topology, leading.Token) ? now : seen;
                 }
 
-                backoff = NewBackoff();
+                retries = 0;
                 await Task.Delay(LookPause, time, leading.Token);
             }
             catch (Exception e) when (e is ControlPlaneException or ApiException)
             {
                 LogNotAligned(log, led.Term, e.Message);
-                await Task.Delay(backoff.Next(), time, leading.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Backoff.Delay(retries++, Random.Shared), time, leading.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (leading.IsCancellationRequested)
             {
@@ -75,7 +78,8 @@ internal sealed partial class CatalogueKeeper(
             {
                 // Without this loop the catalogue would say for ever what was true once.
                 LogBroken(log, e);
-                await Task.Delay(backoff.Next(), time, leading.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Backoff.Delay(retries++, Random.Shared), time, leading.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 
@@ -143,8 +147,6 @@ internal sealed partial class CatalogueKeeper(
         await end.WaitAsync(leading.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await leading.CancelAsync();
     }
-
-    private static Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5));
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The catalogue is not aligned with the cluster's state at term {Term} yet: {Reason}")]
     private static partial void LogNotAligned(ILogger log, long term, string reason);

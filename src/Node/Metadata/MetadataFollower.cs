@@ -1,8 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Retries;
 using Baton.Core.Wal;
-using Baton.Edge.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
@@ -68,7 +68,7 @@ internal sealed partial class MetadataFollower(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await leader.Heard.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        var backoff = NewBackoff();
+        var retries = 0;
         while (!stoppingToken.IsCancellationRequested)
         {
             // Taken before the look, so that no change falls between the two.
@@ -90,7 +90,7 @@ internal sealed partial class MetadataFollower(
                 if (leader.Known is { } known && !string.Equals(known.NodeId, node.Value.Id, StringComparison.Ordinal))
                 {
                     followed = known;
-                    await FollowAsync(known, () => backoff = NewBackoff(), stoppingToken);
+                    await FollowAsync(known, () => retries = 0, stoppingToken);
                 }
 
                 // Nobody pushes: what a leader that this node does not know of has written is seen in the log.
@@ -126,14 +126,14 @@ internal sealed partial class MetadataFollower(
                     }
                 }
 
-                await Task.WhenAny(heard, opened, Task.Delay(backoff.Next(), time, stoppingToken));
+                await Task.WhenAny(heard, opened, Task.Delay(Backoff(retries++), time, stoppingToken));
             }
             catch (Exception e)
             {
                 // Without this loop the copy stands still for good, and nobody would know.
                 Volatile.Write(ref _problem, "an unexpected error; the node's log has the details");
                 LogUnexpected(log, e);
-                await Task.Delay(backoff.Next(), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Backoff(retries++), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -332,7 +332,8 @@ internal sealed partial class MetadataFollower(
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(follow.Value.RetryDelayMs), TimeSpan.FromMilliseconds(follow.Value.RetryMaxDelayMs));
+    private TimeSpan Backoff(int retry) =>
+        new ExponentialBackoff(follow.Value.RetryDelayMs, follow.Value.RetryMaxDelayMs).Delay(retry, Random.Shared);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "The catalogue is here through LSN {Lsn}, from the newest snapshot and {Records} records behind it, in {ElapsedMs} ms")]
     private static partial void LogRecovered(ILogger log, long lsn, int records, long elapsedMs);

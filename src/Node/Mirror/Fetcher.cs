@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.Retries;
 using Baton.Core.Wal;
-using Baton.Edge.Retries;
 
 namespace Baton.Node.Mirror;
 
@@ -20,6 +20,8 @@ internal sealed class Fetcher(
     ILogger log)
     : IAsyncDisposable
 {
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
+
     /// <summary>A partition that is assigned while a request waits joins the next one, so the wait is short.</summary>
     private const int WaitMs = 500;
 
@@ -49,11 +51,9 @@ internal sealed class Fetcher(
         _stop.Dispose();
     }
 
-    private static Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500));
-
     private async Task RunAsync(CancellationToken ct)
     {
-        var (backoff, logged, writing) = (NewBackoff(), "", Task.CompletedTask);
+        var (retries, logged, writing) = (0, "", Task.CompletedTask);
         while (!ct.IsCancellationRequested)
         {
             try
@@ -65,7 +65,7 @@ internal sealed class Fetcher(
                 // While there is a backlog, the next response travels as this one is written. Otherwise the next request would wait at the
                 // primary without having acknowledged this one.
                 await (hasMore ? Task.CompletedTask : writing);
-                (backoff, logged) = (NewBackoff(), "");
+                (retries, logged) = (0, "");
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
@@ -85,7 +85,7 @@ internal sealed class Fetcher(
                 }
 
                 (logged, writing) = (e.Message, writing.IsFaulted ? Task.CompletedTask : writing);
-                await Task.Delay(backoff.Next(), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Backoff.Delay(retries++, Random.Shared), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception e)
             {

@@ -3,7 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Groups;
 using Baton.Node.Metadata;
@@ -27,6 +27,8 @@ internal sealed class MetadataMirror(
     TimeProvider time,
     ILogger<MetadataMirror> log) : BackgroundService
 {
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
+
     private const int WaitMs = 1_000;
 
     /// <summary>Bytes of the commands of one append. One command has at most 1 MiB.</summary>
@@ -40,7 +42,7 @@ internal sealed class MetadataMirror(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var (backoff, logged) = (NewBackoff(), "");
+        var (retries, logged) = (0, "");
         while (!stoppingToken.IsCancellationRequested)
         {
             var (changed, opened, led) = (role.Changed, channels.Opened, channels.Find(MetadataChannel.Name));
@@ -64,16 +66,14 @@ internal sealed class MetadataMirror(
                         e is PeerException or ApiException ? null : e, "Failed to mirror the metadata, retrying: {Reason}", e.Message);
                 }
 
-                (pause, logged) = (backoff.Next(), e.Message);
+                (pause, logged) = (Backoff.Delay(retries++, Random.Shared), e.Message);
             }
 
             await Waits.ForAnyAsync([changed, led is null ? opened : led.WaitEndAsync()], pause, time, stoppingToken);
         }
 
-        void Succeeded() => (backoff, logged) = (NewBackoff(), "");
+        void Succeeded() => (retries, logged) = (0, "");
     }
-
-    private static Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(50), TimeSpan.FromMilliseconds(500));
 
     private async Task LeadAsync(LedChannel led, ReplicateStanding standing)
     {

@@ -160,7 +160,7 @@ internal sealed partial class Follower
             else
             {
                 SetState(FollowState.Following);
-                _backoff = around.NewBackoff();
+                _retries = 0;
                 await moved.WaitAsync(ct);
             }
         }
@@ -170,7 +170,7 @@ internal sealed partial class Follower
     private async Task ReportAsync(ReplicaLog log, Assignment assignment, CancellationToken ct)
     {
         var interval = TimeSpan.FromMilliseconds(around.Settings.ProgressIntervalMs);
-        var backoff = around.NewBackoff();
+        var retries = 0;
         var reported = -1L;
         try
         {
@@ -183,12 +183,12 @@ internal sealed partial class Follower
                     try
                     {
                         await around.Client.ReportAsync(assignment, flushed, ct);
-                        (reported, backoff) = (flushed, around.NewBackoff());
+                        (reported, retries) = (flushed, 0);
                     }
                     catch (FeedException e)
                     {
                         LogFeed(around.Log, Channel, e.Message);
-                        await Task.Delay(backoff.Next(), around.Time, ct);
+                        await Task.Delay(around.Backoff.Delay(retries++, Random.Shared), around.Time, ct);
                     }
                 }
                 else if (flushed == log.LastLsn)

@@ -113,7 +113,7 @@ internal sealed partial class Follower
         await log.FlushAsync(ct);
         if (log.LastLsn > before)
         {
-            _backoff = around.NewBackoff();
+            _retries = 0;
         }
 
         // The log may not have the target yet. Nobody waits for it longer than its session does.

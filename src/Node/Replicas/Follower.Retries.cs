@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Wal;
-using Baton.Edge.Retries;
 using Baton.Node.Replicas.Feed;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
@@ -10,12 +9,12 @@ namespace Baton.Node.Replicas;
 /// <content>What every failure of an activity means: a pause and another attempt, on files opened anew where the disk failed, or waiting for an order.</content>
 internal sealed partial class Follower
 {
-    private Backoff _backoff = around.NewBackoff();
+    private int _retries;
 
     /// <summary>Tries until there is a result. Every failure has a pause behind it, which doubles until something succeeds.</summary>
     private async Task<bool> RetryAsync(Func<ReplicaLog, Task<bool?>> attempt, CancellationToken ct)
     {
-        _backoff = around.NewBackoff();
+        _retries = 0;
         while (true)
         {
             try
@@ -69,7 +68,7 @@ internal sealed partial class Follower
             }
 
             SetState(FollowState.Disconnected);
-            await Task.Delay(_backoff.Next(), around.Time, ct);
+            await Task.Delay(around.Backoff.Delay(_retries++, Random.Shared), around.Time, ct);
         }
     }
 

@@ -1,4 +1,4 @@
-using Baton.Edge.Retries;
+using Baton.Core.Retries;
 using Baton.Node.Replicas.Feed;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
@@ -28,5 +28,5 @@ internal sealed record FollowerSurroundings(
     public CopyChecks Checks { get; } = new(Time);
 
     /// <summary>Pauses between attempts that fail.</summary>
-    public Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(Settings.RetryDelayMs), TimeSpan.FromMilliseconds(Settings.RetryMaxDelayMs));
+    public ExponentialBackoff Backoff => new(Settings.RetryDelayMs, Settings.RetryMaxDelayMs);
 }

@@ -68,9 +68,25 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
     public async Task<VersionedManifest> ClaimAsync(
         string channel, long term, string owner, string openId, VersionedManifest? known, CancellationToken cancellationToken)
     {
-        for (var attempts = retry.Begin("claim the manifest"); ; known = null)
+        if (known is not null)
         {
-            var read = known ?? await ReadAsync(channel, cancellationToken).ConfigureAwait(false);
+            try
+            {
+                return await ClaimOnceAsync(known).ConfigureAwait(false);
+            }
+            catch (WalStorageUncertainException)
+            {
+                // The manifest may have changed since it was read: read it again, without a backoff.
+            }
+        }
+
+        return await retry.RunAsync(
+            "claim the manifest",
+            async token => await ClaimOnceAsync(await ReadAsync(channel, token).ConfigureAwait(false)).ConfigureAwait(false),
+            cancellationToken).ConfigureAwait(false);
+
+        async Task<VersionedManifest> ClaimOnceAsync(VersionedManifest? read)
+        {
             if (read?.Manifest.OpenId == openId)
             {
                 return read;
@@ -89,23 +105,9 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
                 claimed = claimed with { Version = WalManifest.PresentVersion, UpgradedAt = upgradedAt };
             }
 
-            Exception lost = new WalStorageUncertainException("claim the manifest");
-            try
-            {
-                if (await storage.WriteManifestAsync(claimed, read?.ETag, cancellationToken).ConfigureAwait(false) is { } etag)
-                {
-                    return new VersionedManifest(claimed, etag);
-                }
-            }
-            catch (WalStorageUncertainException failure)
-            {
-                lost = failure;
-            }
-
-            if (known is null)
-            {
-                attempts = await retry.PauseAsync(attempts, lost, cancellationToken).ConfigureAwait(false);
-            }
+            return await storage.WriteManifestAsync(claimed, read?.ETag, cancellationToken).ConfigureAwait(false) is { } etag
+                ? new VersionedManifest(claimed, etag)
+                : throw new WalStorageUncertainException("claim the manifest");
         }
     }
 
@@ -205,10 +207,16 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
     public async Task<VersionedManifest> ReadHeldAsync(WalManifest held, CancellationToken cancellationToken) =>
         ThrowIfFenced(held, await ReadAsync(held.Channel, cancellationToken).ConfigureAwait(false));
 
-    private async Task<WalChange> ChangeAsync(VersionedManifest from, Func<VersionedManifest?, VersionedManifest> check, Func<WalManifest, WalManifest> change, CancellationToken cancellationToken)
+    private Task<WalChange> ChangeAsync(
+        VersionedManifest from,
+        Func<VersionedManifest?, VersionedManifest> check,
+        Func<WalManifest, WalManifest> change,
+        CancellationToken cancellationToken)
     {
         var isUncertain = false;
-        for (var attempts = retry.Begin("write the manifest"); ;)
+        return retry.RunAsync("write the manifest", _ => ChangeOnceAsync(), cancellationToken);
+
+        async Task<WalChange> ChangeOnceAsync()
         {
             var next = change(from.Manifest);
             if (ReferenceEquals(next, from.Manifest))
@@ -217,7 +225,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
             }
 
             next = next with { Revision = from.Manifest.Revision + 1 };
-            Exception lost = new WalStorageUncertainException("write the manifest");
+            var lost = new WalStorageUncertainException("write the manifest");
             try
             {
                 if (await storage.WriteManifestAsync(next, from.ETag, cancellationToken).ConfigureAwait(false) is { } etag)
@@ -252,7 +260,7 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
                 from = there;
             }
 
-            attempts = await retry.PauseAsync(attempts, lost, cancellationToken).ConfigureAwait(false);
+            throw lost;
         }
     }
 

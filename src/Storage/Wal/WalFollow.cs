@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Baton.Core.Retries;
 
 namespace Baton.Storage.Wal;
 
@@ -16,7 +17,8 @@ internal static class WalFollow
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var next = fromLsn;
-        var delayMs = options.PollDelayMs;
+        var backoff = new ExponentialBackoff(options.PollDelayMs, options.PollMaxDelayMs);
+        var emptyPolls = 0;
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -31,8 +33,8 @@ internal static class WalFollow
                 yield return entry;
             }
 
-            delayMs = next > first ? options.PollDelayMs : delayMs;
-            var pause = TimeSpan.FromMilliseconds(delayMs);
+            emptyPolls = next > first ? 0 : emptyPolls;
+            var pause = backoff.Step(emptyPolls++);
             if (told)
             {
                 // However it ends, or the pause does: it is time to look.
@@ -43,8 +45,6 @@ internal static class WalFollow
                 // One that was complete before the look told of what the look has seen, and would make this a loop without a pause.
                 await Task.Delay(pause, time, cancellationToken).ConfigureAwait(false);
             }
-
-            delayMs = (int)Math.Min(2L * delayMs, options.PollMaxDelayMs);
         }
     }
 }

@@ -37,7 +37,7 @@ public sealed class WalOptions
     /// <summary>How long one step is tried before the writer gives up, in milliseconds, when it was tried three times at least: with a storage that hangs, each attempt takes as long as its client waits.</summary>
     public int GiveUpMs { get; set; } = 10_000;
 
-    /// <summary>Pause before the second attempt, in milliseconds; doubles from there.</summary>
+    /// <summary>Pause before the second attempt, in milliseconds; doubles from there. Jitter takes up to a fifth off.</summary>
     public int RetryDelayMs { get; set; } = 20;
 
     /// <summary>Longest pause between two attempts, in milliseconds.</summary>

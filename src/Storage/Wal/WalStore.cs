@@ -247,8 +247,15 @@ public sealed class WalStore
     public async Task<WalHistory?> ReadHistoryAsync(string channel, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
-        for (var attempts = _retry.Begin("read the history"); await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) is { } manifest;)
+        return await _retry.RunAsync("read the history", _ => ReadOnceAsync(), cancellationToken).ConfigureAwait(false);
+
+        async Task<WalHistory?> ReadOnceAsync()
         {
+            if (await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) is not { } manifest)
+            {
+                return null;
+            }
+
             try
             {
                 var read = await _recovery.ReplayAsync(manifest, null, before: null, cancellationToken).ConfigureAwait(false);
@@ -263,11 +270,9 @@ public sealed class WalStore
                     throw;
                 }
 
-                attempts = await _retry.PauseAsync(attempts, damage, cancellationToken).ConfigureAwait(false);
+                throw new WalStorageUncertainException("read the history", damage);
             }
         }
-
-        return null;
     }
 
     /// <summary>Hands on the newest usable snapshot and every record behind it, as an opening does, and takes nothing over: for those who keep the state beside the channel's leader.</summary>

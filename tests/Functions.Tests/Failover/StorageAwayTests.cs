@@ -13,7 +13,7 @@ namespace Baton.Functions.Tests.Failover;
 public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>
 {
     [Theory]
-    [InlineData(503, 30)]
+    [InlineData(503, 55)]
     [InlineData(429, 4)]
     [InlineData(500, 4)]
     public async Task TRAP12_A_storage_that_refuses_for_seconds_delays_a_failover_only_until_it_is_back(int status, int attempts)
@@ -42,7 +42,7 @@ public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper o
         Assert.Equal(["Queue", "Wait", "Read", "Plan", "Write", "Open"], steps.Select(s => s.Name), StringComparer.Ordinal);
 
         // In pauses that stay short, one delivery outlasts seconds of it.
-        Assert.True(attempts < 30 || Stopwatch.GetElapsedTime(began, back) > TimeSpan.FromSeconds(2));
+        Assert.True(attempts < 55 || Stopwatch.GetElapsedTime(began, back) > TimeSpan.FromSeconds(2));
     }
 
     [Fact]
