@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Azure.Messaging.ServiceBus;
 using Baton.DevHost.ServiceBus;
-using Baton.Storage.Tests.Wal;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.DevHost.Tests.ServiceBus;
 
@@ -12,7 +12,7 @@ public sealed class ServiceBusBrokerTests : IAsyncLifetime
     private const string Other = "routine-reconcile";
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(200);
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly ConcurrentQueue<(string Queue, BrokerOperation What)> _operations = new();
     private readonly ServiceBusBroker _broker;
     private readonly ServiceBusClient _client;

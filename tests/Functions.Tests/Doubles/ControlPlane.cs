@@ -16,6 +16,7 @@ using Baton.Functions.Tables;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Baton.Storage;
+using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -73,10 +74,15 @@ internal sealed class ControlPlane : IAsyncDisposable
     public IReadOnlyList<NodeDouble> Nodes => _nodes;
 
     public static Task<ControlPlane> StartAsync(string account, SharedLogs? logs = null, params (string Name, string Value)[] settings) =>
-        StartAtAsync(account, new ShiftedTime(), logs, settings);
+        StartAsync(account, new ShiftedTime(), retriesAtOnce: false, logs, settings);
 
     /// <summary>One that goes by <paramref name="time"/>, and whose storage client does not pause for long between attempts.</summary>
-    public static async Task<ControlPlane> StartAtAsync(string account, TimeProvider time, SharedLogs? logs = null, params (string Name, string Value)[] settings)
+    public static Task<ControlPlane> StartAtAsync(
+        string account, TimeProvider time, SharedLogs? logs = null, params (string Name, string Value)[] settings) =>
+        StartAsync(account, time, retriesAtOnce: true, logs, settings);
+
+    private static async Task<ControlPlane> StartAsync(
+        string account, TimeProvider time, bool retriesAtOnce, SharedLogs? logs, (string Name, string Value)[] settings)
     {
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(
@@ -112,7 +118,7 @@ internal sealed class ControlPlane : IAsyncDisposable
                     o.AddPolicy(heard.Listener, HttpPipelinePosition.PerRetry);
                 }
 
-                o.Retry.MaxDelay = time is ShiftedTime ? o.Retry.MaxDelay : TimeSpan.FromMilliseconds(1);
+                o.Retry.MaxDelay = retriesAtOnce ? TimeSpan.FromMilliseconds(1) : o.Retry.MaxDelay;
             })));
         foreach (var type in FunctionClasses)
         {

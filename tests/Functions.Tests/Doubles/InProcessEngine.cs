@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Threading.Channels;
 using Baton.Core.Api;
+using Baton.Testing;
 using DurableTask.Core.Exceptions;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;

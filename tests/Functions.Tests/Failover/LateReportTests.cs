@@ -1,8 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions.Tests.Doubles;
-using Baton.Storage.Tests.Wal;
 using Baton.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 
@@ -12,7 +12,7 @@ namespace Baton.Functions.Tests.Failover;
 /// </summary>
 public sealed class LateReportTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public async Task A_fresh_report_costs_one_read_and_one_write_though_the_node_has_beaten_since()

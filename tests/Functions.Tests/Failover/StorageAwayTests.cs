@@ -76,16 +76,22 @@ public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper o
     [Fact]
     public async Task TRAP6_An_outage_that_outlasts_one_delivery_fails_it_and_a_later_delivery_acts()
     {
-        var time = new FastTime();
+        var time = new ObservedTime();
         await using var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), time);
         await plane.WithTwoNodesAsync();
         plane.Storage.Refuse = call => call.EndsWith("ClusterState", StringComparison.Ordinal) ? 503 : null;
 
-        await Assert.ThrowsAnyAsync<Exception>(() => plane.HandleAsync(UrgentQueue.Report("n1")));
+        var handling = plane.HandleAsync(UrgentQueue.Report("n1"));
+        while (await Task.WhenAny(handling, time.NextWaitAsync()) is Task<TimeSpan> wait)
+        {
+            time.Advance(await wait);
+        }
+
+        await Assert.ThrowsAnyAsync<Exception>(() => handling);
         plane.Storage.Refuse = _ => null;
         await plane.HandleAsync(UrgentQueue.Report("n1"));
 
-        Assert.True(time.Passed >= NodeFailover.StorageRetryTime);
+        Assert.True(time.GetUtcNow() - time.Start >= NodeFailover.StorageRetryTime);
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
     }
 
@@ -130,30 +136,5 @@ public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper o
         await plane.WithTwoNodesAsync();
         plane.ClearCalls();
         return plane;
-    }
-
-    /// <summary>Time in which every wait is over at once, and has taken as long as it was to.</summary>
-    private sealed class FastTime : TimeProvider
-    {
-        private long _ticks;
-
-        public TimeSpan Passed => TimeSpan.FromTicks(Interlocked.Read(ref _ticks));
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Interlocked.Read(ref _ticks);
-
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch + Passed;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            if (dueTime != Timeout.InfiniteTimeSpan)
-            {
-                Interlocked.Add(ref _ticks, dueTime.Ticks);
-                dueTime = TimeSpan.Zero;
-            }
-
-            return base.CreateTimer(callback, state, dueTime, period);
-        }
     }
 }

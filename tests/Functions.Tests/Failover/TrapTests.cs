@@ -8,6 +8,7 @@ using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 
@@ -70,7 +71,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     public async Task TRAP3_The_write_waits_for_no_batch_and_no_timer()
     {
         // At a time that stands still, whatever waits would wait for ever.
-        await using var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), new Baton.Storage.Tests.Wal.ManualTime());
+        await using var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), new FakeTimeProvider());
         await plane.WithTwoNodesAsync();
 
         await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));

@@ -19,7 +19,7 @@ public sealed class TopicHandoverTests(AzuriteFixture azurite) : IClassFixture<A
     private static readonly MirrorLink Equal = new("a", IsConnected: true, IsEqual: true, 0, 0);
     private static readonly MirrorLink Behind = new("a", IsConnected: true, IsEqual: false, 20, 1);
 
-    private readonly SkippingClock _clock = new();
+    private readonly ShiftedTime _clock = new();
 
     [Fact]
     public async Task The_roles_change_only_when_writes_are_paused_and_the_successor_has_everything()
@@ -175,15 +175,5 @@ public sealed class TopicHandoverTests(AzuriteFixture azurite) : IClassFixture<A
         await plane.PutInForceAsync(FromB);
         Respond(plane, _ => Equal);
         return plane;
-    }
-
-    /// <summary>Elapsed time skips ahead; dates and timers are real.</summary>
-    private sealed class SkippingClock : TimeProvider
-    {
-        private long _skipped;
-
-        public void Skip(TimeSpan by) => Interlocked.Add(ref _skipped, (long)(by.TotalSeconds * TimestampFrequency));
-
-        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _skipped);
     }
 }

@@ -83,7 +83,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
         Assert.Equal(200, (await plane.ApplyAsync("n2", node.Endpoint, "a")).Status);
 
         Assert.DoesNotContain(lost, l => l.IsCompleted);
-        await Until.TrueAsync(() => Task.FromResult(plane.Time.Waiting >= lost.Count));
+        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.Waiting >= lost.Count));
         plane.Time.Advance(NodeAdmission.CallTimeout);
         Assert.All(await Task.WhenAll(lost).WaitAsync(TimeSpan.FromSeconds(120)), a => Assert.Equal(503, a.Status));
     }
@@ -169,7 +169,8 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
         var asked = plane.ApplyAsync("n1", b.Endpoint, "b");
 
         // The call to b is over, that to a goes on.
-        await Until.TrueAsync(() => Task.FromResult(b.Of("health").Count == 1 && a.Of("health").Count == 2 && plane.Time.Waiting == 1));
+        await Until.TrueAsync(() => Task.FromResult(
+            b.Of("health").Count == 1 && a.Of("health").Count == 2 && plane.Time.Stopped.Waiting == 1));
         plane.Time.Advance(NodeAdmission.CallTimeout);
         Assert.Equal(503, (await asked).Status);
         Assert.Contains("Failover:HeartbeatTimeoutMs", (await asked).Problem.Detail, StringComparison.Ordinal);

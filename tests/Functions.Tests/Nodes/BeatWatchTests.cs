@@ -12,7 +12,7 @@ public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<Azuri
 {
     private static readonly TimeSpan HalfASecond = TimeSpan.FromMilliseconds(500);
 
-    private readonly UptimeClock _time = new();
+    private readonly ShiftedTime _time = ShiftedTime.Frozen(DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
 
     [Fact]
     public async Task A_node_that_falls_silent_is_reported_within_half_a_second_after_the_timeout_and_again_every_second()
@@ -54,7 +54,7 @@ public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<Azuri
     {
         await using var before = await StartAsync("n1", "n2");
         await BeatsAsync(before, 4, "n1", "n2");
-        _time.Advance(TimeSpan.FromMinutes(1));
+        _time.Pass(TimeSpan.FromMinutes(1));
         await using var after = await ControlPlane.StartAtAsync(before.Account, _time);
 
         await BeatsAsync(after, 6, "n1");
@@ -73,7 +73,7 @@ public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<Azuri
         plane.Storage.Refuse = _ => 503;
         for (var i = 0; i < beatsLost; i++)
         {
-            _time.Advance(HalfASecond);
+            _time.Pass(HalfASecond);
             await Assert.ThrowsAnyAsync<Exception>(() => plane.BeatAsync("n1", 1));
         }
 
@@ -116,6 +116,8 @@ public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<Azuri
 
     private async Task<ControlPlane> StartAsync(params string[] nodeIds)
     {
+        // The machine has been up for a while.
+        _time.Skip(TimeSpan.FromDays(1));
         var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), _time);
         foreach (var nodeId in nodeIds)
         {
@@ -129,7 +131,7 @@ public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<Azuri
     {
         for (var i = 0; i < times; i++)
         {
-            _time.Advance(HalfASecond);
+            _time.Pass(HalfASecond);
             foreach (var nodeId in nodeIds)
             {
                 Assert.Equal(200, (await plane.BeatAsync(nodeId, 1)).Status);

@@ -17,7 +17,9 @@ public sealed class WrongClockTests(AzuriteFixture azurite) : IClassFixture<Azur
     public async Task Neither_is_a_living_node_taken_for_silent_nor_a_dead_one_for_living(int hours)
     {
         await using var right = await ControlPlane.StartAsync(azurite.NewAccount());
-        await using var wrong = await ControlPlane.StartAtAsync(right.Account, new StorageTime(new WrongClock(TimeSpan.FromHours(hours))));
+        var clock = new ShiftedTime();
+        clock.Set(TimeSpan.FromHours(hours));
+        await using var wrong = await ControlPlane.StartAtAsync(right.Account, new StorageTime(clock));
         await right.AddNodeAsync("dead");
         await right.AddNodeAsync("n1");
         await wrong.AddNodeAsync("n2");
@@ -36,10 +38,5 @@ public sealed class WrongClockTests(AzuriteFixture azurite) : IClassFixture<Azur
             Assert.Equal(["n1", "n2"], plan.NodeIds);
             Assert.Equal([new SkippedNode("dead", SkipReason.Silent)], plan.Skipped);
         }
-    }
-
-    private sealed class WrongClock(TimeSpan by) : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => base.GetUtcNow() + by;
     }
 }

@@ -31,18 +31,18 @@ public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<Azurit
         await plane.JoinAsync("h3", deaf1.Endpoint);
         await plane.JoinAsync("h4", deaf2.Endpoint);
         plane.ForgetCalls();
-        var waitingBefore = plane.Time.Waiting;
+        var waitingBefore = plane.Time.Stopped.Waiting;
 
         await plane.AskAsync();
 
         // No time has passed: every dead node is being waited for, each for its probe and its limit, and everybody else is done.
         await Until.TrueAsync(() => Task.FromResult(plane.Nodes.All(n => n.Of("open-many").Count == 1)));
         await Until.TrueAsync(() => Task.FromResult(plane.Engine.Runs(nameof(RepairReplicas)) == 1));
-        await Until.TrueAsync(() => Task.FromResult(plane.Time.Waiting - waitingBefore == 2 * 4));
+        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.Waiting - waitingBefore == 2 * 4));
         Assert.Equal(0, plane.Engine.Runs(nameof(ReconcileNodes)));
         Assert.All((BlackHole[])[silent1, silent2], h => Assert.True(h.Accepted <= 1));
 
-        await plane.PassIsOverAsync(meanwhile: () => plane.Time.AdvanceToNextTimer(ProbeTimeout));
+        await plane.PassIsOverAsync(meanwhile: () => plane.Time.Stopped.AdvanceToNextTimer(ProbeTimeout));
 
         // Probed until the circuit opened, and not once more. A probe's time may be over before its connection is there.
         Assert.All((BlackHole[])[silent1, silent2], h => Assert.True(h.Accepted <= 3));
@@ -138,9 +138,9 @@ public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<Azurit
         // The operation of the pass before may still be what is read.
         await Until.TrueAsync(async () =>
         {
-            plane.Time.AdvanceToNextTimer(ProbeTimeout);
+            plane.Time.Stopped.AdvanceToNextTimer(ProbeTimeout);
             return (await plane.PassesAsync()).Count > before;
         });
-        await plane.PassIsOverAsync(meanwhile: () => plane.Time.AdvanceToNextTimer(ProbeTimeout));
+        await plane.PassIsOverAsync(meanwhile: () => plane.Time.Stopped.AdvanceToNextTimer(ProbeTimeout));
     }
 }

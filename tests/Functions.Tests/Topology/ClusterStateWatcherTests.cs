@@ -2,8 +2,8 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topology;
-using Baton.Storage.Tests.Wal;
 using Baton.Testing;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Topology;
 
@@ -17,7 +17,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task What_this_process_writes_wakes_its_polls_at_once()
     {
-        await using var plane = await StartAsync(new ManualTime());
+        await using var plane = await StartAsync(new FakeTimeProvider());
         var waiting = WaitAsync(plane, 1);
         await Until.TrueAsync(() => Task.FromResult(plane.Storage.Calls.Count > 0));
 
@@ -29,7 +29,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task Ten_thousand_polls_are_one_loop_and_what_another_instance_writes_wakes_them_all()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var plane = await StartAsync(time);
         await using var other = await ControlPlane.StartAtAsync(plane.Account, time);
 
@@ -48,7 +48,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task A_poll_that_does_not_wait_is_answered_by_what_is_stored()
     {
-        await using var plane = await StartAsync(new ManualTime());
+        await using var plane = await StartAsync(new FakeTimeProvider());
 
         Assert.Equal(1, (await plane.Get<ClusterStateWatcher>().WaitAsync(0, TimeSpan.Zero, default).WaitAsync(Limit))!.Version);
         Assert.Null(await plane.Get<ClusterStateWatcher>().WaitAsync(1, TimeSpan.Zero, default).WaitAsync(Limit));
@@ -57,7 +57,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task A_poll_that_is_ahead_of_the_stored_version_waits_and_hinders_no_other()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var plane = await StartAsync(time);
         var ahead = plane.Get<ClusterStateWatcher>().WaitAsync(100, Minute, default);
         var other = WaitAsync(plane, 1);
@@ -74,7 +74,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task TRAP12_Polls_wait_through_an_outage_of_the_storage_and_hear_of_what_was_written_after_it()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var plane = await StartAsync(time);
         await using var other = await ControlPlane.StartAtAsync(plane.Account, time);
         var waiting = Enumerable.Range(0, 100).Select(_ => WaitAsync(plane, 1)).ToList();
@@ -98,7 +98,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task A_wait_that_ends_within_an_outage_has_brought_nothing_newer()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var plane = await StartAsync(time);
         var waiting = plane.Get<ClusterStateWatcher>().WaitAsync(1, TimeSpan.FromSeconds(1), default);
         await Until.TrueAsync(() => Task.FromResult(plane.Storage.Calls.Count == 1));
@@ -113,7 +113,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     [Fact]
     public async Task Only_who_came_during_an_outage_and_could_be_told_nothing_at_all_gets_an_error()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var plane = await StartAsync(time);
         plane.Storage.Refuse = _ => 503;
         var waiting = plane.Get<ClusterStateWatcher>().WaitAsync(1, TimeSpan.FromSeconds(1), default);
@@ -122,13 +122,13 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
 
         var error = await Assert.ThrowsAsync<ApiException>(() => waiting);
         Assert.Equal(ApiErrorCode.Unavailable, error.Error.Code);
-        Assert.True(time.GetUtcNow() - DateTimeOffset.UnixEpoch >= TimeSpan.FromSeconds(2));
+        Assert.True(time.GetUtcNow() - time.Start >= TimeSpan.FromSeconds(2));
     }
 
     [Fact]
     public async Task A_poll_whose_caller_goes_away_ends_and_the_loop_with_the_last()
     {
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using var plane = await StartAsync(time);
         using var caller = new CancellationTokenSource();
         var waiting = plane.Get<ClusterStateWatcher>().WaitAsync(1, Minute, caller.Token);
@@ -148,7 +148,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     }
 
     // Version 1, with nothing in it.
-    private async Task<ControlPlane> StartAsync(ManualTime time)
+    private async Task<ControlPlane> StartAsync(FakeTimeProvider time)
     {
         var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), time);
         await ChangeAsync(plane);
@@ -160,7 +160,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
 
     private static Task<ClusterState> ChangeAsync(ControlPlane plane) => plane.States.UpdateAsync(s => s with { Version = s.Version + 1 }, default);
 
-    private static Task MoveAsync(ManualTime time, Func<bool> until) => Until.TrueAsync(() =>
+    private static Task MoveAsync(FakeTimeProvider time, Func<bool> until) => Until.TrueAsync(() =>
     {
         time.Advance(Poll);
         return Task.FromResult(until());

@@ -1,4 +1,5 @@
 using Baton.Gateway.Routing;
+using Baton.Testing;
 
 namespace Baton.Gateway.Tests.Routing;
 
@@ -19,14 +20,14 @@ public sealed class TurnsTests
     [Fact]
     public async Task While_it_fails_one_after_the_other_has_its_turn_in_the_order_they_came()
     {
-        var timers = new HeldTimers();
+        var timers = new ObservedTime();
         var turns = new Turns(timers);
         turns.Close();
         var all = Enumerable.Range(0, 4).Select(_ => turns.WaitAsync(CancellationToken.None).AsTask()).ToArray();
         for (var i = 0; i < all.Length; i++)
         {
             Assert.All(all[i..], t => Assert.False(t.IsCompleted));
-            Assert.True(timers.EndFirst());
+            Assert.True(timers.AdvanceToNextTimer());
             await all[i].WaitAsync(TimeSpan.FromSeconds(60));
         }
     }

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
-using Baton.Node.Tests.Harness;
+using Baton.Testing;
 
 namespace Baton.Node.Tests.Answers;
 
@@ -9,7 +9,7 @@ public sealed class BodyBudgetTests
 {
     private const int Small = BodyLimits.SmallBytes;
 
-    private readonly HeldTimers _time = new();
+    private readonly ObservedTime _time = new();
 
     [Fact]
     public async Task Small_bodies_find_room_whatever_the_large_ones_take()
@@ -53,7 +53,7 @@ public sealed class BodyBudgetTests
         await TakeAsync(budget, 4 * Small);
         var growing = budget.GrowAsync(4 * Small, 8 * Small, CancellationToken.None).AsTask();
         Assert.False(growing.IsCompleted);
-        Assert.True(_time.EndFirst());
+        Assert.True(_time.AdvanceToNextTimer());
         Assert.Equal(ApiErrorCode.Overloaded, (await Assert.ThrowsAsync<ApiException>(() => growing)).Error.Code);
         Assert.Equal(8 * Small, budget.TakenBytes);
 

@@ -5,6 +5,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -15,7 +16,7 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
 {
     private readonly string _mine = NodeFixture.NewChannel();
     private readonly string _others = NodeFixture.NewChannel();
-    private readonly HeldTimers _timers = new();
+    private readonly ObservedTime _timers = new();
 
     [Fact]
     public async Task When_a_leader_is_lost_a_node_reads_the_logs_that_it_will_lead_itself()
@@ -58,7 +59,7 @@ public sealed class LogsAheadTests(NodeFixture fixture) : IClassFixture<NodeFixt
         }
 
         Assert.Equal(Baton.Node.Channels.LogsAhead.Most, ahead.Held);
-        while (_timers.EndFirst())
+        while (_timers.AdvanceToNextTimer())
         {
         }
 

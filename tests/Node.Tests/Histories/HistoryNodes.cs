@@ -2,6 +2,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Settings;
 using Baton.Node.Tests.Harness;
+using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;
@@ -24,8 +25,8 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 
     public long DateMs
     {
-        get => Leader.Clock.Milliseconds;
-        set => Leader.Clock.Milliseconds = value;
+        get => Leader.Clock.DateMs;
+        set => Leader.Clock.DateMs = value;
     }
 
     private Seat Leader => _seats[_leader];
@@ -52,7 +53,7 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
         }
 
         (Channel, _term, _leader, _oldLives) = (NodeFixture.NewChannel(), 1, 0, false);
-        Leader.Clock.Milliseconds = Other.Clock.Milliseconds = MovableClock.StartMs;
+        Leader.Clock.DateMs = Other.Clock.DateMs = ShiftedTime.FrozenMs;
         await OrderAsync(Leader, "open", new OpenChannelRequest(_term));
     }
 
@@ -88,13 +89,13 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
     {
         foreach (var seat in _seats)
         {
-            seat.Clock.Pass(ms);
+            seat.Clock.Pass(TimeSpan.FromMilliseconds(ms));
         }
     }
 
     public async Task TakeoverAsync(long offMs)
     {
-        Other.Clock.Milliseconds = DateMs + offMs;
+        Other.Clock.DateMs = DateMs + offMs;
         (_leader, _oldLives) = (1 - _leader, true);
         await OrderAsync(Leader, "open", new OpenChannelRequest(++_term));
     }
@@ -172,7 +173,7 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
     {
         public string Id { get; } = id;
 
-        public MovableClock Clock { get; } = new();
+        public ShiftedTime Clock { get; } = ShiftedTime.Frozen();
 
         public TestNode? Node { get; set; }
     }

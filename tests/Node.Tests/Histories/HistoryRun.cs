@@ -3,6 +3,7 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Node.Tests.Harness;
+using Baton.Testing;
 
 namespace Baton.Node.Tests.Histories;
 
@@ -76,7 +77,7 @@ internal sealed class HistoryRun
                 break;
             default:
                 var request = Request(step);
-                told.Add($"    after {_passedMs} ms, at {_subject.DateMs - MovableClock.StartMs} ms: {request}");
+                told.Add($"    after {_passedMs} ms, at {_subject.DateMs - ShiftedTime.FrozenMs} ms: {request}");
                 await SendAsync(request);
                 break;
         }

@@ -7,6 +7,7 @@ using Baton.Node.Channels;
 using Baton.Node.Messages;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Histories;
@@ -15,7 +16,7 @@ namespace Baton.Node.Tests.Histories;
 internal sealed class LogInMemory : IHistorySubject
 {
     private readonly List<WalRecord> _log = [];
-    private readonly MovableClock _clock = new();
+    private readonly ShiftedTime _clock = ShiftedTime.Frozen();
     private ChannelMachine _machine;
     private WalSnapshot? _snapshot;
 
@@ -27,8 +28,8 @@ internal sealed class LogInMemory : IHistorySubject
 
     public long DateMs
     {
-        get => _clock.Milliseconds;
-        set => _clock.Milliseconds = value;
+        get => _clock.DateMs;
+        set => _clock.DateMs = value;
     }
 
     public Task<string> SendAsync(HistoryRequest request)
@@ -65,13 +66,13 @@ internal sealed class LogInMemory : IHistorySubject
         return Task.CompletedTask;
     }
 
-    public void Pass(long ms) => _clock.Pass(ms);
+    public void Pass(long ms) => _clock.Pass(TimeSpan.FromMilliseconds(ms));
 
     public Task RestartAsync() => TakeoverAsync(0);
 
     public async Task TakeoverAsync(long offMs)
     {
-        _clock.Milliseconds += offMs;
+        _clock.DateMs += offMs;
         var recovery = new ChannelRecovery(TestNode.ClusterId, Channel, NullLogger.Instance);
         if (_snapshot is not null)
         {

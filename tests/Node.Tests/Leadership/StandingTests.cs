@@ -1,10 +1,11 @@
 using Baton.Node.Leadership;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Leadership;
 
 public sealed class StandingTests
 {
-    private readonly StoppedClock _clock = new();
+    private readonly FakeTimeProvider _clock = new();
 
     [Theory]
     [InlineData(false, false, 61, false)]
@@ -15,7 +16,7 @@ public sealed class StandingTests
     {
         var standing = new Standing(TimeSpan.FromSeconds(60), _clock);
         standing.Note(hasOwned);
-        _clock.Seconds += silentSeconds;
+        _clock.Advance(TimeSpan.FromSeconds(silentSeconds));
         Assert.Equal(lost, standing.IsLost(ownsNow));
     }
 
@@ -25,20 +26,11 @@ public sealed class StandingTests
         var standing = new Standing(TimeSpan.FromSeconds(60), _clock);
         standing.Note(true);
         standing.Note(false);
-        _clock.Seconds += 59;
+        _clock.Advance(TimeSpan.FromSeconds(59));
         standing.Heard();
-        _clock.Seconds += 59;
+        _clock.Advance(TimeSpan.FromSeconds(59));
         Assert.False(standing.IsLost(ownsNow: false));
-        _clock.Seconds++;
+        _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.True(standing.IsLost(ownsNow: false));
-    }
-
-    private sealed class StoppedClock : TimeProvider
-    {
-        public long Seconds { get; set; } = 1_000;
-
-        public override long TimestampFrequency => 1;
-
-        public override long GetTimestamp() => Seconds;
     }
 }

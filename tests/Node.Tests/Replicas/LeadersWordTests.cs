@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Core.Wal;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Tests.Wal;
 using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
@@ -55,7 +54,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         var silence = TimeSpan.FromMilliseconds(400);
         var almost = silence - TimeSpan.FromMilliseconds(1);
-        var time = new ManualTime();
+        var time = new ObservedTime();
         var pipe = new Pipe();
         using var answer = new HttpResponseMessage();
         await using var stream = new FeedStream(answer, pipe.Reader.AsStream(), silence, time);

@@ -4,6 +4,7 @@ using Baton.Core.Frames;
 using Baton.Core.Replication;
 using Baton.Node.Replication;
 using Baton.Node.Tests.Harness;
+using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Replication;
@@ -84,7 +85,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        var clock = new MovableClock();
+        var clock = ShiftedTime.Frozen();
         plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault: null, clock);
         await node.LeadsAsync(channel, 1);
@@ -92,7 +93,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
         await HearsAsync(plane, node, Superseded);
         Assert.Single((await node.StatusAsync(channel)).OpenTransactions);
 
-        clock.Pass(201);
+        clock.Pass(TimeSpan.FromMilliseconds(201));
 
         await Eventually.HoldsAsync(async () => (await node.StatusAsync(channel)).OpenTransactions.Count == 0, "the transaction is ended");
     }

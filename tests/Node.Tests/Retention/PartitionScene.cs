@@ -11,6 +11,7 @@ using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Storage;
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Retention;

@@ -2,6 +2,7 @@ using Baton.Node.Channels;
 using Baton.Node.Status;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Snapshots;
 
@@ -158,20 +159,20 @@ public sealed class SnapshotWorkerTests : IDisposable
     [Fact]
     public async Task A_small_snapshot_is_due_sooner_when_the_last_one_is_long_ago()
     {
-        var time = new SteppedTime();
+        var time = new FakeTimeProvider();
         await using var worker = New(CountAsync, time, everyRecords: 20_000);
-        time.Now += SnapshotWorker.EarlyAfter;
+        time.Advance(SnapshotWorker.EarlyAfter);
         worker.Grown(1_999, 0);
         Assert.Equal(0, Taken);
         worker.Grown(1, 0);
         await Eventually.HoldsAsync(() => Taken == 1, "a snapshot is taken");
 
-        time.Now += SnapshotWorker.EarlyAfter - TimeSpan.FromTicks(1);
+        time.Advance(SnapshotWorker.EarlyAfter - TimeSpan.FromTicks(1));
         worker.Grown(19_999, 0);
         Assert.Equal(1, Taken);
         worker.Grown(1, 0);
         await Eventually.HoldsAsync(() => Taken == 2, "it is due by its records, however soon");
-        time.Now += SnapshotWorker.EarlyAfter;
+        time.Advance(SnapshotWorker.EarlyAfter);
         worker.Grown(2_000, 0);
         await Eventually.HoldsAsync(() => Taken == 3, "a snapshot is taken");
     }
@@ -179,9 +180,9 @@ public sealed class SnapshotWorkerTests : IDisposable
     [Fact]
     public async Task Of_few_records_none_is_taken_sooner()
     {
-        var time = new SteppedTime();
+        var time = new FakeTimeProvider();
         await using var worker = New(CountAsync, time, everyRecords: 9_000);
-        time.Now += 2 * SnapshotWorker.EarlyAfter;
+        time.Advance(2 * SnapshotWorker.EarlyAfter);
         worker.Grown(SnapshotWorker.EarlyRecords - 1, 0);
         Assert.Equal(0, Taken);
         worker.Grown(1, 0);
@@ -191,7 +192,7 @@ public sealed class SnapshotWorkerTests : IDisposable
     [Fact]
     public async Task A_large_snapshot_is_due_by_its_records_alone()
     {
-        var time = new SteppedTime();
+        var time = new FakeTimeProvider();
         var bytes = SnapshotWorker.SmallBytes + 1;
         await using var worker = New(
             ct =>
@@ -204,7 +205,7 @@ public sealed class SnapshotWorkerTests : IDisposable
         worker.Grown(10_000, 0);
         await Eventually.HoldsAsync(() => Taken == 1, "the first is taken");
         (await _turns.TakeAsync(CancellationToken.None)).Dispose();
-        time.Now += 2 * SnapshotWorker.EarlyAfter;
+        time.Advance(2 * SnapshotWorker.EarlyAfter);
         worker.Grown(9_999, 0);
         Assert.Equal(1, Taken);
         bytes = SnapshotWorker.SmallBytes;
@@ -219,15 +220,6 @@ public sealed class SnapshotWorkerTests : IDisposable
     {
         Interlocked.Increment(ref _taken);
         return Task.FromResult<long?>(1);
-    }
-
-    private sealed class SteppedTime : TimeProvider
-    {
-        public TimeSpan Now { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
     }
 
     private long Failures() => _metrics.SnapshotsFailed;

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Time;
+using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Time;
@@ -19,12 +20,12 @@ public sealed class TimeTickTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        var clock = new MovableClock();
+        var clock = ShiftedTime.Frozen();
         await using (var node = await LeadingAsync(plane, channel, 1, "node-1", clock))
         {
             foreach (var step in new[] { 0, -HourMs, 1, 2 * HourMs, -1, -3 * HourMs })
             {
-                clock.Milliseconds += step;
+                clock.DateMs += step;
                 await node.AppendAsync(channel, "one", "two");
             }
         }
@@ -34,7 +35,7 @@ public sealed class TimeTickTests(NodeFixture fixture) : IClassFixture<NodeFixtu
             await again.AppendAsync(channel, "restarted");
         }
 
-        await using var behind = await LeadingAsync(plane, channel, 3, "node-2", new MovableClock(MovableClock.StartMs - HourMs));
+        await using var behind = await LeadingAsync(plane, channel, 3, "node-2", ShiftedTime.Frozen(ShiftedTime.FrozenMs - HourMs));
         var last = await behind.AppendAsync(channel, "taken over");
 
         var ticks = (await behind.ReadAsync(channel, "all")).Messages.Select(m => m.TimeTick).ToArray();
@@ -42,7 +43,7 @@ public sealed class TimeTickTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         Assert.Equal(ticks.Distinct().Order(), ticks);
         Assert.All(ticks, t => Assert.InRange(t, 1, (1L << 53) - 1));
         Assert.Equal(last.TimeTick, ticks[^1]);
-        Assert.Equal(MovableClock.StartMs + HourMs + 1, TimeTicks.ToInstant(last.TimeTick).ToUnixTimeMilliseconds());
+        Assert.Equal(ShiftedTime.FrozenMs + HourMs + 1, TimeTicks.ToInstant(last.TimeTick).ToUnixTimeMilliseconds());
     }
 
     [Fact]
@@ -50,13 +51,13 @@ public sealed class TimeTickTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        var clock = new MovableClock();
+        var clock = ShiftedTime.Frozen();
         await using var node = await LeadingAsync(plane, channel, 1, "node-1", clock);
-        clock.Milliseconds += HourMs;
+        clock.DateMs += HourMs;
         var ahead = await node.AppendAsync(channel, "ahead");
-        clock.Milliseconds -= 2 * HourMs;
+        clock.DateMs -= 2 * HourMs;
 
-        Assert.Equal((MovableClock.StartMs + HourMs) * TimeTicks.PerMillisecond, ahead.TimeTick);
+        Assert.Equal((ShiftedTime.FrozenMs + HourMs) * TimeTicks.PerMillisecond, ahead.TimeTick);
         Assert.Equal(ahead.TimeTick + 1, (await node.AppendAsync(channel, "back")).TimeTick);
     }
 
@@ -67,16 +68,16 @@ public sealed class TimeTickTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        var clock = new MovableClock();
+        var clock = ShiftedTime.Frozen();
         await using var node = await LeadingAsync(plane, channel, 1, "node-1", clock);
         await node.AppendAsync(channel, "before the step");
-        clock.Milliseconds += step;
+        clock.DateMs += step;
         var (kept, late) = (await BeginAsync(node, channel), await BeginAsync(node, channel));
 
-        Assert.Equal(clock.Milliseconds + 1_000, kept.ExpiresAt.ToUnixTimeMilliseconds());
-        clock.Pass(998);
+        Assert.Equal(clock.DateMs + 1_000, kept.ExpiresAt.ToUnixTimeMilliseconds());
+        clock.Pass(TimeSpan.FromMilliseconds(998));
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync($"channels/{channel}/transactions/{kept.TxnId}/commit", ""));
-        clock.Pass(4);
+        clock.Pass(TimeSpan.FromMilliseconds(4));
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/transactions/{late.TxnId}/commit", ""), ApiErrorCode.Conflict);
     }
 
@@ -109,7 +110,7 @@ public sealed class TimeTickTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     private static Task<BeginTransactionResponse> BeginAsync(TestNode node, string channel) =>
         TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(1_000)));
 
-    private async Task<TestNode> LeadingAsync(ScriptedControlPlane plane, string channel, long term, string id, MovableClock clock)
+    private async Task<TestNode> LeadingAsync(ScriptedControlPlane plane, string channel, long term, string id, ShiftedTime clock)
     {
         plane.Assign(id, new Assignment(channel, "leader", term, null));
         var node = await TestNode.StartAsync(fixture, plane, id, builder => builder.Services.AddSingleton<TimeProvider>(clock));

@@ -1,8 +1,8 @@
 using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Replicas;
-using Baton.Storage.Tests.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Replicas;
 
@@ -13,7 +13,7 @@ public sealed class ReplicaCheckTests : IDisposable
     private const string Last = "0000000003-00000000000000000021.seg";
 
     private readonly ModelDisk _disk = new();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly SemaphoreSlim _reading = new(1);
 
     public void Dispose() => _reading.Dispose();

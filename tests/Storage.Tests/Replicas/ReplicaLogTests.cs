@@ -1,8 +1,8 @@
 using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Replicas;
-using Baton.Storage.Tests.Wal;
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Replicas;
@@ -12,7 +12,7 @@ public sealed class ReplicaLogTests
 {
     private const string Channel = "ch";
     private readonly ModelDisk _disk = new();
-    private readonly ManualTime _time = new();
+    private readonly ObservedTime _time = new();
 
     [Fact]
     public async Task Its_files_hold_the_batches_as_they_came_behind_a_segment_header()

@@ -1,5 +1,6 @@
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -9,7 +10,7 @@ public sealed class WalDiscardTests(StorageFixture azurite) : IClassFixture<Stor
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
     private readonly string _channel = WalTestExtensions.NewChannel();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public async Task It_goes_whole_after_its_retention_and_its_former_writer_is_fenced()

@@ -1,4 +1,5 @@
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -7,7 +8,7 @@ namespace Baton.Storage.Tests.Wal;
 public sealed class WalFollowTests(StorageFixture azurite) : IClassFixture<StorageFixture>, IDisposable
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
-    private readonly ManualTime _time = new();
+    private readonly ObservedTime _time = new();
     private readonly CancellationTokenSource _stop = new(TimeSpan.FromSeconds(120));
 
     public void Dispose() => _stop.Dispose();

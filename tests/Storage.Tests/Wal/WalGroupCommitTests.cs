@@ -2,6 +2,7 @@ using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -52,7 +53,7 @@ public sealed class WalGroupCommitTests
     public async Task A_lingering_batch_goes_when_it_is_full_and_when_the_writer_closes_without_waiting_its_time_out()
     {
         var storage = new HeldStorage(new ModelWalStorage().Direct());
-        var writer = await OpenAsync(storage, new WalOptions { LingerMs = 10_000, MaxBatchRecords = 2 }, new StillTime());
+        var writer = await OpenAsync(storage, new WalOptions { LingerMs = 10_000, MaxBatchRecords = 2 }, new FakeTimeProvider());
 
         var full = Enumerable.Range(0, 3).Select(_ => writer.Append(Messages(1))).ToList();
         await full[1].Durable.WaitAsync(Bound);
@@ -67,7 +68,8 @@ public sealed class WalGroupCommitTests
     public async Task A_lingering_batch_goes_when_no_more_may_wait()
     {
         var storage = new HeldStorage(new ModelWalStorage().Direct());
-        await using var writer = await OpenAsync(storage, new WalOptions { LingerMs = 10_000, MaxQueuedBytes = 30 }, new StillTime());
+        await using var writer = await OpenAsync(
+            storage, new WalOptions { LingerMs = 10_000, MaxQueuedBytes = 30 }, new FakeTimeProvider());
 
         var appends = new[] { writer.Append(Messages(1)), writer.Append(Messages(1)) };
         await Task.WhenAll(appends.Select(a => a.Durable)).WaitAsync(Bound);
@@ -201,21 +203,4 @@ public sealed class WalGroupCommitTests
     private static WalStore Store(IWalStorage storage, WalOptions options, TimeProvider time) => new(storage, options, time, NullLoggerFactory.Instance);
 
     private static Task<WalWriter> OpenAsync(HeldStorage storage, WalOptions options, TimeProvider? time = null) => Store(storage, options, time ?? TimeProvider.System).OpenAsync(Channel, 1);
-
-    /// <summary>A time that stands still: no delay ever ends.</summary>
-    private sealed class StillTime : TimeProvider
-    {
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) => new Never();
-
-        private sealed class Never : ITimer
-        {
-            public bool Change(TimeSpan dueTime, TimeSpan period) => true;
-
-            public void Dispose()
-            {
-            }
-
-            public ValueTask DisposeAsync() => ValueTask.CompletedTask;
-        }
-    }
 }
