@@ -13,7 +13,7 @@ public sealed class ReplicaCheckTests : IDisposable
     private const string Last = "0000000003-00000000000000000021.seg";
 
     private readonly ModelDisk _disk = new();
-    private readonly FakeTimeProvider _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UnixEpoch);
     private readonly SemaphoreSlim _reading = new(1);
 
     public void Dispose() => _reading.Dispose();

@@ -24,9 +24,10 @@ public sealed class ReplicaLogTests
         await log.AppendAsync(8, batches[2], default);
 
         Assert.Equal(["0000000007-00000000000000000001.idx", "0000000007-00000000000000000001.seg", "0000000008-00000000000000000005.seg"], _disk.Names);
-        var header = new WalSegmentHeader(Channel, 7, 1, DateTimeOffset.UnixEpoch).Encode();
+        var header = new WalSegmentHeader(Channel, 7, 1, _time.Start).Encode();
         Assert.Equal([.. header, .. batches[0], .. batches[1]], _disk.Bytes("0000000007-00000000000000000001.seg"));
-        Assert.Equal([.. new WalSegmentHeader(Channel, 8, 5, DateTimeOffset.UnixEpoch).Encode(), .. batches[2]], _disk.Bytes("0000000008-00000000000000000005.seg"));
+        header = new WalSegmentHeader(Channel, 8, 5, _time.Start).Encode();
+        Assert.Equal([.. header, .. batches[2]], _disk.Bytes("0000000008-00000000000000000005.seg"));
     }
 
     [Fact]
