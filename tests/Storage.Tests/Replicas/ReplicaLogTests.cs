@@ -1,8 +1,8 @@
 using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Replicas;
-using Baton.Storage.Tests.Wal;
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Replicas;
@@ -12,7 +12,7 @@ public sealed class ReplicaLogTests
 {
     private const string Channel = "ch";
     private readonly ModelDisk _disk = new();
-    private readonly ManualTime _time = new();
+    private readonly ObservedTime _time = new();
 
     [Fact]
     public async Task Its_files_hold_the_batches_as_they_came_behind_a_segment_header()
@@ -24,9 +24,10 @@ public sealed class ReplicaLogTests
         await log.AppendAsync(8, batches[2], default);
 
         Assert.Equal(["0000000007-00000000000000000001.idx", "0000000007-00000000000000000001.seg", "0000000008-00000000000000000005.seg"], _disk.Names);
-        var header = new WalSegmentHeader(Channel, 7, 1, DateTimeOffset.UnixEpoch).Encode();
+        var header = new WalSegmentHeader(Channel, 7, 1, _time.Start).Encode();
         Assert.Equal([.. header, .. batches[0], .. batches[1]], _disk.Bytes("0000000007-00000000000000000001.seg"));
-        Assert.Equal([.. new WalSegmentHeader(Channel, 8, 5, DateTimeOffset.UnixEpoch).Encode(), .. batches[2]], _disk.Bytes("0000000008-00000000000000000005.seg"));
+        header = new WalSegmentHeader(Channel, 8, 5, _time.Start).Encode();
+        Assert.Equal([.. header, .. batches[2]], _disk.Bytes("0000000008-00000000000000000005.seg"));
     }
 
     [Fact]
