@@ -104,6 +104,48 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
         Assert.Equal((await ReadAsync(node)).Select(f => $"{f.Name} {f.Type}").Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));
     }
 
+    // rate() and increase() miss the first event of a series that was not there at zero before.
+    [Fact]
+    public async Task A_new_leader_has_its_series_at_zero_and_the_released_bucket_bounds()
+    {
+        var channel = NodeFixture.NewChannel();
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
+        using var response = await node.Client.GetAsync("metrics");
+        var lines = (await response.Content.ReadAsStringAsync()).Split('\n');
+
+        string[] bounds = ["0.001", "0.0025", "0.005", "0.01", "0.025", "0.05", "0.1", "0.25", "0.5", "1", "2.5", "5", "10", "30", "60"];
+        Assert.Equal("text/plain; version=0.0.4; charset=utf-8", response.Content.Headers.ContentType?.ToString());
+        Assert.Equal(
+            bounds.Append("+Inf").Select(b => $"baton_wal_append_seconds_bucket{{le=\"{b}\"}} 0"),
+            lines.Where(l => l.StartsWith("baton_wal_append_seconds_bucket", StringComparison.Ordinal)));
+        string[] zeros =
+        [
+            $"baton_node_appends_total{{channel=\"{channel}\"}}",
+            $"baton_node_appended_records_total{{channel=\"{channel}\"}}",
+            $"baton_node_overloads_total{{channel=\"{channel}\"}}",
+            $"baton_txn_rollback_after_failover_total{{channel=\"{channel}\"}}",
+            $"baton_wal_replayed_records_total{{channel=\"{channel}\"}}",
+            "baton_node_request_seconds_count{route=\"none\",method=\"none\"}",
+            "baton_wal_snapshots_total{status=\"written\"}",
+            "baton_wal_snapshots_total{status=\"failed\"}",
+            "baton_wal_compacted_bytes_total",
+            "baton_wal_cleanup_failures_total",
+            "baton_node_channels{role=\"secondary\"}",
+            "baton_recovery_sessions{state=\"rebuild\"}",
+            "baton_cdc_tasks{phase=\"historyGone\"}",
+            "baton_metadata_is_leader",
+            "baton_metadata_commands_total",
+            "baton_metadata_forwards_total",
+            "baton_metadata_gaps_total",
+            "baton_metadata_comparisons_total{outcome=\"equal\"}",
+            "baton_metadata_comparisons_total{outcome=\"different\"}",
+            "baton_metadata_comparisons_total{outcome=\"none\"}",
+        ];
+        Assert.All(zeros, series => Assert.Contains($"{series} 0", lines));
+        Assert.DoesNotContain(lines, l => l.StartsWith("baton_metadata_age_seconds", StringComparison.Ordinal));
+    }
+
     private static Task<BeginTransactionResponse> BeginAsync(TestNode node, string channel) =>
         TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(600_000)));
 
