@@ -2,6 +2,7 @@ using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Channels;
 using Baton.Edge.Hosting;
+using Baton.Edge.Metrics;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.StatusPage;
@@ -37,8 +38,7 @@ internal static partial class GatewayApplication
         configure?.Invoke(builder);
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration.ReadUncheckedSettings<GatewaySettings>(GatewaySettings.Section).Id;
-        builder.Services.AddTelemetryExport(
-            builder.Configuration, new TelemetrySource("baton-gateway", id, Printed: StatusEndpoints.Printer));
+        builder.Services.AddTelemetryExport(builder.Configuration, new TelemetrySource("baton-gateway", id));
         HttpDoor.Add(builder, () =>
         {
             var listen = builder.Configuration.ReadUncheckedSettings<GatewaySettings>(GatewaySettings.Section);
@@ -92,6 +92,8 @@ internal static partial class GatewayApplication
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton(s => new BodyBudget(Settings(s).MaxRequestBytesInFlight, $"{GatewaySettings.Section}:{nameof(GatewaySettings.MaxRequestBytesInFlight)}", s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(s => new HeldRequests(Settings(s).MaxHeldRequests));
+        services.AddMetrics();
+        services.AddSingleton<MetricRegistry>();
         services.AddSingleton<GatewayMetrics>();
         services.AddSingleton<RouteClient>();
         services.AddSingleton<RouteDemand>();

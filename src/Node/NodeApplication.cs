@@ -5,6 +5,7 @@ using Baton.Edge.Bodies;
 using Baton.Edge.Channels;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
+using Baton.Edge.Metrics;
 using Baton.Edge.Queries;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
@@ -59,8 +60,7 @@ internal static class NodeApplication
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration[$"{NodeSettings.Section}:{nameof(NodeSettings.Id)}"];
         var cluster = builder.Configuration[$"{ClusterSettings.Section}:{nameof(ClusterSettings.Id)}"];
-        builder.Services.AddTelemetryExport(
-            builder.Configuration, new TelemetrySource("baton-node", id, cluster, StatusEndpoints.Printer));
+        builder.Services.AddTelemetryExport(builder.Configuration, new TelemetrySource("baton-node", id, cluster));
         builder.AddOutage();
         HttpDoor.Add(builder, () =>
         {
@@ -75,7 +75,7 @@ internal static class NodeApplication
         var settings = app.Services.GetRequiredService<IOptions<NodeSettings>>().Value;
         ListenCheck.Run(NodeSettings.Section, settings.ListenAddress, settings.ListenPort);
         app.UseNamedAnswers();
-        app.UseRequestMetrics();
+        app.Use(app.Services.GetRequiredService<RequestMetrics>().CountAsync);
         app.UseProblemAnswers();
         app.UseRouting();
         app.UseAccessCheck();
@@ -150,7 +150,9 @@ internal static class NodeApplication
         services.AddSingleton(s => new WalStore(
             s.GetRequiredService<BatonStorage>(), s.GetRequiredService<IOptions<WalOptions>>().Value, s.GetRequiredService<TimeProvider>(), s.GetRequiredService<ILoggerFactory>()));
         services.AddSingleton<NodeSecrets>();
-        services.AddSingleton(s => new NodeMetrics(s.GetRequiredService<TimeProvider>()));
+        services.AddSingleton<MetricRegistry>();
+        services.AddSingleton<NodeMetrics>();
+        services.AddSingleton<RequestMetrics>();
         services.AddSingleton(s => new ControlPlaneClient(
             Http(s, new ControlPlaneDates(
                 s.GetRequiredService<AgreedTime>(),

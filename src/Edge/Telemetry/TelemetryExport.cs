@@ -1,5 +1,4 @@
 using Baton.Edge.Connections;
-using Baton.Edge.Metrics;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -70,6 +69,4 @@ public static class TelemetryExport
 /// <param name="Service">The kind of program, where <c>OTEL_SERVICE_NAME</c> says no other.</param>
 /// <param name="Instance">Which of them; null where processes come and go without a name.</param>
 /// <param name="Cluster">Its cluster; null where it does not know.</param>
-/// <param name="Printed">Gives what prints its numbers; null where all of them are instruments.</param>
-public sealed record TelemetrySource(
-    string Service, string? Instance = null, string? Cluster = null, Func<IServiceProvider, Action<MetricOutput>>? Printed = null);
+public sealed record TelemetrySource(string Service, string? Instance = null, string? Cluster = null);

@@ -1,49 +1,59 @@
-using System.Globalization;
 using Baton.Edge.Metrics;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Routing;
+using Prometheus;
 
 namespace Baton.Gateway.Status;
 
-/// <summary>The numbers of a gateway: docs/metrics.md. No value of a label comes from a client.</summary>
+/// <summary>The metrics of a gateway: docs/metrics.md. No value of a label comes from a client.</summary>
 internal sealed class GatewayMetrics
 {
-    private const string Abandoned = "abandoned";
-    private const int Codes = 600;
-
-    private readonly long[] _byCode = new long[Codes];
-    private readonly DurationHistogram _requests = DurationHistogram.OfCalls(
-        "baton_gateway_request_seconds",
-        "From a request to its answer; reads that wait for a channel to grow wait as long as they asked for.");
-
-    private readonly DurationHistogram _held = DurationHistogram.OfCalls(
-        "baton_gateway_held_seconds", "From a request that was held to its answer.");
-
-    private readonly LabelledCounts<RetryReason> _retries = new();
-    private readonly LabelledCounts<string> _reports = new();
-    private readonly LabelledCounts<(string Outcome, string Source)> _polls = new();
-    private readonly LabelledCounts<string> _kafkaRequests = new();
+    private readonly Counter _requests;
+    private readonly DurationHistogram _requestSeconds;
+    private readonly DurationHistogram _heldSeconds;
+    private readonly Counter _retries;
+    private readonly Counter _reports;
+    private readonly Counter _polls;
+    private readonly Counter _kafkaRequests;
     private int _kafkaConnections;
 
-    /// <summary>A request has its answer; code 0 where its client has gone.</summary>
-    public void Ended(int code, TimeSpan elapsed)
+    public GatewayMetrics(MetricRegistry metrics, RouteTable routes, HeldRequests held, ProducerPools producers)
     {
-        Interlocked.Increment(ref _byCode[Math.Clamp(code, 0, Codes - 1)]);
-        _requests.Record(elapsed);
+        _requests = metrics.Counter(
+            "baton_gateway_requests_total", "Requests by status; abandoned if the client disconnected first.", "code");
+        _requestSeconds = metrics.Histogram("baton_gateway_request_seconds", "Request latency, including the wait of long polls.");
+        _heldSeconds = metrics.Histogram("baton_gateway_held_seconds", "Latency of held requests, until the node's response.");
+        _retries = metrics.Counter("baton_gateway_retries_total", "Attempts without a response to forward, by reason.", "reason");
+        _reports = metrics.Counter("baton_gateway_reports_total", "Reports of unreachable nodes, by outcome.", "outcome");
+        _polls = metrics.Counter("baton_gateway_route_polls_total", "Polls for the route, by outcome and source.", "outcome", "source");
+        _kafkaRequests = metrics.Counter("baton_gateway_kafka_requests_total", "Requests of Kafka clients, by API name.", "request");
+        metrics.Gauge("baton_gateway_held_requests", "Requests that are held now.", () => held.Now);
+        metrics.Gauge("baton_gateway_route_version", "Version of the current route; -1 while none is known.", () => routes.Version);
+        metrics.Gauge("baton_gateway_route_channels", "Channels of the current route.", () => routes.Channels);
+        metrics.Gauge("baton_gateway_producers", "Producers that the gateway has created for appends.", () => producers.Made);
+        metrics.Gauge("baton_gateway_kafka_connections", "Connections of Kafka clients.", () => Volatile.Read(ref _kafkaConnections));
+        ProcessMetrics.AddTo(metrics);
+    }
+
+    /// <summary>A request has its response, or its client has disconnected.</summary>
+    public void Ended(HttpContext context, TimeSpan elapsed)
+    {
+        _requests.WithLabels([CodeLabel.Of(context)]).Inc();
+        _requestSeconds.Record(elapsed);
     }
 
     /// <summary>A request that was held has an answer.</summary>
-    public void Held(TimeSpan elapsed) => _held.Record(elapsed);
+    public void Held(TimeSpan elapsed) => _heldSeconds.Record(elapsed);
 
     /// <summary>An attempt brought no answer to pass on.</summary>
-    public void Retried(RetryReason reason) => _retries.Add(reason);
+    public void Retried(RetryReason reason) => _retries.WithLabels([reason.Label()]).Inc();
 
     /// <summary>What became of a report: sent, failed, dropped.</summary>
-    public void Reported(string outcome) => _reports.Add(outcome);
+    public void Reported(string outcome) => _reports.WithLabels([outcome]).Inc();
 
     /// <summary>What asking a node, or the control plane, for the route brought: changed, unchanged, older, failed.</summary>
-    public void Polled(string outcome, bool ofNode) => _polls.Add((outcome, ofNode ? "node" : "controlPlane"));
+    public void Polled(string outcome, bool ofNode) => _polls.WithLabels([outcome, ofNode ? "node" : "controlPlane"]).Inc();
 
     /// <summary>A Kafka client has come, or gone.</summary>
     /// <param name="change">1 or −1.</param>
@@ -51,52 +61,5 @@ internal sealed class GatewayMetrics
 
     /// <summary>A Kafka client asks for something.</summary>
     /// <param name="request">Kafka's name of the request.</param>
-    public void KafkaAsked(string request) => _kafkaRequests.Add(request);
-
-    /// <summary>Prints all of them.</summary>
-    public void PrintTo(MetricOutput text, RouteTable routes, HeldRequests held, ProducerPools producers, DateTimeOffset now)
-    {
-        text.Family("baton_gateway_requests_total", "counter", "Requests by status of the answer; code \"abandoned\" where the client went away first.");
-        for (var code = 0; code < Codes; code++)
-        {
-            if (Volatile.Read(ref _byCode[code]) is > 0 and var count)
-            {
-                text.Sample(count, ("code", code == 0 ? Abandoned : code.ToString(CultureInfo.InvariantCulture)));
-            }
-        }
-
-        DurationHistogram.PrintFamily(text, _requests);
-        DurationHistogram.PrintFamily(text, _held);
-        text.Family("baton_gateway_held_requests", "gauge", "Requests that are held now.").Sample(held.Now);
-        Counts(text, "baton_gateway_retries_total", "Attempts that brought no answer to pass on, by reason.", "reason", _retries.Read().Select(r => (r.Labels.Label(), r.Value)));
-        Counts(text, "baton_gateway_reports_total", "Reports of nodes that cannot be reached, by outcome.", "outcome", _reports.Read());
-        text.Family("baton_gateway_route_polls_total", "counter", "Polls for the route, by outcome and by who was asked.");
-        foreach (var ((outcome, source), count) in _polls.Read().Order())
-        {
-            text.Sample(count, ("outcome", outcome), ("source", source));
-        }
-
-        text.Family("baton_gateway_route_version", "gauge", "Version of the route that requests go by; -1 while none is known.").Sample(routes.Version);
-        text.Family("baton_gateway_route_channels", "gauge", "Channels of that route.").Sample(routes.Channels);
-        text.Family("baton_gateway_producers", "gauge", "Producers that this gateway has made for appends, of all channels.")
-            .Sample(producers.Made);
-        text.Family(
-            "baton_gateway_kafka_connections", "gauge", "Connections of Kafka's clients.").Sample(Volatile.Read(ref _kafkaConnections));
-        Counts(
-            text,
-            "baton_gateway_kafka_requests_total",
-            "Requests of Kafka's clients, by Kafka's name for them.",
-            "request",
-            _kafkaRequests.Read());
-        ProcessMetrics.PrintTo(text, now);
-    }
-
-    private static void Counts(MetricOutput text, string name, string help, string label, IEnumerable<(string Of, long Value)> counts)
-    {
-        text.Family(name, "counter", help);
-        foreach (var (of, value) in counts.OrderBy(c => c.Of, StringComparer.Ordinal))
-        {
-            text.Sample(value, (label, of));
-        }
-    }
+    public void KafkaAsked(string request) => _kafkaRequests.WithLabels([request]).Inc();
 }

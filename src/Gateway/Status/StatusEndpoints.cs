@@ -3,7 +3,6 @@ using Baton.Edge.Metrics;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka;
-using Baton.Gateway.Producers;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
@@ -26,7 +25,7 @@ internal static class StatusEndpoints
     {
         // Load balancers ask by either.
         routes.MapMethods("/health", [HttpMethods.Get, HttpMethods.Head], Health).TakesAnyone();
-        routes.MapGet("/metrics", Metrics).TakesAnyone();
+        routes.MapGet("/metrics", (MetricRegistry metrics, CancellationToken ct) => metrics.Scrape(ct)).TakesAnyone();
     }
 
     /// <summary>Middleware; goes outermost, so that it sees the answer that leaves. Looking at the gateway is not counted.</summary>
@@ -45,19 +44,10 @@ internal static class StatusEndpoints
             {
                 if (context.GetEndpoint()?.Metadata.GetMetadata<ClientAccess.Anyone>() is null)
                 {
-                    metrics.Ended(context.RequestAborted.IsCancellationRequested ? 0 : context.Response.StatusCode, time.GetElapsedTime(began));
+                    metrics.Ended(context, time.GetElapsedTime(began));
                 }
             }
         });
-    }
-
-    /// <summary>What prints this gateway's numbers, up to the very end of its services.</summary>
-    public static Action<MetricOutput> Printer(IServiceProvider services)
-    {
-        var (metrics, time) = (services.GetRequiredService<GatewayMetrics>(), services.GetRequiredService<TimeProvider>());
-        var (routes, held) = (services.GetRequiredService<RouteTable>(), services.GetRequiredService<HeldRequests>());
-        var producers = services.GetRequiredService<ProducerPools>();
-        return text => metrics.PrintTo(text, routes, held, producers, time.GetUtcNow());
     }
 
     private static IResult Health(IOptions<GatewaySettings> settings, RouteTable routes, HeldRequests held, AdvertisedBroker broker)
@@ -68,12 +58,5 @@ internal static class StatusEndpoints
             new GatewayHealth(known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka),
             BatonJson.Options,
             statusCode: known ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable);
-    }
-
-    private static IResult Metrics(IServiceProvider services)
-    {
-        var text = new MetricText();
-        Printer(services)(text);
-        return Results.Text(text.ToString(), MetricText.MediaType);
     }
 }

@@ -65,8 +65,10 @@ internal sealed partial class ChannelOpener(
         var acks = new BroadcastAcks(channel, controlPlane, ackTurns, time, log);
         var metadata = recovery.Metadata is { } state ? new LedMetadata(state, metadataCopy) : null;
         var led = new LedChannel(machine, writer, store, acks, recovery.Sizes, recovery.Index, _around, metadata);
-        led.Start(recovery);
+
+        // Before the start: this creates the channel's counters, and an expired transaction is aborted at once.
         metrics.Opened(channel, recovery.Records, time.GetElapsedTime(started));
+        led.Start(recovery);
         LogOpened(log, channel, term, machine.LastLsn, recovery.SnapshotLsn, recovery.Records, machine.Role, machine.OpenTransactions.Count, recovery.Owed.Count, (long)time.GetElapsedTime(started).TotalMilliseconds);
         return led;
     }

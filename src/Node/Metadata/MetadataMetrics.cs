@@ -1,54 +1,50 @@
 using Baton.Core.Cluster;
 using Baton.Edge.Metrics;
 using Baton.Node.Channels;
+using Prometheus;
 
 namespace Baton.Node.Metadata;
 
-/// <summary>The numbers of the catalogue: docs/metrics.md.</summary>
-internal sealed class MetadataMetrics(MetadataCopy copy)
+/// <summary>The metrics of this node's replica of the metadata: docs/metrics.md.</summary>
+internal sealed class MetadataMetrics
 {
-    private long _commands;
-    private long _forwarded;
-    private long _gaps;
-    private long _equal;
-    private long _different;
-    private long _incomparable;
+    private readonly Counter _commands;
+    private readonly Counter _forwarded;
+    private readonly Counter _gaps;
+    private readonly Counter.Child _equal;
+    private readonly Counter.Child _different;
+    private readonly Counter.Child _incomparable;
     private double _recoverySeconds;
 
+    public MetadataMetrics(MetricRegistry metrics, MetadataCopy copy, ChannelTable channels)
+    {
+        _commands = metrics.Counter("baton_metadata_commands_total", "Metadata commands of clients and other nodes written here.");
+        _forwarded = metrics.Counter("baton_metadata_forwards_total", "Metadata requests forwarded to the leader, including retries.");
+        _gaps = metrics.Counter("baton_metadata_gaps_total", "Times that the replica read from the log what the leader had not pushed.");
+        var compared = metrics.Counter("baton_metadata_comparisons_total", "Comparisons of the replica with the leader.", "outcome");
+        (_equal, _different, _incomparable) = (compared.WithLabels("equal"), compared.WithLabels("different"), compared.WithLabels("none"));
+        metrics.Gauge("baton_metadata_is_leader", "1 if this node leads the metadata.", () => IsLeader() ? 1 : 0);
+        metrics.Gauge("baton_metadata_lsn", "LSN of this node's replica of the metadata.", () => copy.State.LastLsn);
+        metrics.Gauge("baton_metadata_age_seconds", "Time since the replica was last known to be in sync; 0 at the leader.", [],
+            () => (IsLeader() ? TimeSpan.Zero : copy.Age) is { } age ? [new Sample(age.TotalSeconds)] : []);
+        metrics.Gauge("baton_metadata_recovery_seconds", "Duration of the replica's last rebuild from the log.",
+            () => Volatile.Read(ref _recoverySeconds));
+
+        bool IsLeader() => channels.Find(MetadataChannel.Name) is not null;
+    }
+
     /// <summary>Commands are durable.</summary>
-    public void Written(int commands) => Interlocked.Add(ref _commands, commands);
+    public void Written(int commands) => _commands.Inc(commands);
 
     /// <summary>A request was sent on to the leader.</summary>
-    public void Forwarded() => Interlocked.Increment(ref _forwarded);
+    public void Forwarded() => _forwarded.Inc();
 
     /// <summary>Something that the leader called durable had not been pushed, and was read from the log.</summary>
-    public void Gap() => Interlocked.Increment(ref _gaps);
+    public void Gap() => _gaps.Inc();
 
     /// <summary>This copy was compared with the leader's; null: the two could not be had at one LSN.</summary>
-    public void Compared(bool? equal) => Interlocked.Increment(ref equal is null ? ref _incomparable : ref equal.Value ? ref _equal : ref _different);
+    public void Compared(bool? equal) => (equal is null ? _incomparable : equal.Value ? _equal : _different).Inc();
 
     /// <summary>This copy was made from the log.</summary>
     public void Recovered(TimeSpan elapsed) => Volatile.Write(ref _recoverySeconds, elapsed.TotalSeconds);
-
-    /// <summary>Prints them.</summary>
-    public void PrintTo(MetricOutput text, ChannelTable channels)
-    {
-        var led = channels.Find(MetadataChannel.Name);
-        text.Family("baton_metadata_is_leader", "gauge", "Whether this node leads the metadata.").Sample(led is null ? 0 : 1);
-        text.Family("baton_metadata_lsn", "gauge", "LSN of this node's copy of the catalogue.").Sample(copy.State.LastLsn);
-        text.Family("baton_metadata_age_seconds", "gauge", "Since this node's copy was known to be as the leader's; 0 at the leader, no value before the first time.");
-        if (led is not null || copy.Age is not null)
-        {
-            text.Sample(led is null ? copy.Age!.Value.TotalSeconds : 0);
-        }
-
-        text.Family("baton_metadata_commands_total", "counter", "Metadata commands of clients and other nodes written here.").Sample(Volatile.Read(ref _commands));
-        text.Family("baton_metadata_forwards_total", "counter", "Metadata requests sent on to the leader, repeats included.").Sample(Volatile.Read(ref _forwarded));
-        text.Family("baton_metadata_gaps_total", "counter", "Times that this copy read from the log what the leader had not pushed.").Sample(Volatile.Read(ref _gaps));
-        text.Family("baton_metadata_comparisons_total", "counter", "Comparisons of this copy with the leader's state; different must stay 0.")
-            .Sample(Volatile.Read(ref _equal), ("outcome", "equal"))
-            .Sample(Volatile.Read(ref _different), ("outcome", "different"))
-            .Sample(Volatile.Read(ref _incomparable), ("outcome", "none"));
-        text.Family("baton_metadata_recovery_seconds", "gauge", "What it took to make this copy from the log the last time.").Sample(Volatile.Read(ref _recoverySeconds));
-    }
 }

@@ -1,6 +1,8 @@
+using System.Collections.Concurrent;
+
 namespace Baton.Node.Status;
 
-/// <summary>What is counted of one channel as long as the process lives, whoever leads it now. Counting takes no lock and allocates nothing.</summary>
+/// <summary>The counters of one channel, kept until it is deleted, whoever leads it now. Counting an append takes no lock.</summary>
 internal sealed class ChannelCounts
 {
     private long _appends;
@@ -18,6 +20,9 @@ internal sealed class ChannelCounts
     public long Replayed => Volatile.Read(ref _replayed);
 
     public long Overloads => Volatile.Read(ref _overloads);
+
+    /// <summary>What CDC has shipped, by target cluster.</summary>
+    public ConcurrentDictionary<string, CdcCounts> Shipped { get; } = new(concurrencyLevel: 1, capacity: 0, StringComparer.Ordinal);
 
     public void Appended(int records)
     {

@@ -29,34 +29,28 @@ internal static class StatusEndpoints
     {
         // Load balancers ask by either.
         routes.MapMethods("/health", [HttpMethods.Get, HttpMethods.Head], Health).Takes(Caller.Anyone);
-        routes.MapGet("/metrics", Metrics).Takes(Caller.Client);
+        routes.MapGet("/metrics", DefineMetrics(routes.ServiceProvider).Scrape).Takes(Caller.Client);
         routes.MapGet("/channels/{channel}/status", StatusAsync).Takes(Caller.Client);
     }
 
-    /// <summary>What prints this node's numbers, up to the very end of its services.</summary>
-    public static Action<MetricOutput> Printer(IServiceProvider services)
+    /// <summary>
+    /// Defines every metric before the first scrape. The gauges hold their sources, because the last export runs while the container is
+    /// being disposed.
+    /// </summary>
+    private static MetricRegistry DefineMetrics(IServiceProvider services)
     {
-        var (metrics, metadata) = (services.GetRequiredService<NodeMetrics>(), services.GetRequiredService<MetadataMetrics>());
-        var (channels, replicas) = (services.GetRequiredService<ChannelTable>(), services.GetRequiredService<ReplicaTable>());
-        var (membership, role) = (services.GetRequiredService<Membership>(), services.GetRequiredService<MirrorRole>());
-        return text =>
-        {
-            metrics.PrintTo(text, channels, replicas, membership.Incarnation, metadata);
-            MirrorMetrics.PrintTo(text, channels.Held(), role);
-        };
+        var (metrics, channels) = (services.GetRequiredService<MetricRegistry>(), services.GetRequiredService<ChannelTable>());
+        _ = services.GetRequiredService<MetadataMetrics>();
+        NodeGauges.AddTo(metrics, channels, services.GetRequiredService<ReplicaTable>(), services.GetRequiredService<Membership>());
+        MirrorMetrics.AddTo(metrics, channels, services.GetRequiredService<MirrorRole>());
+        ProcessMetrics.AddTo(metrics);
+        return metrics;
     }
 
     private static IResult Health(IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster, Membership membership, ChannelTable channels) =>
         Results.Json(
             new NodeHealth("ok", node.Value.Id, cluster.Value.Id, membership.Incarnation, channels.Held().Count, membership.Instance),
             BatonJson.Options);
-
-    private static IResult Metrics(IServiceProvider services)
-    {
-        var text = new MetricText();
-        Printer(services)(text);
-        return Results.Text(text.ToString(), MetricText.MediaType);
-    }
 
     private static async Task<IResult> StatusAsync(string channel, ChannelTable channels, ReplicaTable replicas)
     {

@@ -41,6 +41,14 @@ public sealed partial class GatewayMetricsTests
         Assert.Equal(printed.Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));
     }
 
+    // Otherwise rate() misses the first failover of a gateway.
+    [Fact]
+    public async Task The_histogram_of_held_requests_is_there_before_the_first_one()
+    {
+        await using var scene = await Scene.StartAsync();
+        Assert.Contains("\nbaton_gateway_held_seconds_count 0\n", await scene.Gateway.MetricsAsync(), StringComparison.Ordinal);
+    }
+
     private static async Task<IReadOnlyList<PrometheusFamily>> ReadAsync(Scene scene) => PrometheusText.Parse(await scene.Gateway.MetricsAsync());
 
     // | `name`, type | …

@@ -1,3 +1,6 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Edge.Metrics;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
 using Baton.Gateway.Tests.Harness;
@@ -33,7 +36,38 @@ public sealed class TelemetryExportTests
                 sent[family.Name].Select(SeriesOf).ToHashSet(StringComparer.Ordinal));
         });
         Assert.Equal(2, sent["baton_gateway_requests_total"].Last(m => m.Labels["code"] == "200").Value);
-        Assert.InRange(sent["baton_gateway_request_seconds"].Last().Value, 2, double.MaxValue);
+        Assert.Equal(2, sent["baton_gateway_request_seconds"].Last().Value);
+    }
+
+    [Fact]
+    public async Task A_gateway_sends_nothing_of_another_in_its_process()
+    {
+        await using var collector = await OtlpReceiver.StartAsync();
+        await using (var scene = await Scene.StartAsync((TelemetryExport.Endpoint, collector.Address)))
+        {
+            await using var other = await Scene.StartAsync();
+            await scene.Gateway.AppendAsync("ch").AppendedAsync();
+            await other.Gateway.AppendAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
+            Assert.DoesNotContain("code=\"404\"", await scene.Gateway.MetricsAsync(), StringComparison.Ordinal);
+        }
+
+        Assert.DoesNotContain(collector.Metrics, m => m.Labels.GetValueOrDefault("code") == "404");
+        Assert.Equal(1, collector.Metrics.Last(m => m.Name == "baton_gateway_request_seconds").Value);
+    }
+
+    [Fact]
+    public async Task A_series_is_sent_for_each_channel_that_a_cluster_may_have()
+    {
+        const string Name = "baton_test_of_channels";
+        await using var collector = await OtlpReceiver.StartAsync();
+        await using (var scene = await Scene.StartAsync((TelemetryExport.Endpoint, collector.Address)))
+        {
+            var samples = Enumerable.Range(0, PartitionInitializer.MaxChannels).Select(i => new Sample(i, $"ch-{i}"));
+            scene.Gateway.Services.GetRequiredService<MetricRegistry>().Gauge(Name, "help", ["channel"], () => samples);
+        }
+
+        var channels = collector.Metrics.Where(m => m.Name == Name).Select(m => m.Labels["channel"]);
+        Assert.Equal(PartitionInitializer.MaxChannels, channels.Distinct().Count());
     }
 
     [Fact]

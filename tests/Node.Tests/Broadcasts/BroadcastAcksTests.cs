@@ -8,8 +8,8 @@ using Baton.Edge.Settings;
 using Baton.Node.Broadcasts;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
-using Baton.Node.Status;
 using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Status;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -131,7 +131,7 @@ public sealed class BroadcastAcksTests
             Options.Create(new NodeSettings { Id = "node-1", ControlPlaneTimeoutMs = 60_000 }),
             Options.Create(new ClusterSettings { Id = "a", Secret = "secret-of-the-test" }),
             Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" }),
-            new NodeMetrics(TimeProvider.System));
+            TestMetrics.OfNode());
 
         public ConcurrentQueue<long> Sent { get; } = new();
 

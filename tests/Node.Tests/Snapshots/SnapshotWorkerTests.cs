@@ -1,13 +1,14 @@
 using Baton.Node.Channels;
 using Baton.Node.Status;
 using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Status;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Snapshots;
 
 public sealed class SnapshotWorkerTests : IDisposable
 {
-    private readonly NodeMetrics _metrics = new();
+    private readonly NodeMetrics _metrics = TestMetrics.OfNode();
     private readonly SnapshotTurns _turns = new(1);
     private int _taken;
 

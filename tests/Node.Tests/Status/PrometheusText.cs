@@ -95,7 +95,9 @@ internal static partial class PrometheusText
         Must(ends.Zip(ends.Skip(1)).All(e => e.First < e.Second), "bucket ends rise", name);
         Must(buckets.Zip(buckets.Skip(1)).All(b => b.First.Value <= b.Second.Value), "buckets are cumulative", name);
         Must(samples.Count(s => s.Name == $"{name}_sum") == 1 && samples.Count(s => s.Name == $"{name}_count") == 1, "one sum and one count", name);
-        Must(samples.Single(s => s.Name == $"{name}_count").Value == buckets[^1].Value, "the count is the last bucket", name);
+
+        // The count is written first, and a value may be recorded before the buckets are.
+        Must(samples.Single(s => s.Name == $"{name}_count").Value <= buckets[^1].Value, "the count is not above the last bucket", name);
     }
 
     private static void Must(bool holds, string rule, string where) => Assert.True(holds, $"{rule}: {where}");

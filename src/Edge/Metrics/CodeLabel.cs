@@ -1,0 +1,18 @@
+using System.Globalization;
+using Microsoft.AspNetCore.Http;
+
+namespace Baton.Edge.Metrics;
+
+/// <summary>The label <c>code</c> of request counters.</summary>
+public static class CodeLabel
+{
+    private static readonly string[] Codes = [.. Enumerable.Range(0, 600).Select(code => code.ToString(CultureInfo.InvariantCulture))];
+
+    /// <summary>The response status, or <c>abandoned</c> if the caller disconnected first. Allocates nothing.</summary>
+    public static string Of(HttpContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        var status = Math.Min(context.Response.StatusCode, Codes.Length - 1);
+        return context.RequestAborted.IsCancellationRequested ? "abandoned" : Codes[status];
+    }
+}

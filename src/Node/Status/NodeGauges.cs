@@ -1,0 +1,57 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Edge.Metrics;
+using Baton.Node.Channels;
+using Baton.Node.Leadership;
+using Baton.Node.Replicas;
+
+namespace Baton.Node.Status;
+
+/// <summary>The gauges of a node, which read its channels and replicas at each scrape and export: docs/metrics.md.</summary>
+internal static class NodeGauges
+{
+    public static void AddTo(MetricRegistry metrics, ChannelTable channels, ReplicaTable replicas, Membership membership)
+    {
+        metrics.Gauge("baton_node_incarnation", "The incarnation assigned by the control plane; 0 until the node has joined.",
+            () => membership.Incarnation);
+        metrics.Gauge("baton_channel_openings_under_way", "Channels being opened.", () => channels.OpeningsUnderWay);
+        metrics.Gauge("baton_channel_openings_waiting", "Queued open requests.", () => channels.OpeningsWaiting);
+        metrics.Gauge("baton_node_requests_waiting_for_term", "Requests that wait for their channel to open.",
+            () => channels.RequestsWaiting);
+        metrics.Gauge("baton_node_channels", "Client channels led here, by the replication role in their logs.", ["role"],
+            () => CountEach(channels.Held().Where(c => !MetadataChannel.Is(c.Name)).Select(c => c.Role)));
+        PerLeader("baton_node_channel_term", "Term of each channel led here.", c => c.Term);
+        PerLeader("baton_node_last_durable_lsn", "Last durable LSN of each channel led here.", c => c.LastDurableLsn);
+        PerLeader("baton_node_open_transactions", "Open transactions of each channel led here.", c => c.OpenTransactions);
+        PerLeader("baton_node_waiting_readers", "Long polls waiting for records.", c => c.WaitingReaders);
+        PerLeader("baton_node_log_queued_bytes", "Bytes queued for storage, including those in flight.", c => c.QueuedBytes);
+        PerLeader("baton_node_broadcast_acks_pending", "Broadcast acks in flight to the control plane.", c => c.PendingAcks);
+        PerLeader("baton_replica_feeds", "Replicas that follow each channel led here.", c => c.Feeds);
+        PerReplica("baton_replica_flushed_lsn", "Last LSN on this node's disk of each channel followed here.", f => f.FlushedLsn);
+        PerReplica("baton_replica_lag_records", "Records known to be durable that are not on this node's disk.", f => f.LagRecords);
+        metrics.Gauge("baton_recovery_sessions", "Recovery sessions of replicas here.", ["state"],
+            () => Follower.SessionStates.Select(state => new Sample(replicas.Followed().Count(f => f.SessionState == state), state)));
+        PerCdcTask("baton_cdc_lag_ms", "Age of the oldest record that the target does not have yet; 0 if there is none.", t => t.LagMs);
+        PerCdcTask("baton_cdc_acked_lsn", "Everything to be sent up to this LSN is durable in the target.", t => t.AckedLsn);
+        metrics.Gauge("baton_cdc_tasks", "CDC tasks of channels led here, by phase.", ["phase"],
+            () => CountEach(channels.Held().SelectMany(c => c.Cdc.Progress()).Select(t => t.Phase)));
+
+        void PerLeader(string name, string help, Func<LedChannel, long> read) =>
+            metrics.Gauge(name, help, ["channel"], () => channels.Held().Select(c => new Sample(read(c), c.Name)));
+
+        void PerReplica(string name, string help, Func<Follower, long> read) =>
+            metrics.Gauge(name, help, ["channel"], () => replicas.Followed().Select(f => new Sample(read(f), f.Channel)));
+
+        void PerCdcTask(string name, string help, Func<CdcProgress, long> read) => metrics.Gauge(name, help, ["channel", "target"],
+            () => channels.Held().SelectMany(c => c.Cdc.Progress().Select(t => new Sample(read(t), c.Name, t.TargetCluster))));
+    }
+
+    /// <summary>One series for each member of the enum, at zero if it does not occur.</summary>
+    private static IEnumerable<Sample> CountEach<T>(IEnumerable<T> values)
+        where T : struct, Enum
+    {
+        var found = values.ToLookup(v => v);
+        return Enum.GetValues<T>().Select(v => new Sample(found[v].Count(), JsonNamingPolicy.CamelCase.ConvertName(v.ToString())));
+    }
+}

@@ -1,0 +1,14 @@
+using Baton.Edge.Metrics;
+using Baton.Node.Status;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Node.Tests.Status;
+
+/// <summary>Metrics for a test that starts no node.</summary>
+internal static class TestMetrics
+{
+    public static NodeMetrics OfNode() => new(NewRegistry(), TimeProvider.System);
+
+    public static MetricRegistry NewRegistry() =>
+        new ServiceCollection().AddMetrics().AddSingleton<MetricRegistry>().BuildServiceProvider().GetRequiredService<MetricRegistry>();
+}
