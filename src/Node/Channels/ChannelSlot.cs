@@ -4,7 +4,6 @@ namespace Baton.Node.Channels;
 internal sealed class ChannelSlot
 {
     private volatile LedChannel? _current;
-    private volatile bool _hasLed;
     private long _seenTerm;
 
     public SemaphoreSlim Turn { get; } = new(1, 1);
@@ -15,12 +14,11 @@ internal sealed class ChannelSlot
         set => _current = value;
     }
 
-    /// <summary>It was led here, at whatever term.</summary>
-    public bool HasLed
-    {
-        get => _hasLed;
-        set => _hasLed = value;
-    }
+    /// <summary>The cluster state lacked the channel at the last heartbeat. Only the heartbeat loop uses it.</summary>
+    public bool WasMissing { get; set; }
+
+    /// <summary>The slot has left the table, and nothing may be opened in it. Changed in turn.</summary>
+    public bool IsReleased { get; set; }
 
     /// <summary>The highest term held, given up or met here.</summary>
     public long SeenTerm

@@ -20,11 +20,10 @@ internal sealed partial class ChannelTable
     /// <exception cref="ApiException">Conflict where the term is not above every term seen.</exception>
     public Task<LedChannel> OpenAsync(string channel, long term)
     {
-        var slot = SlotOf(channel);
-        ThrowIfSeen(slot, channel, term);
+        ThrowIfSeen(SlotOf(channel), channel, term);
         return orders.RunAsync(async () =>
         {
-            await slot.Turn.WaitAsync();
+            var slot = await EnterAsync(channel);
             try
             {
                 ThrowIfSeen(slot, channel, term);
@@ -48,7 +47,7 @@ internal sealed partial class ChannelTable
             var slot = SlotOf(assignment.Channel);
             if (assignment.Term > slot.SeenTerm)
             {
-                _ = Order(slot, assignment.Channel, assignment.Term, news++ < MostTraced ? trace : null);
+                _ = Order(assignment.Channel, assignment.Term, news++ < MostTraced ? trace : null);
             }
             else if (slot.HalfOpenedTerm == assignment.Term && time.GetElapsedTime(slot.FailedSince) >= RejoinAfterGiveUps * GiveUp)
             {
@@ -66,8 +65,7 @@ internal sealed partial class ChannelTable
         var news = new HashSet<string>(StringComparer.Ordinal);
         foreach (var (channel, term) in channels)
         {
-            var slot = SlotOf(channel);
-            if (term > slot.SeenTerm && Order(slot, channel, term, news.Count < MostTraced ? trace : null))
+            if (term > TermSeen(channel) && Order(channel, term, news.Count < MostTraced ? trace : null))
             {
                 news.Add(channel);
             }
@@ -110,16 +108,16 @@ internal sealed partial class ChannelTable
 
     private ChannelSlot SlotOf(string channel) => _slots.GetOrAdd(channel, static _ => new ChannelSlot());
 
-    private bool Order(ChannelSlot slot, string channel, long term, string? trace)
+    private bool Order(string channel, long term, string? trace)
     {
         var lifetime = Volatile.Read(ref _lifetime);
-        return orders.Add(channel, term, (_, at) => OpenBehindAsync(slot, channel, at, lifetime, trace));
+        return orders.Add(channel, term, (_, at) => OpenBehindAsync(channel, at, lifetime, trace));
     }
 
-    private async Task OpenBehindAsync(ChannelSlot slot, string channel, long term, int lifetime, string? trace)
+    private async Task OpenBehindAsync(string channel, long term, int lifetime, string? trace)
     {
         using var span = FailoverTrace.Continue("Opening", trace)?.SetTag("baton.channel", channel).SetTag("baton.term", term);
-        await slot.Turn.WaitAsync();
+        var slot = await EnterAsync(channel);
         try
         {
             if (term > slot.SeenTerm && lifetime == Volatile.Read(ref _lifetime))
@@ -149,7 +147,7 @@ internal sealed partial class ChannelTable
         {
             await slot.CloseCurrentAsync();
             var led = await opener.OpenAsync(channel, term);
-            slot.HasLed = true;
+            _hasLed = true;
             slot.ForgetFailure();
             cannotLead.Withdraw(channel);
 

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
+using Baton.Node.Status;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -15,6 +17,7 @@ internal sealed partial class ChannelTable(
     OpenOrders orders,
     TermWaits waits,
     CannotLead cannotLead,
+    NodeMetrics metrics,
     IOptions<NodeSettings> settings,
     TimeProvider time,
     ILogger<ChannelTable> log)
@@ -22,6 +25,7 @@ internal sealed partial class ChannelTable(
     private readonly ConcurrentDictionary<string, ChannelSlot> _slots = new(StringComparer.Ordinal);
     private readonly DurableProgress _opened = new();
     private TaskCompletionSource<string> _trouble = NewTrouble();
+    private volatile bool _hasLed;
 
     /// <summary>Completes when the next channel is opened. Take it before looking at <see cref="Held"/>.</summary>
     public Task Opened => _opened.Moved;
@@ -41,7 +45,7 @@ internal sealed partial class ChannelTable(
     public bool OwnsAny => orders.UnderWay > 0 || orders.Waiting > 0 || _slots.Values.Any(s => s.Current is { Ended: false } || s.Turn.CurrentCount == 0);
 
     /// <summary>It has led something since the process began.</summary>
-    public bool HasLed => _slots.Values.Any(s => s.HasLed);
+    public bool HasLed => _hasLed;
 
     /// <summary>Openings under way.</summary>
     public int OpeningsUnderWay => orders.UnderWay;
@@ -83,12 +87,45 @@ internal sealed partial class ChannelTable(
         }
     }
 
+    /// <summary>Releases the slots and metric series of deleted channels. The heartbeat loop calls it with the state just read.</summary>
+    /// <remarks>
+    /// <code>
+    /// the state           the slot                            result
+    /// has the channel     any                                 stays, whoever leads: its term refuses late open requests
+    /// lacks it, once      any                                 stays: an open or close request may be newer than that state
+    /// lacks it, again     open, locked, or queued to open     stays until a heartbeat has closed it
+    /// lacks it, again     idle                                is released; a caller that waits for its lock takes a new slot
+    /// </code>
+    /// After that the node is like one that has restarted. The log's manifest outlives the channel and refuses every term that was opened.
+    /// A late request for a term that never was opens the log, and the next heartbeat closes it.
+    /// </remarks>
+    public void ForgetDeleted(ClusterState state)
+    {
+        foreach (var (channel, slot) in _slots)
+        {
+            var wasMissing = slot.WasMissing;
+            slot.WasMissing = !state.Channels.ContainsKey(channel);
+            if (wasMissing && slot.WasMissing && orders.TermOf(channel) == 0 && slot.Turn.Wait(0))
+            {
+                if (slot.Current is null)
+                {
+                    // The slot goes last: until then nobody can open the channel and start new counters.
+                    metrics.Forget(channel);
+                    cannotLead.Withdraw(channel);
+                    slot.IsReleased = true;
+                    _slots.TryRemove(channel, out _);
+                }
+
+                slot.Turn.Release();
+            }
+        }
+    }
+
     /// <summary>Closes a channel that is open at <paramref name="term"/> or below; one that is not open is closed already.</summary>
     /// <exception cref="ApiException">Conflict where it is open at a higher term.</exception>
     public async Task CloseAsync(string channel, long term)
     {
-        var slot = SlotOf(channel);
-        await slot.Turn.WaitAsync();
+        var slot = await EnterAsync(channel);
         try
         {
             if (slot.Current is { } led && led.Term > term)
@@ -114,6 +151,23 @@ internal sealed partial class ChannelTable(
         cannotLead.Clear();
         await Task.WhenAll(_slots.Values.Select(slot => CloseIfStillAsync(slot, null)));
         Volatile.Write(ref _trouble, NewTrouble());
+    }
+
+    /// <summary>Takes the lock of the channel's slot, which is created if there is none.</summary>
+    private async Task<ChannelSlot> EnterAsync(string channel)
+    {
+        // A new slot is not released before two more heartbeats, so this repeats once at most.
+        while (true)
+        {
+            var slot = SlotOf(channel);
+            await slot.Turn.WaitAsync();
+            if (!slot.IsReleased)
+            {
+                return slot;
+            }
+
+            slot.Turn.Release();
+        }
     }
 
     /// <summary>Owned by the channel it watches: ends when its leadership does, and fails never.</summary>

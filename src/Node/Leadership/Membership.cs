@@ -253,6 +253,11 @@ internal sealed partial class Membership(
                 followed = state?.Version ?? followed;
                 channels.Release(held, answer.Assignments);
                 replicas.Follow(answer.Assignments);
+                if (state is not null)
+                {
+                    channels.ForgetDeleted(state);
+                    replicas.ForgetDeleted(state);
+                }
             }
             catch (ControlPlaneException e)
             {

@@ -37,6 +37,7 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
     private volatile ReplicaLog? _log;
     private volatile FollowState _state = FollowState.Disconnected;
     private volatile bool _compared;
+    private bool _isReleased;
     private long _knownTerm;
     private long _durableLsn;
     private long _inStepAt = around.Time.GetTimestamp();
@@ -130,7 +131,7 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
         {
             lock (_gate)
             {
-                if (_wanted is not null || _assignment is not null)
+                if (_wanted is not null || _assignment is not null || _isReleased)
                 {
                     return false;
                 }
@@ -138,6 +139,31 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
 
             _left = false;
             return await Task.Run(() => ReplicaCopies.TryDelete(Channel, around.Options), ct);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>Gives up the files for good, so that another follower may own them. Does not wait.</summary>
+    /// <returns>False while it is assigned, stopping, or reading or deleting the files.</returns>
+    public bool TryRelease()
+    {
+        if (!_turn.Wait(0))
+        {
+            return false;
+        }
+
+        try
+        {
+            lock (_gate)
+            {
+                _isReleased = _wanted is null && _assignment is null;
+            }
+
+            _left &= !_isReleased;
+            return _isReleased;
         }
         finally
         {

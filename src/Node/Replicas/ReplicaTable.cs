@@ -10,7 +10,10 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Replicas;
 
-/// <summary>The channels that this node follows. A follower that has stopped stays here, closed: its files have one owner at a time, however fast assignments change.</summary>
+/// <summary>
+/// The channels that this node follows. A follower that has stopped stays here, closed, until its channel is deleted: its files have one
+/// owner at a time, however fast assignments change.
+/// </summary>
 internal sealed class ReplicaTable(
     WalStore store,
     LogsAhead logsAhead,
@@ -54,6 +57,22 @@ internal sealed class ReplicaTable(
         foreach (var follower in _followers.Values.Where(f => !assigned.Contains(f.Channel)))
         {
             follower.Assign(null);
+        }
+    }
+
+    /// <summary>
+    /// Releases the stopped followers of deleted channels. <see cref="UnwantedCopies"/> deletes their files. The caller is also the only
+    /// caller of <see cref="Follow"/>, so a released follower gets no assignment.
+    /// </summary>
+    public void ForgetDeleted(ClusterState state)
+    {
+        foreach (var (channel, follower) in _followers)
+        {
+            if (!state.Channels.ContainsKey(channel) && follower.TryRelease())
+            {
+                // Not disposed: a request may still wait for its lock, and it holds no timer or handle.
+                _followers.TryRemove(channel, out _);
+            }
         }
     }
 
