@@ -8,6 +8,7 @@ using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Routing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
@@ -29,7 +30,13 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<LoginSecrets>();
         builder.Services.AddSingleton<LeaderCalls>();
         builder.Services.AddSingleton<Catalogue>();
-        builder.Services.AddSingleton<TopicDirectory>();
+        builder.Services.AddSingleton(s =>
+        {
+            var routes = s.GetRequiredService<RouteTable>();
+            var topics = new TopicDirectory(s.GetRequiredService<Catalogue>(), routes);
+            routes.ChannelsDeleted = topics.ForgetTopicsOf;
+            return topics;
+        });
         builder.Services.AddSingleton<TopicAnswers>();
         builder.Services.AddSingleton<TopicChangeRunner>();
         builder.Services.AddSingleton<CreateTopicsHandler>();

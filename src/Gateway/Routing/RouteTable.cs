@@ -25,6 +25,9 @@ internal sealed class RouteTable(TimeProvider time)
     /// <summary>Is cancelled when there is a newer route than now.</summary>
     public CancellationToken Superseded => _known.Newer.Token;
 
+    /// <summary>Is called with the channels that the previous route had and a new one lacks.</summary>
+    public Action<IReadOnlySet<string>>? ChannelsDeleted { get; set; }
+
     /// <summary>Where requests of <paramref name="channel"/> go; null where the route does not know it.</summary>
     public Destination? Find(string channel) => _known.Channels.GetValueOrDefault(channel);
 
@@ -49,6 +52,11 @@ internal sealed class RouteTable(TimeProvider time)
             }
 
             _known = after = Next(before, route);
+        }
+
+        if (before.Channels.Keys.Where(c => !after.Channels.ContainsKey(c)).ToHashSet(StringComparer.Ordinal) is { Count: > 0 } deleted)
+        {
+            ChannelsDeleted?.Invoke(deleted);
         }
 
         // Told when the new one can be looked up.

@@ -72,6 +72,22 @@ public sealed class TopicIdTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_gateway_forgets_a_topic_that_was_deleted_elsewhere_without_being_asked_for_it()
+    {
+        var directory = _scene.Gateway.Services.GetRequiredService<TopicDirectory>();
+        await CreateElsewhereAsync(2);
+        await DescribeAsync(new(Topic));
+        Assert.NotNull(directory.Cached(Topic));
+
+        await WriteAsync(new DeleteTopic(Topic));
+
+        var demand = _scene.Gateway.Services.GetRequiredService<RouteDemand>();
+        demand.Enter();
+        await Eventually.HoldsAsync(() => directory.Cached(Topic) is null, "the topic is forgotten");
+        demand.Leave();
+    }
+
+    [Fact]
     public async Task An_id_is_not_called_unknown_while_the_metadata_has_no_leader()
     {
         await _client.AskAsync<MetadataRequest, MetadataResponse>(new(null));

@@ -123,6 +123,18 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         }
     }
 
+    /// <summary>Forgets the topics of deleted channels. Nobody may ever ask again for a topic that was deleted elsewhere.</summary>
+    public void ForgetTopicsOf(IReadOnlySet<string> channels)
+    {
+        lock (_lock)
+        {
+            foreach (var (name, _) in _known.Where(t => t.Value.Partitions.Any(p => channels.Contains(p.Channel))))
+            {
+                Forget(name);
+            }
+        }
+    }
+
     /// <summary>The topic as last seen, without a lookup; null where it was not.</summary>
     public KnownTopic? Cached(string name) => _known.GetValueOrDefault(name);
 
