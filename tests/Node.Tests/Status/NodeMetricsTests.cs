@@ -1,5 +1,8 @@
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Status;
@@ -144,6 +147,22 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
         ];
         Assert.All(zeros, series => Assert.Contains($"{series} 0", lines));
         Assert.DoesNotContain(lines, l => l.StartsWith("baton_metadata_age_seconds", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_primary_shows_the_lag_and_the_stopped_channels_of_a_secondary_that_does_not_fetch()
+    {
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        var mirror = new MirrorStanding(TopicFilter.All, Source: null, [new MirrorPeer("c", plane.Address.ToString(), null, null)]);
+        plane.Replication = new ReplicateStanding(1, Replicates: true) { Mirror = mirror };
+        await using var node = await TestNode.LeadingAsync(
+            fixture, plane, MetadataChannel.Name, settings: ("Storage:ConnectionString", fixture.NewAccount()));
+
+        var families = await ReadAsync(node);
+        Assert.Equal(1, families.Value("baton_mirror_stopped_channels", ("peer", "c")));
+        Assert.Equal("target=c", Assert.Single(families.Single(f => f.Name == "baton_mirror_lag_ms").Samples).Series);
+        Assert.Equal(1, families.Value("baton_metadata_is_leader"));
+        Assert.Equal(0, Assert.Single(families.Single(f => f.Name == "baton_metadata_age_seconds").Samples).Value);
     }
 
     private static Task<BeginTransactionResponse> BeginAsync(TestNode node, string channel) =>
