@@ -1,6 +1,7 @@
 using Baton.Node.Channels;
 using Baton.Node.Status;
 using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Status;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
@@ -8,7 +9,7 @@ namespace Baton.Node.Tests.Snapshots;
 
 public sealed class SnapshotWorkerTests : IDisposable
 {
-    private readonly NodeMetrics _metrics = new();
+    private readonly NodeMetrics _metrics = TestMetrics.OfNode();
     private readonly SnapshotTurns _turns = new(1);
     private int _taken;
 
