@@ -76,7 +76,9 @@ public sealed class BatonStorage
     {
         if (options.BlobServiceUri is not null || options.TableServiceUri is not null)
         {
-            throw new InvalidOperationException("Setting 'Storage:ConnectionString' and 'Storage:BlobServiceUri'/'Storage:TableServiceUri' exclude each other: keep one way.");
+            throw new InvalidOperationException(
+                "Setting 'Storage:ConnectionString' and 'Storage:BlobServiceUri'/'Storage:TableServiceUri' exclude each other: "
+                + "set only one of them.");
         }
 
         // The table client takes "localhost" for the emulator of Cosmos DB, and merges rows in its way.
@@ -99,12 +101,12 @@ public sealed class BatonStorage
         catch (Exception failure) when (failure is ArgumentException or InvalidOperationException)
         {
             // These may quote the text, which has the key in it: neither their words nor the exception go further.
-            reason = "Something is missing, or is there twice.";
+            reason = "A part is missing or appears twice.";
         }
 
         throw new InvalidOperationException(
-            $"Setting 'Storage:ConnectionString' cannot be used. {reason} It must be name=value parts with ';' between them: "
-            + "AccountName and AccountKey, and where the account is not one of Azure's also BlobEndpoint and TableEndpoint.");
+            $"Setting 'Storage:ConnectionString' cannot be used. {reason} It must be name=value parts separated by ';': "
+            + "AccountName and AccountKey, and for an account outside Azure also BlobEndpoint and TableEndpoint.");
     }
 
     private static Uri Endpoint(Uri? given, string name, string service)

@@ -92,7 +92,7 @@ internal sealed record Misfit(string Path, string Problem)
                 if (name != formName && info.UnmappedMemberHandling == JsonUnmappedMemberHandling.Disallow)
                 {
                     var known = string.Join(", ", info.Properties.Where(IsRead).Select(p => p.Name));
-                    return new Misfit($".{Shown(name)}", $"is not known here, where there is {known}");
+                    return new Misfit($".{Shown(name)}", $"is not a known field; the fields are {known}");
                 }
 
                 reader.Skip();
@@ -101,7 +101,7 @@ internal sealed record Misfit(string Path, string Problem)
 
             if (!seen.Add(member.Name))
             {
-                return new Misfit($".{member.Name}", "is there twice");
+                return new Misfit($".{member.Name}", "appears twice");
             }
 
             missing.Remove(member);
@@ -126,7 +126,7 @@ internal sealed record Misfit(string Path, string Problem)
             reader.Read();
             if (!seen.Add(name))
             {
-                return new Misfit($".{Shown(name)}", "is there twice");
+                return new Misfit($".{Shown(name)}", "appears twice");
             }
 
             if (In(ref reader, element) is { } misfit)
@@ -204,14 +204,14 @@ internal sealed record Misfit(string Path, string Problem)
         {
             JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary => "an object",
             JsonTypeInfoKind.Enumerable => "a list",
-            _ when value == typeof(string) => given == JsonTokenType.String ? "valid Unicode" : "a text",
+            _ when value == typeof(string) => given == JsonTokenType.String ? "valid Unicode" : "a string",
             _ when value == typeof(bool) => "true or false",
             _ when value == typeof(int) => "a whole number below 2^31",
             _ when value == typeof(long) => "a whole number below 2^63",
             _ when value == typeof(byte[]) || value == typeof(ReadOnlyMemory<byte>) => "base64",
-            _ when value == typeof(Uri) => "an address",
+            _ when value == typeof(Uri) => "a URL",
             _ when value.IsEnum => $"one of {string.Join(", ", Enum.GetNames(value).Select(JsonNamingPolicy.CamelCase.ConvertName))}",
-            _ => "of another kind",
+            _ => "of another type",
         };
     }
 

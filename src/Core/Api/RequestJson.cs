@@ -32,7 +32,7 @@ public static class RequestJson
 
     private static string WhatIsWrong<T>(ReadOnlySpan<byte> body, JsonException? e)
         where T : IRequestBody =>
-        body is [0x1F, 0x8B, ..] ? "The body is packed with gzip: say so in the header Content-Encoding."
-        : !Utf8.IsValid(body) ? "The body is not UTF-8: send it as that, or name its charset in the header Content-Type."
-        : Misfit.Find<T>(body)?.Sentence ?? $"The body is not the JSON that this path takes: look at {e?.Path ?? "$"}.";
+        body is [0x1F, 0x8B, ..] ? "The body is gzip-compressed: set the header Content-Encoding to gzip."
+        : !Utf8.IsValid(body) ? "The body is not UTF-8: send UTF-8, or name the charset in the header Content-Type."
+        : Misfit.Find<T>(body)?.Sentence ?? $"The JSON body does not match this path's schema: check {e?.Path ?? "$"}.";
 }

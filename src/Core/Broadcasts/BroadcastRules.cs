@@ -23,7 +23,8 @@ public static class BroadcastRules
 
         if (IsConfigChange(message) != (message.AlterReplicateConfig is not null))
         {
-            return ApiError.InvalidArgument($"kind {BroadcastMessage.AlterReplicateConfigKind} and a configuration belong together");
+            return ApiError.InvalidArgument(
+                $"kind {BroadcastMessage.AlterReplicateConfigKind} requires a configuration, and no other kind may have one");
         }
 
         if (message.VChannels is not { Count: > 0 })

@@ -249,6 +249,8 @@ public sealed class TransactionReadBack
         };
         return right
             ? own ? DeliveryOrder.Show(lsn, record) with { TimeTick = _commit.TimeTick } : null
-            : throw new InvalidDataException($"transaction {_commit.TxnId}, committed at LSN {Commit.Lsn}, is not what the log has from LSN {FromLsn} on: see LSN {lsn}");
+            : throw new InvalidDataException(
+                $"transaction {_commit.TxnId}, committed at LSN {Commit.Lsn}, does not match the log from LSN {FromLsn}: "
+                + $"mismatch at LSN {lsn}");
     }
 }

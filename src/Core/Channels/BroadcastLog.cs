@@ -68,7 +68,7 @@ internal sealed class BroadcastLog(int limit)
 
             if (!log._results.TryAdd(key, new BroadcastResult(ack, rolledBack, reader.Checkpoint("last replicated"))))
             {
-                throw reader.Wrong($"broadcast {key} is there twice");
+                throw reader.Wrong($"broadcast {key} appears twice");
             }
 
             log._oldestFirst.Enqueue(key);

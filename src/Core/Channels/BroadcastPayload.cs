@@ -45,7 +45,8 @@ public static class BroadcastPayload
     private static string? Check(WalRecordType type, AlterReplicateConfigRecord? content) => content switch
     {
         null or { Message: null } => "no message",
-        { Message.Kind: null } or { Message.VChannels: null } or { Message.ResourceKeys: null } or { RolledBackTxnIds: null } => "a part is missing",
+        { Message.Kind: null } or { Message.VChannels: null } or { Message.ResourceKeys: null } or { RolledBackTxnIds: null } =>
+            "a field is missing",
         _ when content.Message.VChannels.Any(v => v is null) => "a vchannel is null",
         _ when type != WalRecordType.AlterReplicateConfig => BroadcastRules.IsConfigChange(content.Message) ? "a change of configuration in a plain broadcast" : null,
         { Message.AlterReplicateConfig.Configuration: null } or { Message.AlterReplicateConfig: null } => "no configuration",

@@ -74,12 +74,15 @@ public sealed partial class ChannelMachine
         var right = BroadcastRules.IsConfigChange(message) ? message.AlterReplicateConfig?.Configuration is not null : message.AlterReplicateConfig is null;
         return right
             ? null
-            : ApiError.InvalidArgument($"message: kind {BroadcastMessage.AlterReplicateConfigKind} and a configuration belong together");
+            : ApiError.InvalidArgument(
+                $"message: kind {BroadcastMessage.AlterReplicateConfigKind} requires a configuration, and no other kind may have one");
     }
 
     // A call that was under way when its operation was overtaken by a promotion must not put the channel back under the old primary.
     private ApiError? CheckNotSuperseded(long broadcastId, AlterReplicateConfig change) => !change.Ignored && broadcastId < _gate.ForcedBroadcastId
-        ? ApiError.Conflict($"broadcast {broadcastId} changes the configuration, but is older than broadcast {_gate.ForcedBroadcastId}, which forced the one in force")
+        ? ApiError.Conflict(
+            $"broadcast {broadcastId} changes the configuration, but is older than broadcast {_gate.ForcedBroadcastId}, "
+            + "which forced the current configuration")
         : null;
 
     private Prepared<BroadcastResult> PrepareConfigChange(long broadcastId, string vchannel, BroadcastMessage message, SourcePosition? source, long tick, long lsn)

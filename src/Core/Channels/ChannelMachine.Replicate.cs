@@ -85,7 +85,7 @@ public sealed partial class ChannelMachine
         var most = record.Type == WalRecordType.KafkaBatch ? _limits.MaxKafkaBatchBytes : _limits.MaxPayloadBytes;
         if (record.Payload?.Length > most)
         {
-            return new ApiError(ApiErrorCode.PayloadTooLarge, $"payload is {record.Payload.Length} bytes, at most {most} are taken");
+            return new ApiError(ApiErrorCode.PayloadTooLarge, $"payload is {record.Payload.Length} bytes, the limit is {most}");
         }
 
         if (record.Positions is { } positions && (record.Type != WalRecordType.KafkaBatch || positions is < 1 or > WalRecord.MaxPositions))
@@ -100,7 +100,7 @@ public sealed partial class ChannelMachine
 
         if (record.VChannel is { } vchannel && !(VChannels.IsValid(vchannel) && string.Equals(VChannels.ChannelOf(vchannel), sourceChannel, StringComparison.Ordinal)))
         {
-            return ApiError.InvalidArgument($"vchannel {vchannel} is not one of channel {sourceChannel}");
+            return ApiError.InvalidArgument($"vchannel {vchannel} does not belong to channel {sourceChannel}");
         }
 
         return record.Type switch
@@ -189,7 +189,7 @@ public sealed partial class ChannelMachine
 
         if (ToHere(step.Gate.Configuration, step.Gate, position, content.Message) is not { } message)
         {
-            return ApiError.InvalidArgument("the broadcast names a vchannel of a channel that the configuration in force does not have");
+            return ApiError.InvalidArgument("the broadcast names a vchannel whose channel is not in the current configuration");
         }
 
         step.Add(BroadcastRecord(id, vchannel!, message, position, step.NextTick));
@@ -235,7 +235,8 @@ public sealed partial class ChannelMachine
         var message = ToHere(change.Configuration, step.Gate, position, content.Message) ?? ToHere(_gate.Configuration, step.Gate, position, content.Message);
         if (vchannel is null || message is null)
         {
-            return ApiError.InvalidArgument("the change names a vchannel of a channel that no configuration has");
+            return ApiError.InvalidArgument(
+                "the configuration change names a vchannel whose channel is in neither the old nor the new configuration");
         }
 
         var prepared = PrepareConfigChange(id, vchannel, message, position, step.NextTick, LastLsn + 1);

@@ -68,7 +68,7 @@ public sealed partial class ChannelMachine
             var machine = Read(clusterId, channel, content.Span, limits ?? ChannelLimits.Default, out var version);
 
             // One state has one form, in each version: rows twice or out of order, numbers or JSON in another form, all show here.
-            problem = machine.Encode(version).AsSpan().SequenceEqual(content.Span) ? null : "it is not the form in which its state is written";
+            problem = machine.Encode(version).AsSpan().SequenceEqual(content.Span) ? null : "its encoding is not canonical";
             return problem is null ? machine : null;
         }
         catch (Exception e) when (e is WalFormatException or JsonException)
@@ -90,7 +90,7 @@ public sealed partial class ChannelMachine
         var (ofCluster, ofChannel) = (reader.Text("cluster"), reader.Text("channel"));
         if (!string.Equals(ofCluster, clusterId, StringComparison.Ordinal) || !string.Equals(ofChannel, channel, StringComparison.Ordinal))
         {
-            throw reader.Wrong($"it is of channel {ofChannel} of cluster {ofCluster}");
+            throw reader.Wrong($"it belongs to channel {ofChannel} of cluster {ofCluster}");
         }
 
         var (lastLsn, lastTimeTick) = (reader.Number("last LSN"), reader.Number("last time tick"));
@@ -168,7 +168,10 @@ public sealed partial class ChannelMachine
             ? new ReplicatedTransaction(reader.Number("replicated transaction"), reader.Number("begin LSN"), reader.Number("last source LSN"))
             : null;
         var departure = version > VersionBeforeDepartures && reader.Flag("departure")
-            ? new ReplicateDeparture(reader.Text("departure"), reader.Number("departure"), reader.Checkpoint("departure") ?? throw reader.Wrong("a departure from nowhere"))
+            ? new ReplicateDeparture(
+                reader.Text("departure"),
+                reader.Number("departure"),
+                reader.Checkpoint("departure") ?? throw reader.Wrong("a departure without a checkpoint"))
             : null;
         var sentBack = departure is not null && reader.Flag("sent back");
         var gate = ReplicateGate.Of(clusterId, channel, configuration) with

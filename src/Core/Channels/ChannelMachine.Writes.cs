@@ -106,9 +106,9 @@ public sealed partial class ChannelMachine
         batch.Bytes.Length > _limits.MaxKafkaBatchBytes
             ? new ApiError(
                 ApiErrorCode.PayloadTooLarge,
-                $"the record batch is {batch.Bytes.Length} bytes, at most {_limits.MaxKafkaBatchBytes} are taken")
+                $"the record batch is {batch.Bytes.Length} bytes, the limit is {_limits.MaxKafkaBatchBytes}")
         : batch.Count is < 1 or > WalRecord.MaxPositions
-            ? ApiError.InvalidArgument($"the record batch has {batch.Count} records, 1 to {WalRecord.MaxPositions} are taken")
+            ? ApiError.InvalidArgument($"the record batch has {batch.Count} records, but must have 1 to {WalRecord.MaxPositions}")
         : batch.Rejection;
 
     private Prepared<WriteAnswer> PrepareMessages(AppendRequest request, long? txnId, Moment now)
@@ -205,12 +205,15 @@ public sealed partial class ChannelMachine
 
         if (payload.Length > _limits.MaxPayloadBytes)
         {
-            return new ApiError(ApiErrorCode.PayloadTooLarge, $"messages[{index}]: payload is {payload.Length} bytes, at most {_limits.MaxPayloadBytes} are taken");
+            return new ApiError(
+                ApiErrorCode.PayloadTooLarge,
+                $"messages[{index}]: payload is {payload.Length} bytes, the limit is {_limits.MaxPayloadBytes}");
         }
 
         if (message.Key?.Length > _limits.MaxKeyLength)
         {
-            return ApiError.InvalidArgument($"messages[{index}]: key has {message.Key.Length} characters, at most {_limits.MaxKeyLength} are taken");
+            return ApiError.InvalidArgument(
+                $"messages[{index}]: key has {message.Key.Length} characters, the limit is {_limits.MaxKeyLength}");
         }
 
         if (message.VChannel is null)
@@ -224,12 +227,13 @@ public sealed partial class ChannelMachine
         }
 
         return VChannels.IsControl(message.VChannel)
-            ? ApiError.InvalidArgument($"messages[{index}]: the control vchannel takes only broadcasts")
+            ? ApiError.InvalidArgument($"messages[{index}]: the control vchannel accepts only broadcasts")
             : null;
     }
 
     private ApiError? CheckVChannel(string? vchannel) =>
         VChannels.IsValid(vchannel) && string.Equals(VChannels.ChannelOf(vchannel!), Channel, StringComparison.Ordinal)
             ? null
-            : ApiError.InvalidArgument($"vchannel {vchannel} is not one of channel {Channel}: it must be the channel's name, or {Channel}_v and a suffix");
+            : ApiError.InvalidArgument(
+                $"vchannel {vchannel} does not belong to channel {Channel}: it must be the channel's name, or {Channel}_v and a suffix");
 }

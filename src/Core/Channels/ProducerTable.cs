@@ -173,7 +173,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
             if (producer.Writes.Count == 0 || !table._byId.TryAdd(producer.Id, table._oldestFirst.AddLast(producer)))
             {
-                throw reader.Wrong($"producer {producer.Id} is there twice or without a write");
+                throw reader.Wrong($"producer {producer.Id} appears twice or has no write");
             }
         }
 

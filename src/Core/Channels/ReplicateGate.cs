@@ -68,7 +68,8 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
 
     /// <summary>Null where records of this cluster itself may be appended.</summary>
     public ApiError? CheckLocal() => Role == ClusterRole.Secondary
-        ? ApiError.ReplicateViolation($"cluster {ClusterId} is secondary of {SourceCluster}: channel {Channel} takes only replicated records")
+        ? ApiError.ReplicateViolation(
+            $"cluster {ClusterId} is secondary of {SourceCluster}: channel {Channel} accepts only replicated records")
         : null;
 
     /// <summary>
@@ -86,12 +87,15 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
         if (standing?.Superseded is { RefusesWrites: true } superseded)
         {
             return ApiError.ReplicateViolation(
-                $"cluster {superseded.By} was promoted in place of cluster {ClusterId} by broadcast {superseded.BroadcastId}: records written here would be on no other cluster. "
-                + $"An operator attaches this cluster to {superseded.By}, or keeps it, by PUT /api/replicate-configuration");
+                $"cluster {superseded.By} was promoted in place of cluster {ClusterId} by broadcast {superseded.BroadcastId}: "
+                + "records written here would not be replicated. "
+                + $"Use PUT /api/replicate-configuration to attach this cluster to {superseded.By}, or to keep writing here");
         }
 
         return standing?.Replicates == true && Configuration is null
-            ? ApiError.ReplicateViolation($"no configuration names channel {Channel} yet, so that records written here would be on no other cluster: add it on every cluster, then to the configuration on the primary")
+            ? ApiError.ReplicateViolation(
+                $"channel {Channel} is not in the replicate configuration yet, so its records would not be replicated: "
+                + "add it on every cluster, then to the configuration on the primary")
             : null;
     }
 
@@ -102,8 +106,15 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
         {
             // Only who was left hears by what: it stops for good on this word, and another source's mistake must not make it do so.
             return Left(sourceCluster, sourceChannel) is { } departure
-                ? ApiError.ReplicateViolation($"cluster {departure.By} was promoted in place of cluster {sourceCluster} by broadcast {departure.BroadcastId}: channel {Channel} takes no more of its records") with { Departure = departure }
-                : ApiError.ReplicateViolation($"cluster {ClusterId} is not secondary: channel {Channel} takes no replicated records (from cluster {sourceCluster})");
+                ? ApiError.ReplicateViolation(
+                    $"cluster {departure.By} was promoted in place of cluster {sourceCluster} by broadcast {departure.BroadcastId}: "
+                    + $"channel {Channel} no longer accepts its records") with
+                {
+                    Departure = departure,
+                }
+                : ApiError.ReplicateViolation(
+                    $"cluster {ClusterId} is not secondary: "
+                    + $"channel {Channel} accepts no replicated records (from cluster {sourceCluster})");
         }
 
         if (!string.Equals(sourceCluster, SourceCluster, StringComparison.Ordinal))

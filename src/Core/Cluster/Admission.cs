@@ -74,7 +74,7 @@ public static class Admission
         if (IsAnother(applicant, own.Who, own.Who?.Incarnation is > 0 and var joined ? joined : null))
         {
             return Ends(before, own.Who!)
-                ? Later($"At {applicant.Endpoint} still answers who was node '{applicant.NodeId}' before, and is about to end.")
+                ? Later($"The previous process of node '{applicant.NodeId}' still responds at {applicant.Endpoint}, and is about to exit.")
                 : InUse(applicant, applicant.Endpoint);
         }
 
@@ -84,8 +84,8 @@ public static class Admission
         }
 
         return rivals is null or { NobodyListens: true } or { Who: not null } ? null : Later(
-            $"Another process has joined as node '{applicant.NodeId}' and was heard of just now. Whether it lives is not known " +
-            $"({before?.Endpoint}: {rivals.Saw}). It counts as gone once it has been silent for Failover:HeartbeatTimeoutMs.");
+            $"Another process has joined as node '{applicant.NodeId}' and was active recently. It may still be running "
+            + $"({before?.Endpoint}: {rivals.Saw}). It counts as failed after Failover:HeartbeatTimeoutMs without a heartbeat.");
     }
 
     private static bool IsOfNode(Applicant applicant, ProcessIdentity? who) =>
@@ -105,16 +105,15 @@ public static class Admission
     private static ApiError Later(string why) => new(ApiErrorCode.Unavailable, why);
 
     private static ApiError InUse(Applicant applicant, Uri heldBy) => ApiError.Conflict(
-        $"The id '{applicant.NodeId}' is in use: another process has it, which answers at {heldBy}; " +
-        $"this one gives out {applicant.Endpoint}. Stop one of the two, or give it a Node:Id of its own.") with
+        $"The id '{applicant.NodeId}' is in use by another process, which responds at {heldBy}; " +
+        $"this process advertises {applicant.Endpoint}. Stop one of the two, or give it a different Node:Id.") with
     {
         HeldBy = heldBy,
     };
 
     private static string Unreachable(Applicant applicant, AddressCall own) =>
-        $"Node '{applicant.NodeId}' gives out the address {applicant.Endpoint}, and the control plane does not reach it there: " +
-        $"{own.Saw}. " +
-        (applicant.Endpoint.IsLoopback ? $"On each machine {applicant.Endpoint.Host} is that machine itself. " : "") +
-        "Set Node:Endpoint to the address at which the control plane, gateways and other nodes reach this node; " +
-        "if it is right, something between them is in the way.";
+        $"Node '{applicant.NodeId}' advertises the address {applicant.Endpoint}, but the control plane cannot reach it there: {own.Saw}. " +
+        (applicant.Endpoint.IsLoopback ? $"{applicant.Endpoint.Host} is a loopback address, which other machines cannot reach. " : "") +
+        "Set Node:Endpoint to the address at which the control plane, gateways and other nodes reach this node. " +
+        "If it is correct, check the network between them.";
 }

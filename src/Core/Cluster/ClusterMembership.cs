@@ -63,8 +63,8 @@ public static class ClusterMembership
         return state.Nodes.GetValueOrDefault(nodeId) is { RemovedAt: { } removedAt } before && Admission.IsSameProcess(before, instance)
             ? ApiError.Conflict(string.Create(
                 CultureInfo.InvariantCulture,
-                $"Node '{nodeId}' was removed from the cluster at {removedAt.UtcDateTime:O}. " +
-                $"End this process; a new one may join under the same id."))
+                $"Node '{nodeId}' was removed from the cluster at {removedAt.UtcDateTime:O}. Stop this process; "
+                + $"a new one may join with the same id."))
             : null;
     }
 

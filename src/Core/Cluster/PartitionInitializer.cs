@@ -73,8 +73,7 @@ public static class PartitionInitializer
     /// <summary>Null where a cluster of <paramref name="channels"/> channels has room for <paramref name="more"/>.</summary>
     public static ApiError? CheckRoom(int channels, int more) => more > 0 && channels + more > MaxChannels
         ? ApiError.Conflict(
-            $"The cluster has {channels} channels; with {more} more it would have more than {MaxChannels}, which its state has room for. "
-            + "Delete topics first.")
+            $"The cluster has {channels} channels; {more} more would exceed the limit of {MaxChannels}. Delete topics first.")
         : null;
 
     /// <summary>The state, of the same version, in which the channels that have waited for their first leader since they were created have one.</summary>
@@ -98,19 +97,22 @@ public static class PartitionInitializer
 
             if (!names.Add(name))
             {
-                return ApiError.InvalidArgument($"channel '{name}' is asked for twice");
+                return ApiError.InvalidArgument($"channel '{name}' is listed twice");
             }
 
             if (state.Channels.TryGetValue(name, out var known) && known.TopicId != topicId)
             {
-                return ApiError.Conflict($"There is a channel '{name}' already, and it is {Owner(known.TopicId)}, not {Owner(topicId)}: take another name.");
+                return ApiError.Conflict(
+                    $"Channel '{name}' already exists as {Owner(known.TopicId)}, not as {Owner(topicId)}: use another name.");
             }
         }
 
         return null;
     }
 
-    private static string Owner(long? topicId) => topicId is { } id ? string.Create(System.Globalization.CultureInfo.InvariantCulture, $"a partition of topic {id}") : "no topic's";
+    private static string Owner(long? topicId) => topicId is { } id
+        ? string.Create(System.Globalization.CultureInfo.InvariantCulture, $"a partition of topic {id}")
+        : "a channel without a topic";
 
     private static ChannelState Unled(int copies, int index) => new(Leader: null, Term: 0, copies, [], index);
 

@@ -126,12 +126,16 @@ public static class Switchover
 
         if (!node.Draining)
         {
-            return Refused(state, ApiErrorCode.Conflict, $"Node '{nodeId}' is not being drained any more: ask for its removal again.");
+            return Refused(state, ApiErrorCode.Conflict, $"Node '{nodeId}' is no longer draining: request its removal again.");
         }
 
         if (state.Channels.FirstOrDefault(c => Is(c.Value.Leader, nodeId)) is { Key: { } led })
         {
-            return Refused(state, ApiErrorCode.Conflict, $"Node '{nodeId}' leads channel '{led}' again, for want of another live node: start another, and ask for the removal again.");
+            return Refused(
+                state,
+                ApiErrorCode.Conflict,
+                $"Node '{nodeId}' leads channel '{led}' again, because no other node is live: "
+                + "start another node and request the removal again.");
         }
 
         return Done(WithNode(state, nodeId, node with { Draining = false, RemovedAt = now }), []);

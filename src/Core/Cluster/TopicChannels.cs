@@ -57,7 +57,10 @@ public static class TopicChannels
         ArgumentNullException.ThrowIfNull(state);
         var known = state.Channels.GetValueOrDefault(MetadataChannel.Name);
         return known?.Term == term ? null
-            : known is null ? ApiError.Conflict("The cluster has no metadata: its first node has yet to join.")
-            : ApiError.Conflict(string.Create(CultureInfo.InvariantCulture, $"The metadata is led at term {known.Term}, not {term}: only its present leader asks for channels."));
+            : known is null ? ApiError.Conflict("The cluster has no metadata yet: no node has joined.")
+            : ApiError.Conflict(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The metadata is at term {known.Term}, not {term}: only its current leader may request channels."));
     }
 }

@@ -62,8 +62,8 @@ public sealed record DrillReport(
         .. NewLeader is null ? (string[])["no other node took over"] : [],
         .. Errors > 0 ? (string[])[$"clients saw {Errors} errors"] : [],
         .. Lost > 0 ? (string[])[$"{Lost} acknowledged writes are lost"] : [],
-        .. Doubled > 0 ? (string[])[$"{Doubled} writes are there twice"] : [],
+        .. Doubled > 0 ? (string[])[$"{Doubled} writes are duplicated"] : [],
         .. Misplaced > 0 ? (string[])[$"{Misplaced} writes are out of order"] : [],
-        .. !Restored ? (string[])["the node does not lead again what it led"] : [],
+        .. !Restored ? (string[])["the node did not get its leaderships back"] : [],
     ];
 }

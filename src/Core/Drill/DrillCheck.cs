@@ -31,29 +31,30 @@ public static class DrillCheck
         return
         [
             new(
-                $"{nodeId} lives and leads",
+                $"{nodeId} is live and leads channels",
                 isCandidate && led.Count > 0,
-                !isCandidate ? "it is no live member, or is being drained" : $"{led.Count} channels"),
+                !isCandidate ? "it is not a live member, or is draining" : $"{led.Count} channels"),
             new(
-                "all other nodes live",
+                "all other nodes are live",
                 others.Count > 0 && away.Count == 0,
                 others.Count == 0 ? "there is no other node"
                     : away.Count > 0 ? $"not {InWords.Few(away)}"
                     : $"{others.Count} others"),
             new(
-                "another node has a copy in sync of each of its channels",
+                "each of its channels has an in-sync replica on another node",
                 alone.Count == 0,
                 alone.Count == 0
-                    ? "so another can lead at once"
-                    : $"not of {InWords.Few(alone)}: wait for it, or create channels with more copies"),
+                    ? "a replica can take over at once"
+                    : $"none for {InWords.Few(alone)}: "
+                        + "wait for a replica to catch up, or create channels with a higher replication factor"),
             new(
                 "automatic failover is not paused",
                 !state.IsPausedAt(now),
-                state.IsPausedAt(now) ? "`baton resume` ends the pause" : "others replace the node at once"),
+                state.IsPausedAt(now) ? "`baton resume` ends the pause" : "other nodes take over at once"),
             new(
-                "nothing else is under way",
+                "no other operation is running",
                 underWay.Count == 0,
-                underWay.Count == 0 ? "no operation runs" : InWords.Few(underWay)),
+                underWay.Count == 0 ? "none is running" : InWords.Few(underWay)),
         ];
     }
 

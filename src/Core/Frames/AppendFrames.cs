@@ -91,7 +91,7 @@ public static class AppendFrames
     {
         if (body.Length < MinSizeBytes)
         {
-            throw new WalFormatException(body.Length, $"{body.Length} bytes are here, the shortest body has {MinSizeBytes}");
+            throw new WalFormatException(body.Length, $"the body has {body.Length} bytes, the minimum is {MinSizeBytes}");
         }
 
         var reader = new WireReader(body.Span[..^sizeof(uint)], 0);
@@ -100,7 +100,7 @@ public static class AppendFrames
         var fields = (HeadFields)reader.Byte("flags");
         if ((fields & ~HeadFields.All) != HeadFields.None)
         {
-            throw new WalFormatException(reader.Offset - 1, $"flags {(byte)fields:X2} name unknown fields");
+            throw new WalFormatException(reader.Offset - 1, $"flags {(byte)fields:X2} have unknown bits set");
         }
 
         var producer = (fields & HeadFields.Producer) != HeadFields.None ? ReadProducer(ref reader) : null;
@@ -124,7 +124,7 @@ public static class AppendFrames
         var version = reader.Byte("version");
         if (version != Version)
         {
-            throw new WalFormatException(1, $"version {version} is not {Version}, the one that is read here");
+            throw new WalFormatException(1, $"version {version} is not supported, expected {Version}");
         }
     }
 
@@ -135,7 +135,10 @@ public static class AppendFrames
         var (said, actual) = (BinaryPrimitives.ReadUInt32LittleEndian(body[at..]), Crc32C.Compute(body[..at]));
         if (said != actual)
         {
-            throw new WalFormatException(at, $"CRC is {actual:X8}, the body says {said:X8}: it was cut or damaged, or its sender counts otherwise");
+            throw new WalFormatException(
+                at,
+                $"CRC is {actual:X8}, the body says {said:X8}: "
+                + "the body is truncated or corrupt, or the sender computes the CRC differently");
         }
     }
 
@@ -158,7 +161,7 @@ public static class AppendFrames
 
         return count <= (ulong)(reader.Left / MinMessageSizeBytes)
             ? (int)count
-            : throw new WalFormatException(at, $"{count} messages cannot be in the {reader.Left} bytes that are left");
+            : throw new WalFormatException(at, $"{count} messages do not fit in the remaining {reader.Left} bytes");
     }
 
     private static MessageBody ReadMessage(ref WireReader reader, ReadOnlyMemory<byte> body)
@@ -166,7 +169,7 @@ public static class AppendFrames
         var fields = (MessageFields)reader.Byte("message flags");
         if ((fields & ~MessageFields.All) != MessageFields.None)
         {
-            throw new WalFormatException(reader.Offset - 1, $"message flags {(byte)fields:X2} name unknown fields");
+            throw new WalFormatException(reader.Offset - 1, $"message flags {(byte)fields:X2} have unknown bits set");
         }
 
         var vchannel = (fields & MessageFields.VChannel) != MessageFields.None ? reader.Text("vchannel") : null;
@@ -199,7 +202,7 @@ public static class AppendFrames
     private static ulong SequenceOf(ProducerStamp producer) =>
         producer.Sequence is >= 0 and var sequence
             ? (ulong)sequence
-            : throw new ArgumentException($"Producer {producer.Id} has no sequence of 0 or above.", nameof(producer));
+            : throw new ArgumentException($"Producer {producer.Id} needs a sequence of 0 or above.", nameof(producer));
 
     private static void WriteMessage(ref WireWriter writer, MessageBody message)
     {

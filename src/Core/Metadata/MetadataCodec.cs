@@ -50,7 +50,7 @@ public static class MetadataCodec
             // Without the version, it is the JSON of a command.
             if (!payload.StartsWith(Head))
             {
-                throw new InvalidDataException("A metadata command's version is not written as this version writes it.");
+                throw new InvalidDataException("A metadata command's version is not in canonical form.");
             }
 
             var length = payload.Length - Head.Length + 1;
@@ -82,6 +82,8 @@ public static class MetadataCodec
         }
 
         inPlace = reader.Read() && reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals("type"u8) && reader.Read() && reader.TokenType == JsonTokenType.String;
-        return inPlace ? (reader.GetString()!, version) : throw new InvalidDataException("A metadata command does not have its type behind its version.");
+        return inPlace
+            ? (reader.GetString()!, version)
+            : throw new InvalidDataException("A metadata command does not have its type after its version.");
     }
 }

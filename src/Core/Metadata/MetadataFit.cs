@@ -14,14 +14,14 @@ internal static class MetadataFit
             : state.NextGeneration(c.Name) > MetadataLimits.MaxGeneration ? ApiError.Conflict($"Topic '{c.Name}' has been created too often: use another name.")
             : null,
         GrowTopic c => Topic(state, c.Name, null, out var topic) ?? (c.Partitions > topic!.PartitionCount ? null
-            : ApiError.Conflict($"Topic '{c.Name}' has {topic.PartitionCount} partitions: it can only get more.")),
+            : ApiError.Conflict($"Topic '{c.Name}' has {topic.PartitionCount} partitions: the count can only increase.")),
         DeleteTopic c => Topic(state, c.Name, c.TopicId, out _),
         RetireTopic c => Topic(state, c.Name, c.TopicId, out _)
             ?? (c.MirrorVersion is null || (state.Mirror is { IsCopy: true } mirror && mirror.Version == c.MirrorVersion) ? null
                 : ApiError.Conflict($"The role of this cluster has changed since topic '{c.Name}' was compared with the primary's.")),
         UpdateTopicConfig c => Topic(state, c.Name, null, out _),
         RegisterNode c => state.Nodes.TryGetValue(c.NodeId, out var node) && c.Incarnation < node.Incarnation
-            ? ApiError.Conflict($"Node '{c.NodeId}' is at incarnation {node.Incarnation}: {c.Incarnation} is over.")
+            ? ApiError.Conflict($"Node '{c.NodeId}' is at incarnation {node.Incarnation}: incarnation {c.Incarnation} is stale.")
             : null,
         UpdateNodeStatus c => Node(state, c.NodeId, c.Incarnation),
         RemoveNode c => Node(state, c.NodeId, null),
@@ -50,7 +50,9 @@ internal static class MetadataFit
     {
         found = null;
         return Number(state, name, partition, topicId, out var topic)
-            ?? (topic!.Partitions.TryGetValue(partition, out found) ? null : ApiError.Conflict($"Partition {partition} of topic '{name}' has no place yet: assign it first."));
+            ?? (topic!.Partitions.TryGetValue(partition, out found)
+                ? null
+                : ApiError.Conflict($"Partition {partition} of topic '{name}' is not assigned yet: assign it first."));
     }
 
     private static ApiError? Assignment(MetadataState state, AssignPartition c)
@@ -71,9 +73,10 @@ internal static class MetadataFit
 
     // A term has one leader: it can be lost within the term, but nobody gets it back at the same one.
     private static ApiError? Leadership(PartitionState known, string topic, int partition, string? leader, long term) =>
-        term < known.Term ? ApiError.Conflict($"Partition {partition} of topic '{topic}' is at term {known.Term}: {term} is over.")
+        term < known.Term ? ApiError.Conflict($"Partition {partition} of topic '{topic}' is at term {known.Term}: term {term} is stale.")
         : term == known.Term && leader is not null && leader != known.Leader ? ApiError.Conflict(
-            $"Partition {partition} of topic '{topic}' is led by {(known.Leader is { } other ? $"'{other}'" : "nobody any more")} at term {term}: another leader takes a higher term.")
+            $"Partition {partition} of topic '{topic}' has {(known.Leader is { } other ? $"leader '{other}'" : "lost its leader")} "
+            + $"at term {term}: a new leader needs a higher term.")
         : null;
 
     private static ApiError? Isr(MetadataState state, UpdateIsr c)
@@ -86,7 +89,7 @@ internal static class MetadataFit
         // A term that the catalogue has not seen has a leader that it does not know: that comes first.
         return c.Term != known!.Term ? ApiError.Conflict($"Partition {c.Partition} of topic '{c.Topic}' is at term {known.Term}, not at {c.Term}.")
             : c.Isr.FirstOrDefault(n => n != known.Leader && !known.Replicas.Contains(n, StringComparer.Ordinal)) is { } stranger
-                ? ApiError.Conflict($"Node '{stranger}' keeps no replica of partition {c.Partition} of topic '{c.Topic}': assign it first.")
+                ? ApiError.Conflict($"Node '{stranger}' has no replica of partition {c.Partition} of topic '{c.Topic}': assign it first.")
             : null;
     }
 
@@ -99,7 +102,9 @@ internal static class MetadataFit
         state.Groups.TryGetValue(groupId, out group) ? null : new ApiError(ApiErrorCode.NotFound, $"There is no consumer group '{groupId}': create it first.");
 
     private static ApiError? Update(ConsumerGroup group, UpdateConsumerGroup c) =>
-        c.Generation < group.Generation ? ApiError.Conflict($"Consumer group '{c.GroupId}' is at generation {group.Generation}: {c.Generation} is over.")
-        : c.Leader is not null && !(c.Members ?? group.Members).Any(m => m.MemberId == c.Leader) ? ApiError.Conflict($"'{c.Leader}' is no member of consumer group '{c.GroupId}'.")
+        c.Generation < group.Generation
+            ? ApiError.Conflict($"Consumer group '{c.GroupId}' is at generation {group.Generation}: generation {c.Generation} is stale.")
+        : c.Leader is not null && !(c.Members ?? group.Members).Any(m => m.MemberId == c.Leader)
+            ? ApiError.Conflict($"'{c.Leader}' is not a member of consumer group '{c.GroupId}'.")
         : null;
 }

@@ -49,7 +49,8 @@ internal static class MetadataForms
     }
 
     private static string? TopicName(string? name) => TopicNames.IsValid(name) ? null
-        : $"'{Names.Shown(name)}' is no topic's name: it must match [a-z0-9][a-z0-9._-]{{0,47}}, where a '_v' counts as 3 characters.";
+        : $"'{Names.Shown(name)}' is not a valid topic name: "
+            + $"it must match [a-z0-9][a-z0-9._-]{{0,47}}, where a '_v' counts as 3 characters.";
 
     private static string? Name(string? id, string what) => Names.IsValidId(id) ? null : $"{what} must match [a-z0-9][a-z0-9._-]{{0,62}}.";
 
@@ -107,7 +108,7 @@ internal static class MetadataForms
         foreach (var member in members)
         {
             var problem = string.IsNullOrEmpty(member?.MemberId) ? "A member has no memberId."
-                : !ids.Add(member.MemberId) ? $"Member '{Names.Shown(member.MemberId)}' is there twice."
+                : !ids.Add(member.MemberId) ? $"Member '{Names.Shown(member.MemberId)}' is listed twice."
                 : Text(member.MemberId, MetadataLimits.MaxMemberTextLength, "A memberId", ref left)
                     ?? Text(member.ClientId, MetadataLimits.MaxMemberTextLength, "A clientId", ref left)
                     ?? Text(member.Assignment, MetadataLimits.MaxAssignmentLength, "An assignment", ref left)
@@ -149,7 +150,7 @@ internal static class MetadataForms
 
         left -= text.Length;
         return text.Length > max ? $"{what} has more than {max} characters."
-            : left < 0 ? $"The texts of a command have more than {MetadataLimits.MaxTextPerCommand} characters together."
+            : left < 0 ? $"The strings of a command have more than {MetadataLimits.MaxTextPerCommand} characters in total."
             : IsWellFormed(text) ? null
             : $"{what} is not valid text: it has half of a surrogate pair.";
     }

@@ -70,5 +70,5 @@ public static class MetadataRules
     private static int EntriesAfter(TopicState topic, UpdateTopicConfig c) =>
         topic.Config.Count + c.Config.Sum(e => (e.Value is null, topic.Config.ContainsKey(e.Key)) switch { (true, true) => -1, (false, false) => 1, _ => 0 });
 
-    private static ApiError Full(string what) => ApiError.InvalidArgument($"The catalogue holds at most {what}. Delete what is not needed.");
+    private static ApiError Full(string what) => ApiError.InvalidArgument($"The metadata holds at most {what}. Delete what is not needed.");
 }

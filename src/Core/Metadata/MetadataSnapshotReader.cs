@@ -46,7 +46,7 @@ internal ref struct MetadataSnapshotReader
             var name = _reader.Text("name of a deleted topic");
             if (!deleted.TryAdd(name, new DeletedTopic(Number("generation of a deleted topic", 1), previous)))
             {
-                throw _reader.Wrong($"deleted topic '{name}' is there twice");
+                throw _reader.Wrong($"deleted topic '{name}' appears twice");
             }
 
             order.Add(previous, name);
@@ -141,7 +141,9 @@ internal ref struct MetadataSnapshotReader
         for (var left = _reader.Count("nodes"); left > 0; left--)
         {
             id = Next(id, "id of a node");
-            var endpoint = Uri.TryCreate(_reader.Text("endpoint"), UriKind.Absolute, out var uri) ? uri : throw _reader.Wrong("an endpoint is no address");
+            var endpoint = Uri.TryCreate(_reader.Text("endpoint"), UriKind.Absolute, out var uri)
+                ? uri
+                : throw _reader.Wrong("an endpoint is not a valid URL");
             var incarnation = Number("incarnation", 0);
             var zone = Optional("zone");
             nodes.Add(id, new MetadataNode(id, endpoint, incarnation, zone, (int)Number("capacity", 1, int.MaxValue), (NodeStatus)Number("status", 0, (long)NodeStatus.Failed)));
@@ -185,7 +187,7 @@ internal ref struct MetadataSnapshotReader
         var membership = JsonSerializer.Deserialize<GroupMembership>(json, BatonJson.Options);
         return membership is not null && json.SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(membership, BatonJson.Options))
             ? membership
-            : throw _reader.Wrong("a membership is not in the form in which it is written");
+            : throw _reader.Wrong("the encoding of a membership is not canonical");
     }
 
     private ImmutableArray<GroupMember> Members()

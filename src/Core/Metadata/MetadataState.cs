@@ -93,11 +93,12 @@ public sealed partial record MetadataState
     public override int GetHashCode() => LastLsn.GetHashCode();
 
     /// <inheritdoc/>
-    public override string ToString() => $"catalogue at LSN {LastLsn}: {Topics.Count} topics, {Nodes.Count} nodes, {Groups.Count} groups";
+    public override string ToString() => $"metadata at LSN {LastLsn}: {Topics.Count} topics, {Nodes.Count} nodes, {Groups.Count} groups";
 
     private bool IsNext(long lsn) => lsn <= LastLsn + 1
         ? lsn == LastLsn + 1
-        : throw new InvalidOperationException($"The record at LSN {lsn} cannot be applied to the catalogue of LSN {LastLsn}: the records between them are missing.");
+        : throw new InvalidOperationException(
+            $"The record at LSN {lsn} cannot be applied to the metadata at LSN {LastLsn}: the records between them are missing.");
 }
 
 /// <summary>A deleted topic.</summary>

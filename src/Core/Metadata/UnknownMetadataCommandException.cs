@@ -7,7 +7,9 @@ public sealed class UnknownMetadataCommandException : Exception
 {
     /// <summary>About a command of <paramref name="type"/> at format <paramref name="version"/>.</summary>
     public UnknownMetadataCommandException(string type, long version)
-        : base($"The metadata log has a command of type '{type}' in format version {version}, which this node does not know: it is older than the log's writer and must be updated. It applies nothing from here on.")
+        : base(
+            $"The metadata log has a command of type '{type}' in format version {version}, which this node does not know. "
+            + "A newer version wrote it: upgrade this node. Until then it applies no further commands.")
     {
         Type = type;
         Version = version;

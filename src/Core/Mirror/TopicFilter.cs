@@ -40,7 +40,7 @@ public sealed record TopicFilter(IReadOnlyList<string> Include, IReadOnlyList<st
 
         return Include.Concat(Exclude).Where(p => !KafkaNames.IsValid(p?.Replace('*', 'x').Replace('?', 'x'))).ToList() is [var wrong, ..]
             ? ApiError.InvalidArgument(
-                $"topics: '{Names.Shown(wrong)}' is no pattern. "
+                $"topics: '{Names.Shown(wrong)}' is not a valid pattern. "
                 + "Use letters, digits, '.', '_' and '-', with * for any characters and ? for one")
             : null;
     }

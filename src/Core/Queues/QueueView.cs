@@ -22,9 +22,10 @@ public sealed record QueueView(
     public QueueView Advised(DateTimeOffset now) => this with
     {
         Advice = OldestAt is { } oldest && now - oldest > LongWait
-            ? $"Messages wait since {InWords.Time(oldest)}, and nobody takes them: look whether the function app runs."
+            ? $"Messages have been waiting since {InWords.Time(oldest)} and are not being consumed: check that the function app is running."
             : DeadLetters.Count > 0
-                ? "Nobody could act on some messages. Their reasons say what to mend. None is needed again: `baton queues --forget`."
+                ? "Some messages were dead-lettered. Their reasons say what to fix. None needs to be resent: "
+                    + "`baton queues --forget` deletes them."
                 : null,
     };
 }

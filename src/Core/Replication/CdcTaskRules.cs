@@ -63,17 +63,24 @@ public static class CdcTaskRules
         ArgumentNullException.ThrowIfNull(report);
         if (report.BroadcastId != task.BroadcastId)
         {
-            return ApiError.Conflict(string.Create(CultureInfo.InvariantCulture, $"The task of channel {task.Channel} and cluster {task.TargetCluster} is that of broadcast {task.BroadcastId}, not {report.BroadcastId}."));
+            return ApiError.Conflict(
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The task of channel {task.Channel} and cluster {task.TargetCluster} belongs to broadcast {task.BroadcastId}, "
+                    + $"not {report.BroadcastId}."));
         }
 
         if (report.Departure is null)
         {
-            return report.Salvage is null && report.Ended ? null : ApiError.InvalidArgument("A report says 'ended', or has a 'departure' and perhaps its 'salvage'.");
+            return report.Salvage is null && report.Ended
+                ? null
+                : ApiError.InvalidArgument("A report must have either 'ended', or 'departure' with an optional 'salvage'.");
         }
 
         if (report.Ended)
         {
-            return ApiError.InvalidArgument("A target that was promoted confirms nothing: 'ended' and 'departure' exclude each other.");
+            return ApiError.InvalidArgument(
+                "A report cannot have both 'ended' and 'departure': a promoted target does not confirm the end of a task.");
         }
 
         return CheckDeparture(task, clusterId, report.Departure) ?? CheckSalvage(report.Salvage);
@@ -145,7 +152,7 @@ public static class CdcTaskRules
     {
         if (!string.Equals(departure.By, task.TargetCluster, StringComparison.Ordinal))
         {
-            return ApiError.InvalidArgument($"The departure is that of cluster {departure.By}, but the task's target is {task.TargetCluster}.");
+            return ApiError.InvalidArgument($"The departure names cluster {departure.By}, but the task's target is {task.TargetCluster}.");
         }
 
         if (departure.From is not { } from || !string.Equals(from.ClusterId, clusterId, StringComparison.Ordinal) || !string.Equals(from.Channel, task.Channel, StringComparison.Ordinal))
@@ -167,7 +174,7 @@ public static class CdcTaskRules
 
         if (salvage.Ranges is not { Count: <= SalvageList.MaxRanges } ranges || salvage.ThroughLsn < 0 || salvage.Count < 0)
         {
-            return ApiError.InvalidArgument($"A salvage list has at most {SalvageList.MaxRanges} ranges, and nothing negative.");
+            return ApiError.InvalidArgument($"A salvage list must have at most {SalvageList.MaxRanges} ranges, and no negative number.");
         }
 
         var last = 0L;
@@ -175,7 +182,7 @@ public static class CdcTaskRules
         {
             if (range is null || range.FirstLsn <= last || range.LastLsn < range.FirstLsn || range.Count < 1)
             {
-                return ApiError.InvalidArgument("The ranges of a salvage list ascend, and none is empty.");
+                return ApiError.InvalidArgument("The ranges of a salvage list must be ascending and not empty.");
             }
 
             last = range.LastLsn;

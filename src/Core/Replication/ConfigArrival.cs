@@ -65,16 +65,21 @@ public static class ConfigArrival
         {
             return string.Equals(ReplicateRoles.SourceOf(message.Configuration, clusterId), origin.ClusterId, StringComparison.Ordinal)
                 ? new ConfigArrivalDecision(ConfigArrivalOutcome.Accept)
-                : Refuse($"replicated from cluster {origin.ClusterId}, which it does not make the source of this cluster");
+                : Refuse(
+                    $"replicated from cluster {origin.ClusterId}, "
+                    + "but the configuration does not name that cluster as this cluster's source");
         }
 
         if (ReplicateRoles.RoleOf(meta.Configuration, clusterId) != ClusterRole.Secondary)
         {
-            return Refuse($"replicated from another cluster, but this cluster is no secondary any more (configuration version {meta.Version})");
+            return Refuse(
+                $"replicated from another cluster, but this cluster is no longer a secondary (configuration version {meta.Version})");
         }
 
         return meta.Left is { } left && string.Equals(left.ClusterId, origin.ClusterId, StringComparison.Ordinal) && origin.TimeTick <= left.TakenTimeTick
-            ? Refuse($"replicated from position {origin.TimeTick} of cluster {origin.ClusterId}, which is not behind {left.TakenTimeTick}, where the forced promotion left it")
+            ? Refuse(
+                $"replicated from position {origin.TimeTick} of cluster {origin.ClusterId}, which is not after {left.TakenTimeTick}, "
+                + "the position of the forced promotion")
             : new ConfigArrivalDecision(ConfigArrivalOutcome.Accept);
     }
 

@@ -35,13 +35,13 @@ public static class PlannedSwitchover
         Precondition isPrimary = new(
             $"{id} is the primary",
             role == ClusterRole.Primary && superseded is null,
-            role == ClusterRole.Secondary ? $"it follows {ReplicateRoles.SourceOf(configuration, id)}: ask that one"
+            role == ClusterRole.Secondary ? $"it is a secondary of {ReplicateRoles.SourceOf(configuration, id)}: send the request there"
                 : superseded is not null ? $"{superseded.By} was promoted in its place"
                 : role.ToString().ToLowerInvariant());
         Precondition follows = new(
-            $"{to} follows it",
+            $"{to} is its secondary",
             targets.Contains(to, StringComparer.Ordinal),
-            targets.Count == 0 ? "nobody does" : $"its secondaries: {InWords.Few(targets)}");
+            targets.Count == 0 ? "it has no secondary" : $"its secondaries: {InWords.Few(targets)}");
         return [isPrimary, follows];
     }
 
@@ -56,7 +56,7 @@ public static class PlannedSwitchover
             isClose,
             isClose
                 ? string.Create(CultureInfo.InvariantCulture, $"{status.PartitionCount} partitions, {link!.LagMs} ms behind")
-                : status.Problems.ElementAtOrDefault(0) ?? "it has not said yet how far it is");
+                : status.Problems.ElementAtOrDefault(0) ?? "it has not reported its lag yet");
     }
 
     /// <summary>Everything that must hold; where the clusters are not primary and secondary, only that.</summary>
@@ -82,17 +82,17 @@ public static class PlannedSwitchover
         return
         [
             .. roles,
-            new("the configuration can be turned round", refusal is null, refusal?.Detail ?? $"{to} becomes the source of all others"),
+            new("the replication direction can be reversed", refusal is null, refusal?.Detail ?? $"{to} becomes the source of all others"),
             new(
                 "every channel has a leader",
                 offline.Count == 0,
                 offline.Count == 0 ? $"{state.Channels.Count} channels" : $"not {InWords.Few(offline)}"),
             new(
-                $"{to} takes records, and is less than {MostLagMs / 1_000} s behind",
+                $"{to} is replicating, and is less than {MostLagMs / 1_000} s behind",
                 target is { Phase: CdcPhase.Shipping, LagMs: < MostLagMs },
                 target is { Phase: CdcPhase.Shipping }
                     ? string.Create(CultureInfo.InvariantCulture, $"{target.LagMs} ms behind")
-                    : target?.Reason ?? "it has not said yet how far it is"),
+                    : target?.Reason ?? "it has not reported its lag yet"),
         ];
     }
 }

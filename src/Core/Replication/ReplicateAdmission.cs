@@ -16,7 +16,7 @@ public static class ReplicateAdmission
         ArgumentNullException.ThrowIfNull(vchannels);
         if (ReplicateRoles.RoleOf(meta.Configuration, clusterId) == ClusterRole.Secondary)
         {
-            return ApiError.ReplicateViolation("This cluster is a secondary: broadcasts are made on its primary.");
+            return ApiError.ReplicateViolation("This cluster is a secondary: send broadcasts to its primary.");
         }
 
         if (superseded is { RefusesWrites: true })
@@ -27,7 +27,9 @@ public static class ReplicateAdmission
         // Its other copies would reach the target naming a channel that corresponds to none there.
         var named = Replicates(meta.Configuration, clusterId) ? meta.Configuration!.Find(clusterId)!.PChannels : null;
         return named is not null && vchannels.FirstOrDefault(v => !named.Contains(VChannels.ChannelOf(v), StringComparer.Ordinal)) is { } unnamed
-            ? ApiError.ReplicateViolation($"Channel {VChannels.ChannelOf(unnamed)} is in no replicate configuration yet: send one that names it on every cluster.")
+            ? ApiError.ReplicateViolation(
+                $"Channel {VChannels.ChannelOf(unnamed)} is not in the replicate configuration yet: "
+                + "send a configuration that lists it for every cluster.")
             : null;
     }
 
@@ -47,6 +49,7 @@ public static class ReplicateAdmission
     {
         ArgumentNullException.ThrowIfNull(superseded);
         return ApiError.ReplicateViolation(
-            $"Cluster {superseded.By} was promoted in place of this one: write there. This cluster refuses writes until an operator attaches it to {superseded.By} again, or keeps it by a configuration without {superseded.By}.");
+            $"Cluster {superseded.By} was promoted in place of this one: write there. This cluster refuses writes until an operator "
+            + $"attaches it to {superseded.By} again, or sends it a configuration without {superseded.By}.");
     }
 }

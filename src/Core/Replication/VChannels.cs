@@ -18,8 +18,8 @@ public static class VChannels
 
     /// <summary>Null where <paramref name="channel"/> can be the name of a physical channel, else what is wrong with it.</summary>
     public static ApiError? CheckChannel(string? channel) => IsValidChannel(channel) ? null : ApiError.InvalidArgument(
-        $"'{Names.Shown(channel)}' is no channel's name: it must match [a-z0-9][a-z0-9._-]{{0,62}}, without '_v', which begins the suffix of "
-        + "a vchannel. A topic's channels are called by the topic's name, a dash and the partition's number.");
+        $"'{Names.Shown(channel)}' is not a valid channel name: it must match [a-z0-9][a-z0-9._-]{{0,62}}, without '_v', "
+        + "which begins the suffix of a vchannel. A topic's channels are named TOPIC-PARTITION.");
 
     /// <summary>Whether <paramref name="vchannel"/> is a channel's name, or a channel's name with a suffix of 1 to 63 id characters.</summary>
     public static bool IsValid(string? vchannel)

@@ -150,7 +150,7 @@ public static class WalBatchCodec
         var size = SizeOf(batch);
         if (size != batch.Length)
         {
-            throw new WalFormatException(0, $"batch is {size} bytes long, {batch.Length} are here");
+            throw new WalFormatException(0, $"batch is {size} bytes long, but {batch.Length} are available");
         }
 
         reader.Take(sizeof(uint), "batch length");
@@ -165,7 +165,7 @@ public static class WalBatchCodec
         reader.Take(sizeof(uint), "record count");
         count = PositionsOf(batch);
         return firstLsn < 1 || count < 1 || firstLsn > long.MaxValue - count
-            ? throw new WalFormatException(8, $"first LSN {firstLsn} with {count} positions cannot be a batch's")
+            ? throw new WalFormatException(8, $"first LSN {firstLsn} with {count} positions is not valid for a batch")
             : reader;
     }
 

@@ -94,7 +94,7 @@ public readonly record struct WalBatchExtent(long FirstLsn, long LastLsn, uint L
 
         if (next != lsn)
         {
-            throw new ArgumentOutOfRangeException(nameof(lsn), lsn, "A record goes on over this LSN, and records are never cut.");
+            throw new ArgumentOutOfRangeException(nameof(lsn), lsn, "This LSN is inside a record, and a record cannot be split.");
         }
     }
 }

@@ -57,8 +57,8 @@ internal static class WalHeaderCodec
         {
             throw new WalFormatException(
                 8, newest == FormatVersion
-                    ? $"format version {version} is not {newest}, the one that is read here"
-                    : $"format version {version} is not one of 1 to {newest}, which are read here");
+                    ? $"format version {version} is not supported, expected {newest}"
+                    : $"format version {version} is not supported, expected 1 to {newest}");
         }
 
         var size = reader.UInt16("header length");
@@ -75,7 +75,7 @@ internal static class WalHeaderCodec
     {
         if (size != header.Length)
         {
-            throw new WalFormatException(10, $"header is {size} bytes long, {header.Length} are here");
+            throw new WalFormatException(10, $"header is {size} bytes long, but {header.Length} are available");
         }
 
         var checksum = new WireReader(header[^sizeof(uint)..], size - sizeof(uint)).UInt32("CRC");

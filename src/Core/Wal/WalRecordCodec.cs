@@ -124,7 +124,7 @@ internal static class WalRecordCodec
         var fields = (Fields)reader.UInt16("record flags");
         if ((fields & ~Fields.All) != Fields.None)
         {
-            throw new WalFormatException(origin + 1, $"record flags {(ushort)fields:X4} name unknown fields");
+            throw new WalFormatException(origin + 1, $"record flags {(ushort)fields:X4} have unknown bits set");
         }
 
         var record = new WalRecord

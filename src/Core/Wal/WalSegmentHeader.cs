@@ -32,7 +32,7 @@ public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, 
     /// <summary>Bytes of the whole header that begins with <paramref name="start"/>, of which <see cref="PrefixSizeBytes"/> are enough.</summary>
     /// <exception cref="WalFormatException">It is no segment, or one of another format version.</exception>
     public static int SizeOf(ReadOnlySpan<byte> start) =>
-        WalHeaderCodec.SizeOf(start, Magic, "this is no segment of a log: it does not begin with BATONWAL", MirrorVersion);
+        WalHeaderCodec.SizeOf(start, Magic, "not a log segment: it does not begin with BATONWAL", MirrorVersion);
 
     /// <summary>Decodes exactly one header.</summary>
     /// <exception cref="WalFormatException">It is not one whole, undamaged header.</exception>
@@ -47,6 +47,6 @@ public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, 
             {
                 Version = BinaryPrimitives.ReadUInt16LittleEndian(header[Magic.Length..]),
             }
-            : throw new WalFormatException(28, $"creation time {created} is no time before the year 10000");
+            : throw new WalFormatException(28, $"creation time {created} is not a valid time before the year 10000");
     }
 }

@@ -50,7 +50,8 @@ public static class WalSnapshotCodec
         var checksum = reader.UInt32("CRC");
         if (length != (uint)reader.Left)
         {
-            throw new WalFormatException(origin, $"block of content at {contentOffset} says {length} bytes where {reader.Left} belong");
+            throw new WalFormatException(
+                origin, $"the block at content offset {contentOffset} declares {length} bytes, expected {reader.Left}");
         }
 
         var content = block[BlockHeaderSizeBytes..];
@@ -68,7 +69,7 @@ public static class WalSnapshotCodec
         var reader = new WireReader(end, origin);
         if (reader.UInt32("end marker") != EndMarker)
         {
-            throw new WalFormatException(origin, "the block that ends the snapshot is another");
+            throw new WalFormatException(origin, "the snapshot's end marker is invalid");
         }
 
         var checksum = reader.UInt32("CRC");

@@ -17,7 +17,8 @@ public sealed record WalSnapshotHeader(string Channel, long Term, long Lsn, long
 
     /// <summary>Bytes of the whole header that begins with <paramref name="start"/>, of which twelve are enough.</summary>
     /// <exception cref="WalFormatException">It is no snapshot, or one of another format version.</exception>
-    public static int SizeOf(ReadOnlySpan<byte> start) => WalHeaderCodec.SizeOf(start, Magic, "this is no snapshot: it does not begin with BATONSNP");
+    public static int SizeOf(ReadOnlySpan<byte> start) =>
+        WalHeaderCodec.SizeOf(start, Magic, "not a snapshot: it does not begin with BATONSNP");
 
     /// <summary>Decodes exactly one header.</summary>
     /// <exception cref="WalFormatException">It is not one whole, undamaged header.</exception>

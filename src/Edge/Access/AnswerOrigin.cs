@@ -13,7 +13,7 @@ namespace Baton.Edge.Access;
 public static class AnswerOrigin
 {
     private const int MaxHealthBytes = 4 * 1024;
-    private const string NoNode = "a server that is no node";
+    private const string NoNode = "a server that is not a Baton node";
 
     /// <summary>A node's name in <see cref="BatonHeaders.Node"/>.</summary>
     public static string NameOf(string clusterId, string nodeId) => $"{clusterId}/{nodeId}";

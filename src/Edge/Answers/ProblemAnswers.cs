@@ -12,8 +12,8 @@ namespace Baton.Edge.Answers;
 public static partial class ProblemAnswers
 {
     private static readonly string TooSlow =
-        $"the body stopped coming, or came too slowly, and was given up; one over {BodyLimits.SmallBytes} bytes must come at "
-        + $"{BodyLimits.LeastRate.BytesPerSecond} bytes a second";
+        "timed out reading the request body: it stalled or arrived too slowly; "
+        + $"a body over {BodyLimits.SmallBytes} bytes must arrive at {BodyLimits.LeastRate.BytesPerSecond} bytes per second or faster";
 
     /// <summary>Middleware; goes first.</summary>
     public static IApplicationBuilder UseProblemAnswers(this IApplicationBuilder app)
@@ -60,7 +60,7 @@ public static partial class ProblemAnswers
     private static ApiError? ForStatus(int status) => status switch
     {
         StatusCodes.Status404NotFound => new ApiError(ApiErrorCode.NotFound, "there is no such path"),
-        StatusCodes.Status405MethodNotAllowed => new ApiError(ApiErrorCode.InvalidArgument, "this path does not take this method"),
+        StatusCodes.Status405MethodNotAllowed => new ApiError(ApiErrorCode.InvalidArgument, "this path does not support this method"),
         _ => null,
     };
 

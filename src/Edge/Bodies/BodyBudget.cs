@@ -128,7 +128,7 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
 
     private ApiException Overloaded() => new(
         ApiErrorCode.Overloaded,
-        $"the bodies of the requests under way take the {maxBytes} bytes that this process gives them ({setting})")
+        $"the bodies of the requests in flight have reached the limit of {maxBytes} bytes ({setting})")
     {
         RetryAfterSeconds = 1,
     };

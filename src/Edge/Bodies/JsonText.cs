@@ -31,13 +31,13 @@ public static class JsonText
             "" or "IDENTITY" => request.Body,
             "GZIP" or "X-GZIP" => new GZipStream(request.Body, CompressionMode.Decompress),
             _ => throw new ApiException(
-                ApiErrorCode.InvalidArgument, "The body's Content-Encoding is not known here: send it as it is, or as gzip."),
+                ApiErrorCode.InvalidArgument, "The body's Content-Encoding is not supported: send it uncompressed, or as gzip."),
         };
     }
 
     /// <summary>The answer to whoever sent what <see cref="Unpacked"/> cannot unpack.</summary>
     public static ApiException NotPacked() =>
-        new(ApiErrorCode.InvalidArgument, "The body is not the gzip that its header Content-Encoding says.");
+        new(ApiErrorCode.InvalidArgument, "The header Content-Encoding says gzip, but the body is not valid gzip.");
 
     /// <summary>
     /// A body as UTF-8 without a byte order mark, whatever it is. What it looks like counts before its content type: many clients name a
@@ -91,6 +91,6 @@ public static class JsonText
             throw Unknown();
         }
 
-        static ApiException Unknown() => new(ApiErrorCode.InvalidArgument, "The body's charset is not known here: send it as UTF-8.");
+        static ApiException Unknown() => new(ApiErrorCode.InvalidArgument, "The body's charset is not supported: send it as UTF-8.");
     }
 }

@@ -184,5 +184,7 @@ public sealed class RequestBody : IDisposable
     }
 
     private static ApiException TooLarge() =>
-        new(ApiErrorCode.PayloadTooLarge, $"The body is over {BodyLimits.BodyBytes} bytes; what is packed counts as it is unpacked.");
+        new(
+            ApiErrorCode.PayloadTooLarge,
+            $"The body is over {BodyLimits.BodyBytes} bytes; a compressed body counts with its uncompressed size.");
 }

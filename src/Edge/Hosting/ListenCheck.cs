@@ -33,9 +33,9 @@ public static class ListenCheck
     private static string Fix(SocketException fault, string address) => fault.SocketErrorCode switch
     {
         SocketError.AddressAlreadyInUse =>
-            $"another program listens there, at {address}. Stop it, or give another port; 0 takes a free one.",
-        SocketError.AccessDenied => "this user may not listen there. Give a port from 1024 on, or allow it.",
+            $"another program is listening on {address}. Stop it, or give another port; 0 picks a free one.",
+        SocketError.AccessDenied => "this user may not listen on that port. Give a port of 1024 or above, or grant the permission.",
         SocketError.AddressNotAvailable => "this machine does not have that address. Give one that it has, such as 127.0.0.1 or 0.0.0.0.",
-        _ => $"nothing can listen there ({fault.Message}). Give another address, such as 127.0.0.1 or 0.0.0.0.",
+        _ => $"cannot listen on that address ({fault.Message}). Give another address, such as 127.0.0.1 or 0.0.0.0.",
     };
 }

@@ -64,9 +64,9 @@ public sealed partial class StdinWatch(IHostApplicationLifetime lifetime, ILogge
         lifetime.StopApplication();
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Standard input failed, which counts as closed")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to read standard input; treating it as closed")]
     private static partial void LogFault(ILogger log, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Standard input closed: whoever started this process is gone, so it stops")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Standard input closed, so the parent process has exited; shutting down")]
     private static partial void LogClosed(ILogger log);
 }

@@ -43,8 +43,10 @@ public static class QueryNames
 
         if (!HttpMethods.IsGet(context.Request.Method) && !HttpMethods.IsHead(context.Request.Method))
         {
-            var takes = known.IsEmpty ? "It takes none: leave it out." : $"It takes {string.Join(", ", known)}.";
-            throw new ApiException(ApiErrorCode.InvalidArgument, $"This path does not know '{unknown[0]}' in the query. {takes}");
+            var takes = known.IsEmpty
+                ? "This path has no query parameters: leave it out."
+                : $"This path accepts {string.Join(", ", known)}.";
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"Unknown query parameter '{unknown[0]}'. {takes}");
         }
 
         context.Response.Headers[BatonHeaders.IgnoredQuery] = string.Join(", ", unknown.Take(8));

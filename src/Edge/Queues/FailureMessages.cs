@@ -66,8 +66,8 @@ public sealed class FailureMessages : IDisposable
         if (report.Leaderships is { } leaderships && !Leaderships.AreValid(leaderships))
         {
             throw Invalid(
-                $"'leaderships' must be 1 to {Leaderships.Max} objects, each with a channel that the node cannot lead and the term, "
-                + "above 0, at which it cannot; no channel twice. Leave it out where the node itself is gone.");
+                $"'leaderships' must be 1 to {Leaderships.Max} objects, each with a channel that the node cannot lead and its term "
+                + "(above 0), and no channel twice. Leave it out if the node itself has failed.");
         }
 
         return new UrgentFailoverMessage(
@@ -100,7 +100,7 @@ public sealed class FailureMessages : IDisposable
             using var answer = await _http.PostAsync(new Uri($"api/nodes/{nodeId}/failed", UriKind.Relative), body, cancellationToken);
             if (!answer.IsSuccessStatusCode)
             {
-                throw NotTaken($"it answered {(int)answer.StatusCode}");
+                throw NotTaken($"it responded {(int)answer.StatusCode}");
             }
         }
         catch (HttpRequestException e)
@@ -109,7 +109,7 @@ public sealed class FailureMessages : IDisposable
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            throw NotTaken("no answer in time");
+            throw NotTaken("the request timed out");
         }
     }
 
@@ -121,5 +121,5 @@ public sealed class FailureMessages : IDisposable
     private static ApiException Invalid(string detail) => new(ApiErrorCode.InvalidArgument, detail);
 
     private static ApiException NotTaken(string detail) =>
-        new(ApiErrorCode.Unavailable, $"the control plane did not take the report: {detail}");
+        new(ApiErrorCode.Unavailable, $"the control plane did not accept the report: {detail}");
 }

@@ -52,12 +52,14 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
             {
                 return ServiceBusConnectionStringProperties.Parse(section.Value).EntityPath is null
                     ? new ServiceBusClient(section.Value, options)
-                    : throw Wrong("it is the connection string of one queue; use that of the whole Service Bus, which has no EntityPath.");
+                    : throw Wrong(
+                        "it is the connection string of one queue; use that of the Service Bus namespace, which has no EntityPath.");
             }
             catch (Exception e) when (e is FormatException or ArgumentException)
             {
                 throw Wrong(
-                    "it is no connection string; use that of a Service Bus, whole, from \"Endpoint=sb://\" to the end of its key.");
+                    "it is not a connection string; "
+                    + "use the complete one of a Service Bus namespace, from \"Endpoint=sb://\" to the end of its key.");
             }
         }
 
@@ -66,7 +68,8 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
             throw new InvalidSettingException(
                 QueueNames.Connection,
                 null,
-                $"give it the connection string of a Service Bus, or {QueueNames.Connection}__fullyQualifiedNamespace its address.");
+                "give the connection string of a Service Bus namespace, "
+                + $"or set {QueueNames.Connection}__fullyQualifiedNamespace to its host name.");
         }
 
         try
@@ -83,7 +86,7 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
             throw new InvalidSettingException(
                 $"{QueueNames.Connection}__fullyQualifiedNamespace",
                 name,
-                "give the name of a Service Bus, such as mine.servicebus.windows.net.");
+                "give the host name of a Service Bus namespace, such as mine.servicebus.windows.net.");
         }
     }
 
@@ -106,7 +109,7 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
             // Beside its own exceptions the client lets those of sockets, of identities and of a key that is refused through.
             LogNotTaken(logger, e, queue);
             throw new ApiException(
-                ApiErrorCode.Unavailable, "The queue that this request belongs in takes nothing at the moment. Send it again.");
+                ApiErrorCode.Unavailable, "The request could not be queued: the Service Bus send failed. Send it again.");
         }
     }
 
@@ -140,9 +143,9 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
     // What is wrong may quote the text, which has the key in it.
     private static InvalidSettingException Wrong(string fix) => new(QueueNames.Connection, InvalidSettingException.Hidden, fix);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The queue {Queue} takes no message")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to send a message to queue {Queue}")]
     private static partial void LogNotTaken(ILogger logger, Exception exception, string queue);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The queue {Queue} cannot be reached yet")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to connect to queue {Queue}; will retry")]
     private static partial void LogNotReached(ILogger logger, Exception exception, string queue);
 }

@@ -48,7 +48,7 @@ public sealed class SettingProblems
     {
         if (!SecretForm.IsSendable(value))
         {
-            Add($"{setting} has characters that no header takes: give a secret of ASCII letters, digits and signs.");
+            Add($"{setting} has characters that are not valid in an HTTP header: give a secret of ASCII letters, digits and punctuation.");
         }
     }
 

@@ -65,7 +65,7 @@ public static class SettingsSection
             if (property.PropertyType == typeof(string) && text.Any(c => char.IsControl(c) && c != '\t'))
             {
                 // It may be a secret.
-                problems.Add($"{name} has a line break or another control character in it: give it without.");
+                problems.Add($"{name} contains a line break or another control character: remove it.");
             }
             else if (TryConvert(text, property.PropertyType, out var value))
             {

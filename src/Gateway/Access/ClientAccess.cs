@@ -23,7 +23,7 @@ internal static class ClientAccess
                 && endpoint.Metadata.GetMetadata<Anyone>() is null
                 && !secret.Is(BearerSecret.DigestOf(context.Request.Headers.Authorization)))
             {
-                throw new ApiException(ApiErrorCode.Unauthorized, "this path takes the cluster's client secret as a bearer token");
+                throw new ApiException(ApiErrorCode.Unauthorized, "this path requires the cluster's client secret as a bearer token");
             }
 
             return next(context);

@@ -11,15 +11,16 @@ internal static class AttemptFault
     public static AttemptResult Of(Exception fault, string nodeId) => ErrorOf(fault) switch
     {
         HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError => IsOurs(fault)
-            ? AttemptResult.Of(RetryReason.NoSocket, $"this gateway could not begin a connection to node {nodeId}: {fault.Message}")
+            ? AttemptResult.Of(RetryReason.NoSocket, $"this gateway could not open a connection to node {nodeId}: {fault.Message}")
             : AttemptResult.Of(RetryReason.Refused, $"no connection to node {nodeId}: {ErrorOf(fault)}"),
         HttpRequestError.InvalidResponse or HttpRequestError.ConfigurationLimitExceeded => Unreadable(nodeId),
         _ => fault is IOException || fault.InnerException is IOException or SocketException
-            ? AttemptResult.Of(RetryReason.Reset, $"the connection to node {nodeId} ended before its answer did")
+            ? AttemptResult.Of(RetryReason.Reset, $"the connection to node {nodeId} closed before the response was complete")
             : Unreadable(nodeId),
     };
 
-    private static AttemptResult Unreadable(string nodeId) => AttemptResult.Of(RetryReason.Unreadable, $"what node {nodeId} sent is no answer that can be read");
+    private static AttemptResult Unreadable(string nodeId) =>
+        AttemptResult.Of(RetryReason.Unreadable, $"node {nodeId} sent an invalid response");
 
     private static HttpRequestError ErrorOf(Exception fault) => fault switch
     {

@@ -121,7 +121,7 @@ internal sealed class Attempts : IDisposable
             if (await AnswerOrigin.StrangerAsync(
                 response, leader.Endpoint, leader.NodeId, _routes.ClusterId, _http.SendAsync, attempt.Token) is { } stranger)
             {
-                return AttemptResult.Of(RetryReason.Stranger, $"at the address of node {leader.NodeId} {stranger} answers");
+                return AttemptResult.Of(RetryReason.Stranger, $"the address of node {leader.NodeId} is served by {stranger}");
             }
 
             var answer = await NodeAnswer.ReadAsync(response, _memory, attempt, _timeout);
@@ -141,13 +141,14 @@ internal sealed class Attempts : IDisposable
         {
             // However it shows, it was this gateway that ended it, and says nothing of the node.
             ct.ThrowIfCancellationRequested();
-            return watch?.Left == true ? AttemptResult.Of(RetryReason.RouteChanged, $"another node than {leader.NodeId} leads now")
+            return watch?.Left == true ? AttemptResult.Of(RetryReason.RouteChanged, $"node {leader.NodeId} is no longer the leader")
                 : waits && _stopping.Token.IsCancellationRequested ? AttemptResult.Of(RetryReason.Stopping, "the gateway is stopping")
-                : AttemptResult.Of(isCutShort ? RetryReason.HoldOver : RetryReason.AttemptTimeout, $"node {leader.NodeId} gave no answer in time");
+                : AttemptResult.Of(
+                    isCutShort ? RetryReason.HoldOver : RetryReason.AttemptTimeout, $"the request to node {leader.NodeId} timed out");
         }
         catch (OperationCanceledException)
         {
-            return AttemptResult.Of(RetryReason.ConnectTimeout, $"no connection to node {leader.NodeId} in time");
+            return AttemptResult.Of(RetryReason.ConnectTimeout, $"no connection to node {leader.NodeId}: timed out");
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
@@ -170,7 +171,7 @@ internal sealed class Attempts : IDisposable
     {
         var problem = answer.Problem();
         return answer.Status == HttpStatusCode.MisdirectedRequest
-            ? AttemptResult.Of(RetryReason.NotLeader, $"node {leader.NodeId} does not lead it", problem?.Leader)
+            ? AttemptResult.Of(RetryReason.NotLeader, $"node {leader.NodeId} is not the leader", problem?.Leader)
             : AttemptResult.Of(RetryReason.Unavailable, $"node {leader.NodeId}: {problem?.Detail ?? "503"}");
     }
 

@@ -144,7 +144,11 @@ internal sealed class Forwarder(
     {
         if (!request.IsRepeatable && setback.Reason.MayBeDone())
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"{setback.Detail}; it may have been done, so look before you send it again") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Unavailable, $"{setback.Detail}; the request may have taken effect, so check before you retry")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         if (setback is { Reason: RetryReason.NotLeader, Hint: { Endpoint.IsAbsoluteUri: true } named } && named.Term > to.Term)
@@ -173,7 +177,7 @@ internal sealed class Forwarder(
 
         if (routes.Version < 0 || channel is null)
         {
-            hold.Because(routes.Version < 0 ? "the control plane has not told any route yet" : "the route names no node");
+            hold.Because(routes.Version < 0 ? "the gateway has no route from the control plane yet" : "the route names no node");
             await hold.UntilAsync(newer);
             return;
         }
@@ -198,7 +202,9 @@ internal sealed class Forwarder(
             return free;
         }
 
-        hold.Because($"{settings.Value.ProducersPerChannel} appends to channel {channel} are under way, as many as may be (Gateway:ProducersPerChannel)");
+        hold.Because(
+            $"channel {channel} has reached the limit of {settings.Value.ProducersPerChannel} appends in flight "
+            + "(Gateway:ProducersPerChannel)");
         return await TakeAsync(pool, hold);
     }
 

@@ -17,7 +17,11 @@ internal sealed class HeldRequests(int most)
         if (Interlocked.Increment(ref _now) > most)
         {
             Leave();
-            throw new ApiException(ApiErrorCode.Overloaded, $"{most} requests are held already for leaders that cannot be reached, as many as may be (Gateway:MaxHeldRequests)") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Overloaded, $"the limit of {most} requests held for unreachable leaders is reached (Gateway:MaxHeldRequests)")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
     }
 

@@ -46,7 +46,9 @@ internal sealed class Hold(
     public void Because(string reason) => _reason = reason;
 
     /// <summary>What the end of the time has cut short. It may have had a millisecond, and so does not hide what came before it.</summary>
-    public void AtLast(string reason) => _reason = _reason.Length == 0 || string.Equals(_reason, reason, StringComparison.Ordinal) ? reason : $"{_reason}, and at last {reason}";
+    public void AtLast(string reason) => _reason = _reason.Length == 0 || string.Equals(_reason, reason, StringComparison.Ordinal)
+        ? reason
+        : $"{_reason}, and finally {reason}";
 
     /// <summary>Waits until <paramref name="change"/> is cancelled, or the time is over.</summary>
     /// <exception cref="ApiException">429 where too many are held.</exception>
@@ -97,7 +99,7 @@ internal sealed class Hold(
 
         if (_reason.Length == 0)
         {
-            Because($"node {nodeId} gave those before it no answer");
+            Because($"node {nodeId} has not responded to earlier requests");
         }
 
         return UntilAsync(destination.Turns.WaitAsync, destination.Left);
@@ -109,7 +111,13 @@ internal sealed class Hold(
     {
         if (Left <= TimeSpan.Zero)
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"held for {(long)Elapsed.TotalMilliseconds} ms (Gateway:HoldMs) without an answer: {_reason}; what was sent may have been done") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"held for {(long)Elapsed.TotalMilliseconds} ms (Gateway:HoldMs) without a response: {_reason}; "
+                + "the request may have taken effect")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
     }
 

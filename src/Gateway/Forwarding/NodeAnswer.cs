@@ -77,7 +77,7 @@ internal sealed class NodeAnswer : IDisposable
             var problem = Problem();
             var error = new ApiError(
                 Enum.TryParse<ApiErrorCode>(problem?.Code, out var code) ? code : ApiErrorCode.Internal,
-                problem?.Detail ?? $"the node answered {(int)Status}");
+                problem?.Detail ?? $"the node responded {(int)Status}");
             throw new ApiException(error with { Primary = problem?.Primary, Records = problem?.Records });
         }
     }

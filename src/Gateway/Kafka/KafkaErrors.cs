@@ -14,7 +14,7 @@ internal static class KafkaErrors
     /// <summary>The records for which a batch was rejected; null where it was rejected as a whole.</summary>
     public static RecordError[]? ToRecordErrors(this ApiException refusal) => refusal.Error.Records?
         .Select(r => new RecordError(r.Index, r.Fault == RecordFault.NullKey
-            ? "a compacted topic takes no record without a key"
+            ? "a compacted topic does not accept a record without a key"
             : "the timestamp is outside the topic's message.timestamp.before.max.ms and message.timestamp.after.max.ms"))
         .ToArray();
 

@@ -59,7 +59,7 @@ internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
         if (options.Port is not null && options.AdvertisedHost.Length == 0
             && (IPAddress.Any.Equals(address) || IPAddress.IPv6Any.Equals(address)))
         {
-            wrong.Add("Kafka:AdvertisedHost", "", "give the name by which clients reach the gateways: they are told to connect to it.");
+            wrong.Add("Kafka:AdvertisedHost", "", "give the host name to advertise to clients, at which they reach the gateways.");
         }
 
         ServerCertificate.Read(options, wrong);

@@ -48,13 +48,13 @@ internal sealed class RequestAnswers(
         if (api is null || header.Version < api.Lowest || header.Version > api.Highest)
         {
             throw new KafkaFormatException(
-                KafkaError.UnsupportedVersion, $"request {header.ApiKey} in version {header.Version} is not served");
+                KafkaError.UnsupportedVersion, $"request {header.ApiKey} version {header.Version} is not supported");
         }
 
         metrics.KafkaAsked(api.Name);
         if (!call.Client.Login.IsDone && header.ApiKey != KafkaApi.ApiVersionsKey && !api.IsForLogin)
         {
-            throw new KafkaFormatException(KafkaError.IllegalSaslState, $"request {header.ApiKey} before it has logged in");
+            throw new KafkaFormatException(KafkaError.IllegalSaslState, $"request {header.ApiKey} was sent before authentication");
         }
 
         var request = MessageCodec.ReadRequest(api, header.Version, body);
@@ -132,7 +132,7 @@ internal sealed class RequestAnswers(
             0, error, message, id, host, port, [.. request.Keys.Select(k => new Coordinator(k, id, host, port, error, message))]);
     }
 
-    private const string NoTransactions = "Baton has no transactions of Kafka's producers: use an idempotent one, or Baton's HTTP API";
+    private const string NoTransactions = "Baton does not support Kafka transactions: use an idempotent producer, or Baton's HTTP API";
 
     /// <summary>A producer that raises its epoch does so itself.</summary>
     private static InitProducerIdResponse ProducerId(InitProducerIdRequest request) => request.TransactionalId is null

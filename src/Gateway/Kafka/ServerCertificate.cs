@@ -28,7 +28,7 @@ internal sealed record ServerCertificate(X509Certificate2 Own, X509Certificate2C
         {
             if (file.Length > 0 && !File.Exists(file))
             {
-                wrong.Add(setting, file, "give a PEM file that is there.");
+                wrong.Add(setting, file, "give the path of an existing PEM file.");
                 return null;
             }
         }
@@ -36,7 +36,7 @@ internal sealed record ServerCertificate(X509Certificate2 Own, X509Certificate2C
         return settings.CertificateFile.Length == 0 ? null : Try(() => FromFiles(settings), () => wrong.Add(
             "Kafka:CertificateFile",
             settings.CertificateFile,
-            "give a PEM file with a certificate, and its key there or in Kafka:KeyFile."));
+            "give a PEM file with a certificate, and its key in the same file or in Kafka:KeyFile."));
     }
 
     private static ServerCertificate? Try(Func<ServerCertificate> read, Action refuse)

@@ -103,7 +103,7 @@ internal static partial class FailoverRehearsal
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "A failover could not be rehearsed, so the first one will take longer: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failover warm-up failed, so the first failover will take longer: {Reason}")]
     private static partial void LogFailed(ILogger log, string reason);
 
     private sealed class UnsentReports : IMessageQueues

@@ -115,10 +115,10 @@ internal sealed partial class FailureReports(
 
     private long After(long now, TimeSpan span) => now + (long)(span.TotalSeconds * time.TimestampFrequency);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} (incarnation {Incarnation}) cannot be reached and was reported: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Reported node {NodeId} (incarnation {Incarnation}) as unreachable: {Reason}")]
     private static partial void LogReported(ILogger log, string nodeId, long? incarnation, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} cannot be reached, and that could not be reported: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report node {NodeId} as unreachable: {Reason}")]
     private static partial void LogNotReported(ILogger log, string nodeId, string reason);
 
     private sealed record Report(string NodeId, long? Incarnation, string Reason);

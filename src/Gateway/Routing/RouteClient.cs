@@ -68,7 +68,7 @@ internal sealed class RouteClient : IDisposable
             ct);
         return route is null || clusterId is null || route.ClusterId == clusterId
             ? route
-            : throw new RouteException($"node {node.NodeId} gave the route of another cluster");
+            : throw new RouteException($"node {node.NodeId} returned the route of another cluster");
     }
 
     public void Dispose()
@@ -107,21 +107,21 @@ internal sealed class RouteClient : IDisposable
             using var answer = await http.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             if (answer.StatusCode is not (HttpStatusCode.OK or HttpStatusCode.NotModified))
             {
-                throw new RouteException($"{who} answered {(int)answer.StatusCode}");
+                throw new RouteException($"{who} responded {(int)answer.StatusCode}");
             }
 
             if (await strangerAsync(answer, limit.Token) is { } stranger)
             {
-                throw new RouteException($"at the address of {who} {stranger} answers");
+                throw new RouteException($"the address of {who} is served by {stranger}");
             }
 
             return answer.StatusCode == HttpStatusCode.NotModified ? null
                 : await answer.Content.ReadFromJsonAsync<RouteView>(BatonJson.Options, limit.Token) is { } route && IsWhole(route) ? route
-                : throw new RouteException($"{who} gave a route without what belongs there");
+                : throw new RouteException($"{who} returned an incomplete route");
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or NotSupportedException)
         {
-            throw new RouteException($"{who} gave JSON of another shape", e);
+            throw new RouteException($"{who} returned JSON that is not a route", e);
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {
@@ -129,7 +129,7 @@ internal sealed class RouteClient : IDisposable
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            throw new RouteException($"{who} gave no answer in time", e);
+            throw new RouteException($"the request to {who} timed out", e);
         }
     }
 

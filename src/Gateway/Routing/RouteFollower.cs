@@ -65,7 +65,7 @@ internal sealed partial class RouteFollower(
             }
 
             var node = misses < routes.Nodes ? routes.AnyNode(first + (step * misses)) : null;
-            var failure = node is not null || asksControlPlane ? await AskAsync(node, looks, ct) : "no node answers";
+            var failure = node is not null || asksControlPlane ? await AskAsync(node, looks, ct) : "no node responds";
             if (failure is null)
             {
                 (misses, pauses, isAway) = (0, NewPauses(), false);
@@ -107,7 +107,7 @@ internal sealed partial class RouteFollower(
             if (route?.Version < since)
             {
                 metrics.Polled("older", node is not null);
-                return $"{Name(node)} has a route of version {route.Version}, which is older";
+                return $"{Name(node)} has an older route, version {route.Version}";
             }
 
             var isNews = route?.Version > since;
@@ -119,7 +119,7 @@ internal sealed partial class RouteFollower(
             }
 
             return isNews || time.GetElapsedTime(began) >= (looks ? LookWait / 2 : TooSoon) ? null
-                : $"{Name(node)} has nothing new and does not wait";
+                : $"{Name(node)} ended the long poll early without a new route";
         }
         catch (Exception) when (end.IsCancellationRequested)
         {
@@ -164,9 +164,11 @@ internal sealed partial class RouteFollower(
     [LoggerMessage(Level = LogLevel.Information, Message = "Route {Version}: {Channels} channels with a leader, {Offline} without")]
     private static partial void LogRoute(ILogger log, long version, int channels, int offline);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while following the route")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while polling for the route; will retry")]
     private static partial void LogFault(ILogger log, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The route cannot be followed: {Reason}. Requests go by version {Version} (-1: none is known yet) until it can")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to refresh the route: {Reason}. Requests use version {Version} (-1: none yet) until a retry succeeds")]
     private static partial void LogAway(ILogger log, string reason, long version);
 }

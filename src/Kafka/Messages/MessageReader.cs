@@ -23,7 +23,7 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> body, short version, bo
     public string? Text(bool isNullable)
     {
         var length = isFlexible ? CompactLength() : Wire.Int16();
-        return length > short.MaxValue ? throw Wire.Wrong($"a text of {length} bytes")
+        return length > short.MaxValue ? throw Wire.Wrong($"invalid string length {length}")
             : Take(length, isNullable) is { } text ? Wire.Text(text)
             : null;
     }
@@ -42,7 +42,7 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> body, short version, bo
         // Each element takes a byte at least.
         if (count < 0 || count > Wire.Left || count > _elementsLeft)
         {
-            throw Wire.Wrong($"a list of {count} elements in {Wire.Left} bytes");
+            throw Wire.Wrong($"invalid array length {count} with {Wire.Left} bytes left");
         }
 
         _elementsLeft -= (int)count;

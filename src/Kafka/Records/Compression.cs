@@ -61,14 +61,14 @@ internal static class Unpacking
                 Compression.Lz4 => ReadAll(LZ4Stream.Decode(AsStream(packed)), maxBytes, buffer),
                 Compression.Zstd => ReadAll(new DecompressionStream(AsStream(packed)), maxBytes, buffer),
                 _ => throw new KafkaFormatException(
-                    KafkaError.UnsupportedCompressionType, $"compression {(int)compression} is not known here"),
+                    KafkaError.UnsupportedCompressionType, $"compression type {(int)compression} is not supported"),
             };
         }
         catch (Exception e) when (e is not (KafkaFormatException or OutOfMemoryException))
         {
             // Each library has exceptions of its own for bytes that are not its format's.
             throw new KafkaFormatException(
-                KafkaError.CorruptMessage, $"the records are not the {compression} that they are said to be", e);
+                KafkaError.CorruptMessage, $"the records are not valid {compression} data", e);
         }
     }
 
@@ -122,5 +122,5 @@ internal static class Unpacking
         : new MemoryStream(bytes.ToArray(), writable: false);
 
     private static KafkaFormatException TooLong(int maxBytes) =>
-        new(KafkaError.MessageTooLarge, $"the records are above {maxBytes} bytes when they are unpacked");
+        new(KafkaError.MessageTooLarge, $"the records exceed {maxBytes} bytes when decompressed");
 }

@@ -79,15 +79,15 @@ public readonly struct RecordBatch
         var batch = First(bytes);
         var checksum = BinaryPrimitives.ReadUInt32BigEndian(bytes.Span[17..]);
         summary = batch.Bytes.Length != bytes.Length ? throw Invalid("it is more than one batch")
-            : checksum != Crc32C.Compute(batch.Bytes.Span[ChecksummedFrom..]) ? throw Corrupt("its checksum is another")
-            : batch.IsControl ? throw Invalid("it is a control batch, which only a server writes")
-            : batch.IsTransactional ? throw Invalid("it is of a transaction, which Kafka clients cannot have here")
+            : checksum != Crc32C.Compute(batch.Bytes.Span[ChecksummedFrom..]) ? throw Corrupt("its CRC does not match")
+            : batch.IsControl ? throw Invalid("it is a control batch, which only a broker may write")
+            : batch.IsTransactional ? throw Invalid("it is transactional, and Baton does not support Kafka transactions")
             : batch.Count < 1 || batch.LastOffsetDelta != batch.Count - 1
-                ? throw Invalid($"it has {batch.Count} records up to offset {batch.LastOffsetDelta}")
+                ? throw Invalid($"it has {batch.Count} records, but its last offset delta is {batch.LastOffsetDelta}")
             : batch.Compression > Compression.Zstd ? throw new KafkaFormatException(
-                KafkaError.UnsupportedCompressionType, $"compression {(int)batch.Compression} is not known here")
+                KafkaError.UnsupportedCompressionType, $"compression type {(int)batch.Compression} is not supported")
             : batch.ProducerId >= 0 && (batch.ProducerEpoch < 0 || batch.FirstSequence < 0)
-                ? throw Invalid("its producer gives no sequence")
+                ? throw Invalid("it has a producer id but no epoch or sequence")
             : batch.Summarize();
         return batch;
     }
@@ -100,13 +100,13 @@ public readonly struct RecordBatch
         if (span.Length > 16 && span[16] != Magic)
         {
             throw new KafkaFormatException(
-                KafkaError.UnsupportedForMessageFormat, $"the batch has format {span[16]}, and only {Magic} is taken");
+                KafkaError.UnsupportedForMessageFormat, $"the batch has message format {span[16]}, and only {Magic} is supported");
         }
 
         var length = span.Length < HeaderBytes ? 0 : UncountedBytes + (long)BinaryPrimitives.ReadInt32BigEndian(span[8..]);
         return length >= HeaderBytes && length <= span.Length
             ? new RecordBatch(bytes[..(int)length])
-            : throw Corrupt($"it is not whole: {span.Length} bytes of {length}");
+            : throw Corrupt($"it is incomplete: {span.Length} bytes of {length}");
     }
 
     /// <summary>Gives the batch in <paramref name="batch"/> its place in the log, and leader epoch 0, which is that of all.</summary>
@@ -167,12 +167,12 @@ public readonly struct RecordBatch
             throw Invalid(e.Message);
         }
 
-        return RecordCheck.Summarize(this, records.Span, visit) ?? throw Invalid($"its bytes are not {Count} records, numbered from 0");
+        return RecordCheck.Summarize(this, records.Span, visit) ?? throw Invalid($"it does not contain {Count} records numbered from 0");
     }
 
-    private static KafkaFormatException Corrupt(string what) => new(KafkaError.CorruptMessage, $"the batch is damaged: {what}");
+    private static KafkaFormatException Corrupt(string what) => new(KafkaError.CorruptMessage, $"the batch is corrupt: {what}");
 
-    private static KafkaFormatException Invalid(string what) => new(KafkaError.InvalidRecord, $"the batch is refused: {what}");
+    private static KafkaFormatException Invalid(string what) => new(KafkaError.InvalidRecord, $"the batch is invalid: {what}");
 
     private long Int64(int at) => BinaryPrimitives.ReadInt64BigEndian(Bytes.Span[at..]);
 

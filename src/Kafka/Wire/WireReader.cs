@@ -23,7 +23,7 @@ internal sealed class WireReader(ReadOnlyMemory<byte> bytes, KafkaError error)
     {
         if (count < 0 || count > _left.Length)
         {
-            throw Wrong($"{count} bytes are said to follow, and {_left.Length} do");
+            throw Wrong($"a field claims {count} bytes, but {_left.Length} are left");
         }
 
         var taken = _left[..(int)count];
@@ -43,7 +43,7 @@ internal sealed class WireReader(ReadOnlyMemory<byte> bytes, KafkaError error)
     public ulong Varint()
     {
         var taken = ReadVarint(_left.Span, out var value);
-        _left = taken > 0 ? _left[taken..] : throw Wrong("a number does not end");
+        _left = taken > 0 ? _left[taken..] : throw Wrong("a varint is too long");
         return value;
     }
 
@@ -78,7 +78,7 @@ internal sealed class WireReader(ReadOnlyMemory<byte> bytes, KafkaError error)
         }
         catch (DecoderFallbackException)
         {
-            throw Wrong("a text is not UTF-8");
+            throw Wrong("a string is not UTF-8");
         }
     }
 

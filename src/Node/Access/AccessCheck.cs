@@ -33,7 +33,8 @@ internal static class AccessCheck
                 var required = endpoint.Metadata.GetMetadata<RequiredCaller>()?.Caller ?? Caller.Control;
                 if (!caller.MayPassFor(required))
                 {
-                    throw new ApiException(ApiErrorCode.Unauthorized, $"this path takes the cluster's {SecretOf(required)} secret as a bearer token");
+                    throw new ApiException(
+                        ApiErrorCode.Unauthorized, $"this path requires the cluster's {SecretOf(required)} secret as a bearer token");
                 }
 
                 context.Items[typeof(Caller)] = caller;

@@ -20,7 +20,7 @@ internal static class JsonBody
         if (!JsonText.IsJson(request.ContentType))
         {
             throw new ApiException(
-                ApiErrorCode.InvalidArgument, $"this path takes a body of content type application/json, not '{request.ContentType}'");
+                ApiErrorCode.InvalidArgument, $"this path requires content type application/json, not '{request.ContentType}'");
         }
 
         return Parse<T>((await RequestBody.ReadAsync(request, urgent: request.HttpContext.CallerOf() == Caller.Control)).Span, maxObjects);

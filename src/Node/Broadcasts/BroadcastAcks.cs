@@ -178,6 +178,8 @@ internal sealed partial class BroadcastAcks : IAsyncDisposable
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Ack of broadcast {BroadcastId} on {VChannel} (channel {Channel}, LSN {Lsn}) failed: {Reason}; again in {DelayMs} ms")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Ack of broadcast {BroadcastId} on {VChannel} (channel {Channel}, LSN {Lsn}) failed: {Reason}; retrying in {DelayMs} ms")]
     private static partial void LogAckFailed(ILogger log, long broadcastId, string vchannel, string channel, long lsn, string reason, int delayMs);
 }

@@ -27,8 +27,8 @@ internal sealed partial class CdcRunner
         if (start.FromLsn(last, start.CompareLsn(last) is { } lsn ? await _source.TimeTickAsync(lsn, ct) : null) is not { } fromLsn)
         {
             // Waiting for the log to get there would pass over everything until then, and look like a target that lacks nothing.
-            var why = $"the target has this channel up to LSN {start.Position!.Lsn}, and the log here ends at LSN {last}: "
-                + "it has another leader by now, or is not the log that the target has taken";
+            var why = $"the target has this channel up to LSN {start.Position!.Lsn}, but the log here ends at LSN {last}: "
+                + "the channel has a new leader, or the target replicated a different log";
             return new Attempt(CdcPhase.Refused, TargetAnswer.Wrong(why) with { Kind = "other_log" });
         }
 
@@ -61,7 +61,7 @@ internal sealed partial class CdcRunner
     {
         if (await _source.TimeTickAsync(firstLsn, ct) is not { } firstTick)
         {
-            return TargetAnswer.Retry("log", "more of the log has just been deleted");
+            return TargetAnswer.Retry("log", "the start of the log was deleted during the read");
         }
 
         if (start.Preamble(deleted, firstTick) is { Count: > 0 } preamble
@@ -100,7 +100,7 @@ internal sealed partial class CdcRunner
     }
 
     [LoggerMessage(Level = LogLevel.Warning,
-        Message = "CDC of channel {Channel} to cluster {Target}: LSN {FirstLsn} to {LastLsn} had been deleted here, "
-            + "and that cluster never gets them")]
+        Message = "CDC of channel {Channel} to cluster {Target}: "
+            + "LSN {FirstLsn} to {LastLsn} were deleted before they were sent, and that cluster will never receive them")]
     private static partial void LogMissing(ILogger log, string channel, string target, long firstLsn, long lastLsn);
 }

@@ -20,7 +20,7 @@ internal sealed partial class CdcRunner
             catch (WalTrimmedException e)
             {
                 // Deleted under the reader: the next attempt begins behind it, and says so.
-                attempt = new Attempt(CdcPhase.Connecting, TargetAnswer.Retry("log", $"the log begins at LSN {e.FirstLsn} by now"));
+                attempt = new Attempt(CdcPhase.Connecting, TargetAnswer.Retry("log", $"the log now begins at LSN {e.FirstLsn}"));
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {

@@ -190,13 +190,15 @@ internal sealed partial class CdcRunner : IAsyncDisposable
     private sealed record Standing(CdcPhase Phase, string? Reason);
 
     [LoggerMessage(
-        Level = LogLevel.Information, Message = "CDC of channel {Channel} to cluster {Target} (term {Term}): sends from LSN {FromLsn}")]
+        Level = LogLevel.Information, Message = "CDC of channel {Channel} to cluster {Target} (term {Term}): sending from LSN {FromLsn}")]
     private static partial void LogStarted(ILogger log, string channel, string target, long term, long fromLsn);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "CDC of channel {Channel} to cluster {Target} (term {Term}) does not send ({Phase}, {Kind}): {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "CDC of channel {Channel} to cluster {Target} (term {Term}) is not sending ({Phase}, {Kind}): {Reason}")]
     private static partial void LogSetBack(ILogger log, string channel, string target, long term, CdcPhase phase, string kind, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "CDC of channel {Channel} to cluster {Target}: the log could not be read")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "CDC of channel {Channel} to cluster {Target}: failed to read the log; retrying")]
     private static partial void LogUnreadable(ILogger log, Exception exception, string channel, string target);
 
     [LoggerMessage(Level = LogLevel.Information,
@@ -206,12 +208,18 @@ internal sealed partial class CdcRunner : IAsyncDisposable
     [LoggerMessage(Level = LogLevel.Error, Message = "CDC of channel {Channel} to cluster {Target}: cluster {By} was promoted in this cluster's place by broadcast {BroadcastId}, and has this channel up to LSN {TakenLsn}")]
     private static partial void LogSuperseded(ILogger log, string channel, string target, string by, long broadcastId, long takenLsn);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "CDC of channel {Channel} to cluster {Target} is broken until the channel is led elsewhere")]
+    [LoggerMessage(
+        Level = LogLevel.Critical,
+        Message = "CDC of channel {Channel} to cluster {Target} failed and stays stopped until the channel gets a new leader")]
     private static partial void LogBroken(ILogger log, Exception exception, string channel, string target);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "CDC of channel {Channel} to cluster {Target}: a report was not taken and comes again: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "CDC of channel {Channel} to cluster {Target}: failed to report to the control plane, retrying: {Reason}")]
     private static partial void LogReportFailed(ILogger log, string channel, string target, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "CDC of channel {Channel} to cluster {Target}: a report of the task of broadcast {BroadcastId} is late: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "CDC of channel {Channel} to cluster {Target}: dropped a stale report for the task of broadcast {BroadcastId}: {Reason}")]
     private static partial void LogReportLate(ILogger log, string channel, string target, long broadcastId, string reason);
 }

@@ -77,12 +77,14 @@ internal sealed partial class CdcTasks(HeardStanding heard, ChannelTable channel
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "No CDC tasks from the control plane: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to get the CDC tasks from the control plane, retrying: {Reason}")]
     private static partial void LogFailed(ILogger log, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The CDC tasks could not be followed: trying again")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while updating the CDC tasks; retrying")]
     private static partial void LogBroken(ILogger log, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The control plane gave the CDC tasks of configuration {Version}, and {Heard} is in force: asking again")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "The control plane returned the CDC tasks of configuration {Version}, but {Heard} is current; retrying")]
     private static partial void LogOld(ILogger log, long version, long heard);
 }

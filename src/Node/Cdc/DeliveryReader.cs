@@ -82,7 +82,10 @@ internal sealed class DeliveryReader : IAsyncDisposable
                 {
                     // The present end of the log: what there is goes out.
                     await EndScanAsync();
-                    return _passed == _scanThrough ? batch.Build() : throw new InvalidDataException($"the log of channel {_source.Channel} gave records up to LSN {_passed} of {_scanThrough}");
+                    return _passed == _scanThrough
+                        ? batch.Build()
+                        : throw new InvalidDataException(
+                            $"the log of channel {_source.Channel} returned records up to LSN {_passed}, expected {_scanThrough}");
                 }
 
                 _held = _steps.Current;

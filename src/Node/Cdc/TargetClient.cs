@@ -100,7 +100,8 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
                 var route = await answer.Content.ReadFromJsonAsync<RouteView>(BatonJson.Options, token);
                 if (route?.Channels is null || !route.Channels.TryGetValue(task.TargetChannel, out var entry) || entry is not { Endpoint.IsAbsoluteUri: true })
                 {
-                    return TargetAnswer.Retry("no_leader", $"cluster {task.TargetCluster} says that nobody leads channel {task.TargetChannel}");
+                    return TargetAnswer.Retry(
+                        "no_leader", $"cluster {task.TargetCluster} reports no leader for channel {task.TargetChannel}");
                 }
 
                 _leader = entry.Endpoint;
@@ -130,7 +131,8 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
                 {
                     return await answer.Content.ReadFromJsonAsync<ReplicateResponse>(BatonJson.Options, token) is { } response && response.Appended + response.Ignored == records
                         ? TargetAnswer.Taken(response)
-                        : TargetAnswer.Retry("nonsense", $"{leader.Authority} does not account for the {records} records that it was sent");
+                        : TargetAnswer.Retry(
+                            "nonsense", $"the response of {leader.Authority} does not account for the {records} records sent");
                 }
 
                 (var problem, hint) = await ClassifyAsync(answer, token);
@@ -159,7 +161,7 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {
-            return TargetAnswer.Retry("timeout", $"no answer from {address.Authority} within {timeout.TotalMilliseconds} ms");
+            return TargetAnswer.Retry("timeout", $"no response from {address.Authority} within {timeout.TotalMilliseconds} ms");
         }
         catch (HttpRequestException e)
         {
@@ -167,7 +169,7 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or IOException or NotSupportedException)
         {
-            return TargetAnswer.Retry("nonsense", $"{address.Authority} answered what belongs nowhere here");
+            return TargetAnswer.Retry("nonsense", $"{address.Authority} sent an invalid response");
         }
         catch (FormatException)
         {
@@ -179,7 +181,7 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
     private async Task<(TargetAnswer Answer, Uri? Hint)> ClassifyAsync(HttpResponseMessage answer, CancellationToken ct)
     {
         var (status, problem) = ((int)answer.StatusCode, await ProblemOfAsync(answer, ct));
-        var reason = $"{answer.RequestMessage!.RequestUri!.Authority} answered {status}: {Short(problem?.Detail ?? "no detail")}";
+        var reason = $"{answer.RequestMessage!.RequestUri!.Authority} responded {status}: {Short(problem?.Detail ?? "no detail")}";
         return (status switch
         {
             401 or 403 => TargetAnswer.Refused("unauthorized", $"{reason} (the token of cluster {task.TargetCluster} in the configuration must be its Cluster:ReplicationSecret)"),

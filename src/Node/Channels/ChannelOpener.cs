@@ -84,6 +84,9 @@ internal sealed partial class ChannelOpener(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} opened at term {Term} behind LSN {LastLsn}, from the snapshot at LSN {SnapshotLsn} and {Records} records: role {Role}, {OpenTransactions} open transactions, {OwedAcks} acks owed, {ElapsedMs} ms")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Channel {Channel} opened at term {Term} with last LSN {LastLsn}, from the snapshot at LSN {SnapshotLsn} and {Records} "
+            + "records: role {Role}, {OpenTransactions} open transactions, {OwedAcks} pending acks, {ElapsedMs} ms")]
     private static partial void LogOpened(ILogger log, string channel, long term, long lastLsn, long snapshotLsn, int records, Core.Replication.ClusterRole role, int openTransactions, int owedAcks, long elapsedMs);
 }

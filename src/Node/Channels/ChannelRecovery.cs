@@ -62,7 +62,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
         var machine = content is null ? null : ChannelMachine.TryRestore(clusterId, channel, content.Machine, out problem);
         if (machine is not null && machine.LastLsn != snapshot.Lsn)
         {
-            (problem, machine) = ($"its state is that of LSN {machine.LastLsn}", null);
+            (problem, machine) = ($"its state is at LSN {machine.LastLsn}", null);
         }
 
         var metadata = Metadata is null || machine is null ? null : MetadataSnapshots.TryDecode(content!, machine.LastLsn, out problem);
@@ -111,6 +111,6 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
         return ValueTask.CompletedTask;
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel}: the snapshot at LSN {Lsn} is not used: {Problem}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel}: skipping the snapshot at LSN {Lsn}: {Problem}")]
     private static partial void LogRefused(ILogger log, string channel, long lsn, string problem);
 }

@@ -34,8 +34,10 @@ internal sealed record ChannelSnapshot(
             {
                 null => "it is null",
                 { Version: not Present } => $"version {snapshot.Version} is unknown",
-                { Machine: null } or { Sizes: null } or { Owed: null } => "a part is missing",
-                _ when snapshot.Owed.Any(o => o is not { Request: { VChannel: not null, Ack: not null, Message: not null, Source: not null } }) => "an ack without a part",
+                { Machine: null } or { Sizes: null } or { Owed: null } => "a field is missing",
+                _ when snapshot.Owed.Any(
+                    o => o is not { Request: { VChannel: not null, Ack: not null, Message: not null, Source: not null } }) =>
+                    "an ack is incomplete",
                 _ => null,
             };
             return problem is null ? snapshot : null;

@@ -53,7 +53,7 @@ internal sealed partial class ChannelTable
             else if (slot.HalfOpenedTerm == assignment.Term && time.GetElapsedTime(slot.FailedSince) >= RejoinAfterGiveUps * GiveUp)
             {
                 // Told of it, the control plane has found nobody else to lead it, or was not reached: only a new term makes this node lead it.
-                RaiseTrouble($"channel {assignment.Channel} was half opened at term {assignment.Term}");
+                RaiseTrouble($"channel {assignment.Channel} failed to open after this node claimed term {assignment.Term}");
             }
         }
     }
@@ -167,7 +167,7 @@ internal sealed partial class ChannelTable
             {
                 // An earlier try of our own took the term in the manifest and then failed: nobody can lead at it any more, and no further try is made.
                 slot.HalfOpenedTerm = term;
-                cannotLead.Add(channel, term, "it took the term in the log and then could not open it");
+                cannotLead.Add(channel, term, "it claimed the term in the manifest and then failed to open the log");
             }
 
             throw new ApiException(ApiErrorCode.Conflict, $"channel {channel} has been opened at term {e.CurrentTerm}: term {term} is not above it");
@@ -190,7 +190,7 @@ internal sealed partial class ChannelTable
             LogOpenFailed(log, e, channel, term);
             if (time.GetElapsedTime(slot.FailedSince) >= GiveUp)
             {
-                cannotLead.Add(channel, term, "its log cannot be opened from here");
+                cannotLead.Add(channel, term, "this node cannot open the channel's log");
             }
 
             throw new ApiException(ApiErrorCode.Unavailable, $"channel {channel} could not be opened at term {term}; the node's log has the details") { RetryAfterSeconds = 1 };
@@ -204,7 +204,7 @@ internal sealed partial class ChannelTable
     [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} was not opened at term {Term}: {Reason}")]
     private static partial void LogNotOpened(ILogger log, string channel, long term, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Opening channel {Channel} at term {Term} failed")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to open channel {Channel} at term {Term}")]
     private static partial void LogOpenFailed(ILogger log, Exception exception, string channel, long term);
 
     [LoggerMessage(Level = LogLevel.Critical, Message = "Channel {Channel} stays closed at term {Term}: its log is damaged")]

@@ -164,6 +164,6 @@ internal sealed partial class ChannelTable(
     [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} is no longer assigned to this node: closing term {Term}")]
     private static partial void LogReleased(ILogger log, string channel, long term);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} is lost at term {Term}: {End}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Lost leadership of channel {Channel} at term {Term}: {End}")]
     private static partial void LogLost(ILogger log, string channel, long term, LeadershipEnd end);
 }

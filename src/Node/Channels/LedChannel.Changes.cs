@@ -153,7 +153,10 @@ internal sealed partial class LedChannel
         }
     }
 
-    private ApiException Overloaded() => new(ApiErrorCode.Overloaded, $"channel {Name} has too much waiting for its log") { RetryAfterSeconds = 1 };
+    private ApiException Overloaded() => new(ApiErrorCode.Overloaded, $"channel {Name} has too many writes waiting for storage")
+    {
+        RetryAfterSeconds = 1,
+    };
 
     private void Apply(WalAppend append, IReadOnlyList<WalRecord> records)
     {
@@ -277,7 +280,10 @@ internal sealed partial class LedChannel
         });
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} (term {Term}) took a replicate configuration by broadcast {BroadcastId}: forceUpdate={forceUpdate} ignored={Ignored}; role {Role}, {RolledBack} transactions rolled back")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Channel {Channel} (term {Term}) received a replicate configuration in broadcast {BroadcastId}: "
+            + "forceUpdate={forceUpdate} ignored={Ignored}; role {Role}, {RolledBack} transactions rolled back")]
     private static partial void LogConfiguration(ILogger log, string channel, long term, long broadcastId, bool forceUpdate, bool ignored, Core.Replication.ClusterRole role, int rolledBack);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} rolled back transaction {TxnId} by broadcast {BroadcastId}: forceUpdate={forceUpdate}")]

@@ -37,7 +37,7 @@ internal sealed partial class LedChannel
     {
         if (term != Term)
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"channel {Name} is led here at term {Term}, not {term}");
+            throw new ApiException(ApiErrorCode.Conflict, $"this node leads channel {Name} at term {Term}, not {term}");
         }
     }
 }

@@ -22,7 +22,7 @@ internal sealed partial class LedChannel
     private async Task<AppendResponse> CommandAsync(
         IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer, Func<MetadataState, ApiError?> checkRole)
     {
-        var metadata = _metadata ?? throw new InvalidOperationException($"Channel {Name} is not the metadata's.");
+        var metadata = _metadata ?? throw new InvalidOperationException($"Channel {Name} is not the metadata channel.");
 
         // Encoded outside of the channel's turn, in which it would keep others waiting.
         var encoded = new AppendRequest([.. commands.Select(c => new MessageBody(MetadataCodec.Encode(c)))], producer);

@@ -25,7 +25,9 @@ internal sealed partial class LedChannel
 
         if (capture.OwedBytes > MaxOwedBytes)
         {
-            throw new InvalidOperationException($"{capture.Owed.Count} acks of {capture.OwedBytes} bytes are owed to the control plane, more than {MaxOwedBytes} bytes");
+            throw new InvalidOperationException(
+                $"{capture.Owed.Count} acks of {capture.OwedBytes} bytes are pending for the control plane; "
+                + $"the limit is {MaxOwedBytes} bytes");
         }
 
         // The machine is ahead of the log. A snapshot of what the log then never got would be a lie.
@@ -102,7 +104,10 @@ internal sealed partial class LedChannel
     [LoggerMessage(Level = LogLevel.Debug, Message = "Channel {Channel} (term {Term}): snapshot at LSN {Lsn}, {LengthBytes} bytes")]
     private static partial void LogSnapshot(ILogger log, string channel, long term, long lsn, int lengthBytes);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} (term {Term}): deleted {Segments} segments, {LengthBytes} bytes; the history begins at LSN {FirstLsn}")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Channel {Channel} (term {Term}): deleted {Segments} segments, {LengthBytes} bytes; "
+            + "the log now begins at LSN {FirstLsn}")]
     private static partial void LogTrimmed(ILogger log, string channel, long term, int segments, long lengthBytes, long firstLsn);
 
     private sealed record UnlistedSnapshot(long Lsn, byte[] Content);

@@ -199,7 +199,7 @@ internal sealed partial class LogsAhead(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "The log of channel {Channel} was not read ahead: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to prefetch the log of channel {Channel}: {Reason}")]
     private static partial void LogNotRead(ILogger log, string channel, string reason);
 
     private sealed record HeldLog(Task<LogAhead?> Reading, bool IsReady, ITimer Expiry);

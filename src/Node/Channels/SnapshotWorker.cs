@@ -136,7 +136,10 @@ internal sealed partial class SnapshotWorker(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel}: no snapshot was taken, or nothing deleted behind it; the next try comes after {EveryRecords} more records at the latest")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Channel {Channel}: failed to take a snapshot or to trim the log before it; "
+            + "retrying after at most {EveryRecords} more records")]
     private static partial void LogFailed(ILogger log, Exception exception, string channel, int everyRecords);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel}: no more snapshots at this term: {Reason}")]

@@ -62,7 +62,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
 
     /// <inheritdoc/>
     public Task<HeartbeatResponse> BeatAsync(HeartbeatRequest beat, CancellationToken ct) => _outage.IsOn
-        ? Task.FromException<HeartbeatResponse>(new ControlPlaneException("this node is silent for a drill", null))
+        ? Task.FromException<HeartbeatResponse>(new ControlPlaneException("this node is simulating an outage for a drill", null))
         : CountedAsync("heartbeat", limit => BeatOnceAsync(beat, limit), ct);
 
     /// <inheritdoc/>
@@ -188,10 +188,10 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
             _metrics.ControlPlaneCalled(name, answered: false);
-            throw new ControlPlaneException($"the cluster's tables do not answer: {e.Message.Split('\n')[0].Trim()}", null, e);
+            throw new ControlPlaneException($"a request to the cluster's tables failed: {e.Message.Split('\n')[0].Trim()}", null, e);
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "How the cluster replicates cannot be read: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read the cluster's replicate configuration: {Reason}")]
     private static partial void LogNoStanding(ILogger log, string reason);
 }

@@ -161,13 +161,15 @@ internal sealed partial class PeerWatch(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} (incarnation {Incarnation}) is silent and is reported: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Reporting missed heartbeats of node {NodeId} (incarnation {Incarnation}): {Reason}")]
     private static partial void LogSilent(ILogger log, string nodeId, long incarnation, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "That node {NodeId} is silent was not taken: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report missed heartbeats of node {NodeId}, will retry: {Reason}")]
     private static partial void LogNotTaken(ILogger log, string nodeId, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Whether other nodes live cannot be seen now: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to check the heartbeats of other nodes, will retry: {Reason}")]
     private static partial void LogNotSeen(ILogger log, string reason);
 }
 

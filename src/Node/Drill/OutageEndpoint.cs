@@ -49,6 +49,6 @@ internal static partial class OutageEndpoint
         outage.Begin(length);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "A drill: for {Ms} ms this node answers nobody and sends no heartbeat")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Drill: for {Ms} ms this node responds to no request and sends no heartbeat")]
     private static partial void LogBegins(ILogger log, int ms);
 }

@@ -30,7 +30,7 @@ internal sealed class CommitRelay(MirrorRole role, PeerClusters peers, ILogger<C
         catch (PeerException e)
         {
             log.LogWarning(
-                "Failed to pass a commit to cluster {Primary}, so its client is sent there: {Reason}", primary.ClusterId, e.Message);
+                "Failed to relay a commit to cluster {Primary}; redirecting the client there: {Reason}", primary.ClusterId, e.Message);
             return null;
         }
     }

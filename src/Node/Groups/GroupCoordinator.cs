@@ -112,7 +112,7 @@ internal sealed class GroupCoordinator(
                 return;
             }
 
-            var again = new ApiException(ApiErrorCode.Unavailable, "the group was put aside in this moment: ask again");
+            var again = new ApiException(ApiErrorCode.Unavailable, "the idle group was just unloaded: retry");
             foreach (var idle in Sessions.Where(s => s.Value.EndIfIdle(again)))
             {
                 Sessions.TryRemove(idle);
@@ -120,7 +120,7 @@ internal sealed class GroupCoordinator(
 
             if (Sessions.Count >= MetadataLimits.MaxGroups)
             {
-                throw new ApiException(ApiErrorCode.Overloaded, $"{MetadataLimits.MaxGroups} groups have members, as many as may be");
+                throw new ApiException(ApiErrorCode.Overloaded, $"the limit of {MetadataLimits.MaxGroups} groups with members is reached");
             }
         }
 
@@ -128,7 +128,7 @@ internal sealed class GroupCoordinator(
         {
             foreach (var session in Sessions.Values)
             {
-                session.End(new ApiException(ApiErrorCode.NotLeader, "this node does not lead the metadata any more"));
+                session.End(new ApiException(ApiErrorCode.NotLeader, "this node is no longer the metadata leader"));
             }
         }
     }

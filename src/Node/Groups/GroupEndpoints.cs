@@ -52,7 +52,7 @@ internal static class GroupEndpoints
 
         if (role.Mirror is null || request.MemberId.Length == 0)
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "only a primary takes a relayed commit, and only a group member's");
+            throw new ApiException(ApiErrorCode.InvalidArgument, "only a primary accepts a relayed commit, and only from a group member");
         }
 
         var response = await offsets.CommitAsync(channels.Led(MetadataChannel.Name), request, stamp: null, context.RequestAborted);
@@ -70,7 +70,7 @@ internal static class GroupEndpoints
         catch (KafkaFormatException e)
         {
             throw new ApiException(
-                ApiErrorCode.InvalidArgument, $"the body is no {typeof(TRequest).Name} of version {api.BodyVersion}: {e.Message}");
+                ApiErrorCode.InvalidArgument, $"the body is not a valid {typeof(TRequest).Name} of version {api.BodyVersion}: {e.Message}");
         }
     }
 

@@ -48,8 +48,8 @@ internal sealed class BatchValidator(TopicPolicies policies, MetadataCopy copy, 
             var limitsTime = !policy.UsesAppendTime && Math.Min(policy.TimestampBeforeMaxMs, policy.TimestampAfterMaxMs) < long.MaxValue;
             return !policy.Compacts && !limitsTime ? null : new ApiError(
                 ApiErrorCode.PayloadTooLarge,
-                $"the records unpack to more than {RecordBatch.MaxCheckedBytes} bytes, too much to check their keys and timestamps: "
-                    + "send smaller batches");
+                $"the records decompress to more than {RecordBatch.MaxCheckedBytes} bytes, too much to check their keys and timestamps: "
+                + "send smaller batches");
         }
 
         if (FaultOf(summary, policy, nowMs) is null)

@@ -35,7 +35,8 @@ internal static class DeletionEndpoint
             var led = channels.Led(channel);
             await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct);
             var topic = copy.State.FindPartition(channel)?.Topic
-                ?? throw new ApiException(ApiErrorCode.NotFound, $"no topic has a partition on channel {channel}: its messages stay");
+                ?? throw new ApiException(
+                    ApiErrorCode.NotFound, $"channel {channel} is not a topic partition, so its messages cannot be deleted");
             await secondary.CheckDeleteAsync([topic], ct);
             return Results.Json(await led.Kafka.DeleteMessagesAsync(before, ct), BatonJson.Options);
         });

@@ -181,10 +181,15 @@ internal sealed partial class CannotLead(FailureMessages failures, IOptions<Node
     private static string EventId(Due[] due) =>
         $"cannot-lead-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', due.Select(d => $"{d.Channel} {d.Term}")))))[..32]}";
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "This node cannot lead channel {Channel} at term {Term} and says so: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "This node cannot lead channel {Channel} at term {Term} and is reporting it: {Reason}")]
     private static partial void LogCannotLead(ILogger log, string channel, long term, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "That this node cannot lead channel {Channel} at term {Term}, nor {Others} others, was not taken, try {Try} of {MaxTries}: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to report that this node cannot lead channel {Channel} at term {Term} and {Others} other channels "
+            + "(attempt {Try} of {MaxTries}): {Reason}")]
     private static partial void LogNotTaken(ILogger log, string channel, long term, int others, int @try, int maxTries, string reason);
 
     private sealed class Due(string channel, long term, string reason)

@@ -115,11 +115,11 @@ internal sealed class ControlPlaneClient
         {
             return await answer.Content.ReadFromJsonAsync<T>(BatonJson.Options, ct) is { } whole && isWhole(whole)
                 ? whole
-                : throw new ControlPlaneException($"{call} answered without what belongs there", answer.StatusCode);
+                : throw new ControlPlaneException($"{call} returned an incomplete response", answer.StatusCode);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            throw new ControlPlaneException($"{call} answered JSON of another shape", answer.StatusCode, e);
+            throw new ControlPlaneException($"{call} returned unexpected JSON", answer.StatusCode, e);
         }
     }
 
@@ -153,7 +153,7 @@ internal sealed class ControlPlaneClient
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            throw new ControlPlaneException($"{method} {path} got no answer in time", null, e);
+            throw new ControlPlaneException($"{method} {path} timed out", null, e);
         }
 
         if (answer.IsSuccessStatusCode)
@@ -164,7 +164,8 @@ internal sealed class ControlPlaneClient
         using (answer)
         {
             var problem = await ProblemOfAsync(answer, ct);
-            throw new ControlPlaneException($"{method} {path} answered {(int)answer.StatusCode}: {problem?.Detail ?? "no detail"}", answer.StatusCode)
+            throw new ControlPlaneException(
+                $"{method} {path} responded {(int)answer.StatusCode}: {problem?.Detail ?? "no detail"}", answer.StatusCode)
             {
                 IsConflict = answer.StatusCode == HttpStatusCode.Conflict && problem?.Code == nameof(ApiErrorCode.Conflict),
                 IdHeldBy = problem?.HeldBy,

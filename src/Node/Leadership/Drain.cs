@@ -54,7 +54,12 @@ internal sealed partial class Drain(ControlPlaneClient controlPlane, ChannelTabl
         }
         catch (OperationCanceledException) when (any.IsCancellationRequested)
         {
-            LogCutShort(log, settings.Value.Id, limit.IsCancellationRequested ? $"Node:DrainTimeoutMs ({settings.Value.DrainTimeoutMs} ms) is over" : "it was told to stop at once");
+            LogCutShort(
+                log,
+                settings.Value.Id,
+                limit.IsCancellationRequested
+                    ? $"Node:DrainTimeoutMs ({settings.Value.DrainTimeoutMs} ms) has expired"
+                    : "it was told to stop at once");
         }
 
         LogLeft(log, settings.Value.Id, taken.Count, served.Count, string.Join(", ", served.Keys.Order(StringComparer.Ordinal).Take(NamesLogged)));
@@ -150,15 +155,19 @@ internal sealed partial class Drain(ControlPlaneClient controlPlane, ChannelTabl
         return taken;
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Node {NodeId} leaves: {TakenOver} channels taken over by others, {Left} left behind: {Channels}")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Node {NodeId} is leaving: {TakenOver} channels handed over, {Left} not handed over: {Channels}")]
     private static partial void LogLeft(ILogger log, string nodeId, int takenOver, int left, string channels);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} stops before all of its channels are taken over: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} is stopping before all of its channels are handed over: {Reason}")]
     private static partial void LogCutShort(ILogger log, string nodeId, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} could not say that it leaves: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Node {NodeId} failed to tell the control plane that it is leaving: {Reason}")]
     private static partial void LogUnanswered(ILogger log, string nodeId, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel}: whether it is taken over could not be seen: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to check whether channel {Channel} has a new leader, retrying until the drain times out: {Reason}")]
     private static partial void LogNotSeen(ILogger log, string channel, string reason);
 }

@@ -52,7 +52,10 @@ internal sealed partial class LeaderHints(ICluster cluster, IOptions<NodeSetting
         catch (ControlPlaneException e)
         {
             LogNoRoute(log, e.Message);
-            throw new ApiException(ApiErrorCode.Unavailable, $"whether there is a channel {channel} cannot be told: the control plane does not answer") { RetryAfterSeconds = 1 };
+            throw new ApiException(ApiErrorCode.Unavailable, $"cannot check whether channel {channel} exists: the route is unavailable")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
     }
 
@@ -95,6 +98,6 @@ internal sealed partial class LeaderHints(ICluster cluster, IOptions<NodeSetting
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "No route for leader hints: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to read the route for leader hints: {Reason}")]
     private static partial void LogNoRoute(ILogger log, string reason);
 }

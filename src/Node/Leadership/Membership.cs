@@ -235,7 +235,7 @@ internal sealed partial class Membership(
                 _standing.Heard();
                 if (answer.Removed)
                 {
-                    await EndRemovedAsync("its heartbeat was answered so", ct);
+                    await EndRemovedAsync("reported in the heartbeat response", ct);
                 }
 
                 if (answer.MustRejoin)

@@ -23,7 +23,7 @@ internal sealed class PeerAnswers([FromKeyedServices(NodeApplication.PeerHttp)] 
         try
         {
             return await AnswerOrigin.StrangerAsync(answer, to.Endpoint, to.NodeId, cluster.Value.Id, SendOnceAsync, ct) is { } stranger
-                ? throw new HttpRequestException(HttpRequestError.ConnectionError, $"at its address {stranger} answers")
+                ? throw new HttpRequestException(HttpRequestError.ConnectionError, $"its address is served by {stranger}")
                 : answer;
         }
         catch

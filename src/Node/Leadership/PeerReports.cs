@@ -108,6 +108,6 @@ internal sealed partial class PeerReports(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "That node {NodeId} cannot be reached was not taken: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report node {NodeId} as unreachable: {Reason}")]
     private static partial void LogNotTaken(ILogger log, string nodeId, string reason);
 }

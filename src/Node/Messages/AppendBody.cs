@@ -65,7 +65,7 @@ internal static class AppendBody
             : JsonText.IsJson(contentType) ? Form.Json
             : throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"this path takes a body of content type application/json or {AppendFrames.MediaType}, not '{contentType}'");
+                $"this path requires content type application/json or {AppendFrames.MediaType}, not '{contentType}'");
     }
 
     private static AppendRequest Parse(HttpRequest request, Form form, ReadOnlyMemory<byte> body)
@@ -86,7 +86,7 @@ internal static class AppendBody
         }
         catch (WalFormatException e)
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, $"the body is not the {AppendFrames.MediaType} that this path takes: {e.Message}");
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"the body is not valid {AppendFrames.MediaType}: {e.Message}");
         }
     }
 }

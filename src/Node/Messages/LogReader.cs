@@ -89,7 +89,10 @@ internal static class LogReader
 
     /// <summary>What a reader gets who asks for records that are gone.</summary>
     public static ApiException BelowHistory(long firstAvailable) =>
-        new(ApiErrorCode.RangeNotSatisfiable, $"what was asked for is below the retained history: read from LSN {firstAvailable}") { FirstAvailable = firstAvailable };
+        new(ApiErrorCode.RangeNotSatisfiable, $"the requested LSN is below the retained history: read from LSN {firstAvailable}")
+        {
+            FirstAvailable = firstAvailable,
+        };
 
     /// <summary>What the entry shows; null for a commit of messages that are below the retained history.</summary>
     private static async ValueTask<IReadOnlyList<ReadMessage>?> CommittedAsync(ReadLog log, WalEntry entry, OpenBodies open, bool showTokens, CancellationToken ct)

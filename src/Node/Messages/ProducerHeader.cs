@@ -29,6 +29,7 @@ internal static class ProducerHeader
             ? new ProducerStamp(text[..split], sequence)
             : throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"header {BatonHeaders.Producer} must be a stamp, given once: a producer id that matches [a-z0-9][a-z0-9._-]{{0,62}}, a semicolon, and a whole number, 0 or above and below 2^63");
+                $"header {BatonHeaders.Producer} must appear once, with a producer id and sequence: "
+                + $"an id that matches [a-z0-9][a-z0-9._-]{{0,62}}, a semicolon, and a whole number, 0 or above and below 2^63");
     }
 }

@@ -20,7 +20,12 @@ internal sealed class WaitingReaders(IOptions<NodeSettings> node)
         if (Interlocked.Increment(ref _count) > _max)
         {
             Interlocked.Decrement(ref _count);
-            throw new ApiException(ApiErrorCode.Overloaded, $"{_max} reads wait on this node, as many as may (Node:MaxWaitingReaders): read without waitMs, or later") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Overloaded,
+                $"this node has reached its limit of {_max} waiting reads (Node:MaxWaitingReaders): read without waitMs, or retry later")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         return new Place(this);

@@ -94,9 +94,11 @@ internal sealed partial class AntiEntropy(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The catalogue differs at LSN {Lsn} from that of its leader, node {NodeId}: it is made anew from the log")]
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "The metadata at LSN {Lsn} differs from that of its leader, node {NodeId}; rebuilding it from the log")]
     private static partial void LogDiffers(ILogger log, long lsn, string nodeId);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The catalogue was not compared with that of node {NodeId}: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Failed to compare the metadata with that of node {NodeId}: {Reason}")]
     private static partial void LogNotCompared(ILogger log, string nodeId, string reason);
 }

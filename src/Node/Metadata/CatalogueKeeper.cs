@@ -146,15 +146,17 @@ internal sealed partial class CatalogueKeeper(
 
     private static Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(5));
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The catalogue is not aligned with the cluster's state at term {Term} yet: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to sync the metadata with the cluster state at term {Term}, retrying: {Reason}")]
     private static partial void LogNotAligned(ILogger log, long term, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "{Count} channels of deleted topics are taken out of the cluster")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Removed {Count} channels of deleted topics from the cluster")]
     private static partial void LogRetired(ILogger log, int count);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The catalogue does not take {Command}, which the cluster's state asks for: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The metadata rejected {Command} while syncing with the cluster state: {Reason}")]
     private static partial void LogRefused(ILogger log, string command, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The catalogue cannot be aligned with the cluster's state: trying again")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while syncing the metadata with the cluster state; retrying")]
     private static partial void LogBroken(ILogger log, Exception exception);
 }

@@ -26,7 +26,7 @@ internal static class CatalogueRehearsal
             var snapshot = new ChannelSnapshot(ChannelSnapshot.Present, [], [], [], MetadataSnapshot.Encode(state)).Encode();
             if (ChannelSnapshot.TryDecode(snapshot, out _) is not { } content || MetadataSnapshots.TryDecode(content, state.LastLsn, out _) is not { } read || read.Hash() != state.Hash())
             {
-                throw new InvalidOperationException("A catalogue that was made here cannot be read here.");
+                throw new InvalidOperationException("The warm-up's metadata snapshot cannot be read back.");
             }
         }
     }

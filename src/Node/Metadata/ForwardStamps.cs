@@ -28,7 +28,7 @@ internal sealed class ForwardStamps
         }
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
-            var why = $"this node sends {MaxProducers} requests on to leaders already";
+            var why = $"this node has reached its limit of {MaxProducers} forwarded requests in flight";
             throw new ApiException(ApiErrorCode.Overloaded, why) { RetryAfterSeconds = 1 };
         }
     }

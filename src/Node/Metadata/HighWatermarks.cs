@@ -54,7 +54,7 @@ internal sealed partial class HighWatermarks(
             var request = new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body);
             if (await forwarder.AnswerAsync(request, async (led, _) => Results.Json(await writer.WriteAsync(led, commands, producer: null, ct), BatonJson.Options), ct) is ForwardedAnswer { Status: not StatusCodes.Status200OK } refused)
             {
-                LogNotTold(log, commands.Length, $"its leader answered {refused.Status}");
+                LogNotTold(log, commands.Length, $"the metadata leader responded {refused.Status}");
             }
         }
         catch (ApiException e)
@@ -68,9 +68,11 @@ internal sealed partial class HighWatermarks(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The catalogue was not told how far {Count} partitions are; it is told again: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Failed to store the high watermarks of {Count} partitions in the metadata, will retry: {Reason}")]
     private static partial void LogNotTold(ILogger log, int count, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The catalogue was not told how far partitions are; it is told again")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while storing high watermarks in the metadata; will retry")]
     private static partial void LogBroken(ILogger log, Exception exception);
 }

@@ -55,7 +55,7 @@ internal static class MetadataEndpoints
         var stamp = ProducerHeader.Read(context.Request);
         if (!context.Request.HasJsonContentType())
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "this path takes a body of content type application/json");
+            throw new ApiException(ApiErrorCode.InvalidArgument, "this path requires content type application/json");
         }
 
         var body = await RequestBody.ReadAsync(context.Request);
@@ -68,7 +68,10 @@ internal static class MetadataEndpoints
         IReadOnlyList<MetadataCommand> commands = [.. given.Select(KafkaNames.Meant)];
         if (context.CallerOf() != Caller.Control && commands.FirstOrDefault(c => c.IsInternal) is { } inner)
         {
-            throw new ApiException(ApiErrorCode.Unauthorized, $"{inner.GetType().Name} follows from the cluster's state and is for the cluster itself: it takes the cluster's control secret as a bearer token");
+            throw new ApiException(
+                ApiErrorCode.Unauthorized,
+                $"{inner.GetType().Name} is an internal command, derived from the cluster state: "
+                + "it requires the cluster's control secret as a bearer token");
         }
 
         return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(

@@ -233,7 +233,8 @@ internal sealed partial class MetadataFollower(
                 await ReadAsync(step.FetchThroughLsn, ct);
                 if (copy.State.LastLsn == before)
                 {
-                    throw new FeedException($"the leader says that LSN {step.FetchThroughLsn} is durable, but the log in the storage ends at LSN {before}");
+                    throw new FeedException(
+                        $"the leader reports LSN {step.FetchThroughLsn} as durable, but the log in storage ends at LSN {before}");
                 }
             }
             else if (buffer.Ended(out var failure))
@@ -334,27 +335,33 @@ internal sealed partial class MetadataFollower(
 
     private Backoff NewBackoff() => new(TimeSpan.FromMilliseconds(follow.Value.RetryDelayMs), TimeSpan.FromMilliseconds(follow.Value.RetryMaxDelayMs));
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The catalogue is here through LSN {Lsn}, from the newest snapshot and {Records} records behind it, in {ElapsedMs} ms")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Loaded the metadata through LSN {Lsn}, from the newest snapshot and {Records} later records, in {ElapsedMs} ms")]
     private static partial void LogRecovered(ILogger log, long lsn, int records, long elapsedMs);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Following the catalogue of node {NodeId} (term {Term}), which ends at LSN {LeaderLsn}, from LSN {Lsn} on")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Following the metadata of node {NodeId} (term {Term}, last LSN {LeaderLsn}) from LSN {Lsn}")]
     private static partial void LogFollowing(ILogger log, string nodeId, long term, long leaderLsn, long lsn);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The catalogue stands at LSN {Lsn} for a moment: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Metadata replication was interrupted at LSN {Lsn}, retrying: {Reason}")]
     private static partial void LogBroken(ILogger log, long lsn, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "What follows LSN {Lsn} of the catalogue is deleted behind a snapshot, which is read instead: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "The metadata log after LSN {Lsn} was trimmed; loading a snapshot instead: {Reason}")]
     private static partial void LogTrimmed(ILogger log, long lsn, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The catalogue's snapshot at LSN {Lsn} is not used: {Problem}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Skipping the metadata snapshot at LSN {Lsn}: {Problem}")]
     private static partial void LogRefused(ILogger log, long lsn, string problem);
 
-    [LoggerMessage(Level = LogLevel.Critical, Message = "The catalogue stops at LSN {Lsn} on this node: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Critical, Message = "Metadata replication has stopped at LSN {Lsn} on this node: {Reason}")]
     private static partial void LogStopped(ILogger log, long lsn, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The catalogue cannot be followed: trying again")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error in metadata replication; retrying")]
     private static partial void LogUnexpected(ILogger log, Exception exception);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "The leader of the metadata was not told that LSN {Lsn} is here: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to report LSN {Lsn} to the metadata leader: {Reason}")]
     private static partial void LogNotTold(ILogger log, long lsn, string reason);
 }

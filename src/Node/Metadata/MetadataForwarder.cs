@@ -40,7 +40,7 @@ internal sealed class MetadataForwarder(
         PooledProducer? own = null;
         try
         {
-            var reason = "nobody is known to lead it";
+            var reason = "no leader is known";
             while (true)
             {
                 var (heard, opened) = (leader.Changed, channels.Opened);
@@ -59,7 +59,7 @@ internal sealed class MetadataForwarder(
                 }
                 else if (request.WasForwarded)
                 {
-                    throw new ApiException(ApiErrorCode.NotLeader, "this node does not lead the metadata") { Leader = leader.Known };
+                    throw new ApiException(ApiErrorCode.NotLeader, "this node is not the metadata leader") { Leader = leader.Known };
                 }
                 else if (leader.Known is { } known && !string.Equals(known.NodeId, node.Value.Id, StringComparison.Ordinal))
                 {
@@ -112,9 +112,9 @@ internal sealed class MetadataForwarder(
             {
                 case HttpStatusCode.MisdirectedRequest:
                     leader.Missed(to, unreachable: null);
-                    return (null, $"node {to.NodeId} does not lead it any more");
+                    return (null, $"node {to.NodeId} is no longer the leader");
                 case HttpStatusCode.ServiceUnavailable when limit.Left > RetryPause * 2:
-                    return (null, $"node {to.NodeId} cannot answer at the moment");
+                    return (null, $"node {to.NodeId} is temporarily unavailable");
                 default:
                     return (await ForwardedAnswer.ReadAsync(response, attempt.Token), "");
             }
@@ -127,7 +127,7 @@ internal sealed class MetadataForwarder(
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
             leader.Missed(to, unreachable: null);
-            return (null, $"node {to.NodeId} gave no answer");
+            return (null, $"node {to.NodeId} did not respond");
         }
         finally
         {
@@ -158,8 +158,15 @@ internal sealed class MetadataForwarder(
         var left = limit.Left;
         if (left <= TimeSpan.Zero)
         {
-            var done = request.ChangesSomething ? $"; what was sent may have been done: send it again with the same {BatonHeaders.Producer} stamp, or look first" : "";
-            throw new ApiException(ApiErrorCode.Unavailable, $"the metadata has had no leader that answers for {settings.Value.ForwardTimeoutMs} ms (Metadata:ForwardTimeoutMs): {reason}{done}") { RetryAfterSeconds = 1 };
+            var done = request.ChangesSomething
+                ? $"; the request may have taken effect: retry with the same {BatonHeaders.Producer} header, or check first"
+                : "";
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"no metadata leader responded within {settings.Value.ForwardTimeoutMs} ms (Metadata:ForwardTimeoutMs): {reason}{done}")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         // Made only here, where it ends in a moment: one that waits for a change alone would stay with both for as long as nothing changes.

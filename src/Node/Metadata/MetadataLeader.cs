@@ -124,6 +124,6 @@ internal sealed partial class MetadataLeader(ICluster cluster, PeerReports repor
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "The route does not tell who leads the metadata: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to read the route to find the metadata leader: {Reason}")]
     private static partial void LogNoRoute(ILogger log, string reason);
 }

@@ -63,7 +63,7 @@ internal sealed class MetadataReader(
         var text = query["minLsn"].ToString();
         return text.Length == 0 ? null
             : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var lsn) ? lsn
-            : throw new ApiException(ApiErrorCode.InvalidArgument, "minLsn must be a whole number, 0 or above: the lastLsn of an answer");
+            : throw new ApiException(ApiErrorCode.InvalidArgument, "minLsn must be a whole number, 0 or above: the lastLsn of a response");
     }
 
     private async Task<bool> HaveAsync(long lsn, TimeSpan wait, bool mustHave, CancellationToken aborted)
@@ -72,7 +72,12 @@ internal sealed class MetadataReader(
         if (!has && mustHave)
         {
             var why = follower.Problem is { } problem ? $": {problem}" : "";
-            throw new ApiException(ApiErrorCode.Unavailable, $"the catalogue of node {node.Value.Id} is at LSN {copy.State.LastLsn} and not at {lsn} yet{why}") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"the metadata of node {node.Value.Id} is at LSN {copy.State.LastLsn} and has not reached {lsn} yet{why}")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         return has;
@@ -82,7 +87,11 @@ internal sealed class MetadataReader(
     {
         if (led is null && follower.Problem is { } problem)
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"the catalogue of node {node.Value.Id} stands still at LSN {copy.State.LastLsn}: {problem}") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Unavailable, $"the metadata of node {node.Value.Id} is stalled at LSN {copy.State.LastLsn}: {problem}")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         var state = copy.State;

@@ -11,14 +11,14 @@ internal static class MetadataSnapshots
     {
         if (content.Metadata is null)
         {
-            problem = "it has no catalogue";
+            problem = "it has no metadata";
             return null;
         }
 
         var state = MetadataSnapshot.TryDecode(content.Metadata, out problem);
         if (state is not null && state.LastLsn != lsn)
         {
-            (problem, state) = ($"its catalogue is that of LSN {state.LastLsn}", null);
+            (problem, state) = ($"its metadata is at LSN {state.LastLsn}", null);
         }
 
         return state;

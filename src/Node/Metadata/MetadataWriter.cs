@@ -132,7 +132,8 @@ internal sealed class MetadataWriter(
         {
             throw new ApiException(
                 ApiErrorCode.Unavailable,
-                $"the commands are in the log, but {others} other nodes have not confirmed LSN {lsn} within {settings.Value.QuorumTimeoutMs} ms (Metadata:QuorumTimeoutMs): look before you send them again, or set Metadata:Commit to Wal")
+                $"the commands are in the log, but {others} other nodes have not confirmed LSN {lsn} within "
+                + $"{settings.Value.QuorumTimeoutMs} ms (Metadata:QuorumTimeoutMs): check before you retry, or set Metadata:Commit to Wal")
             {
                 RetryAfterSeconds = 1,
             };

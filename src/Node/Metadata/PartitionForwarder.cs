@@ -114,7 +114,13 @@ internal sealed class PartitionForwarder(
 
                 if (limit.Left <= TimeSpan.Zero)
                 {
-                    throw new ApiException(ApiErrorCode.Unavailable, $"channel {channel} has had no leader that answers for {settings.Value.ForwardTimeoutMs} ms (Metadata:ForwardTimeoutMs): {reason}; what was sent may have been done") { RetryAfterSeconds = 1 };
+                    throw new ApiException(
+                        ApiErrorCode.Unavailable,
+                        $"no leader of channel {channel} responded within {settings.Value.ForwardTimeoutMs} ms "
+                        + $"(Metadata:ForwardTimeoutMs): {reason}; the request may have taken effect")
+                    {
+                        RetryAfterSeconds = 1,
+                    };
                 }
 
                 if (named is null && channels.Find(channel) is null)
@@ -150,12 +156,18 @@ internal sealed class PartitionForwarder(
         // A copy that is not there yet does not know what was deleted.
         if (channels.Find(MetadataChannel.Name) is null && (!follower.IsRecovered || follower.Problem is not null || heard.Now is null))
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"whether topic {topic} may be created by an append cannot be told: this node has no catalogue yet") { RetryAfterSeconds = 1 };
+            throw new ApiException(ApiErrorCode.Unavailable, $"cannot auto-create topic {topic} yet: this node has not loaded the metadata")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         if (copy.State.NextGeneration(topic) != 1)
         {
-            throw new ApiException(ApiErrorCode.NotFound, $"there is no channel {channel}: topic {topic} was deleted; create it again by a CreateTopic command, which answers the channels of its partitions");
+            throw new ApiException(
+                ApiErrorCode.NotFound,
+                $"there is no channel {channel}: topic {topic} was deleted; "
+                + "create it again with a CreateTopic command, whose response lists the channels of its partitions");
         }
 
         if (role.CheckCommands([new CreateTopic(topic)], copy.State) is { } elsewhere)
@@ -167,7 +179,9 @@ internal sealed class PartitionForwarder(
         if (heard.Now is { Replicates: true } && role.Mirror is null)
         {
             throw new ApiException(
-                ApiErrorCode.NotFound, $"there is no channel {channel}, and while clusters replicate no append creates topic {topic}: create it on every cluster, then send a configuration that names its channels");
+                ApiErrorCode.NotFound,
+                $"there is no channel {channel}, and topic {topic} is not auto-created while clusters replicate: "
+                + "create it on every cluster, then send a configuration that names its channels");
         }
 
         // What this node knows of the route may be old, or nothing yet.
@@ -189,12 +203,18 @@ internal sealed class PartitionForwarder(
         // Who came first has created it; for all the others that is a conflict, and as good.
         if (result is ForwardedAnswer { Status: not (StatusCodes.Status200OK or StatusCodes.Status409Conflict) } refused)
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"topic {topic} cannot be created at the moment: its leader answered {refused.Status}") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Unavailable, $"topic {topic} cannot be created at the moment: the metadata leader responded {refused.Status}")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
 
         if (!await copy.WaitAsync(s => s.Topics.ContainsKey(topic) && !s.UnassignedTopics.Contains(topic), limit.Left, aborted))
         {
-            var why = copy.State.Topics.ContainsKey(topic) ? "is created, but its partitions have no leaders yet: ask again" : "is not there yet: ask again, or create it by a CreateTopic command, whose answer says what is in its way";
+            var why = copy.State.Topics.ContainsKey(topic)
+                ? "was created, but its partitions have no leaders yet: retry"
+                : "does not exist yet: retry, or send a CreateTopic command, whose response says what prevents it";
             throw new ApiException(ApiErrorCode.Unavailable, $"topic {topic} {why}") { RetryAfterSeconds = 1 };
         }
 
@@ -243,8 +263,10 @@ internal sealed class PartitionForwarder(
             var answer = await ForwardedAnswer.ReadAsync(response, attempt.Token);
             return response.StatusCode switch
             {
-                HttpStatusCode.MisdirectedRequest => (null, LeaderIn(answer) is { } leader && leader.Term > to.Term ? leader : null, $"node {to.NodeId} does not lead it"),
-                HttpStatusCode.ServiceUnavailable when limit.Left > RetryPause * 2 => (null, null, $"node {to.NodeId} cannot answer at the moment"),
+                HttpStatusCode.MisdirectedRequest =>
+                    (null, LeaderIn(answer) is { } leader && leader.Term > to.Term ? leader : null, $"node {to.NodeId} is not the leader"),
+                HttpStatusCode.ServiceUnavailable when limit.Left > RetryPause * 2 =>
+                    (null, null, $"node {to.NodeId} is temporarily unavailable"),
                 _ => (answer, null, ""),
             };
         }
@@ -255,7 +277,7 @@ internal sealed class PartitionForwarder(
         }
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
-            return (null, null, $"node {to.NodeId} gave no answer");
+            return (null, null, $"node {to.NodeId} did not respond");
         }
     }
 

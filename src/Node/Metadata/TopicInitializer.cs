@@ -44,24 +44,26 @@ internal sealed class TopicInitializer(
         while (topics.Any(t => copy.State.UnassignedTopics.Contains(t)))
         {
             var left = wait - time.GetElapsedTime(began);
-            var problem = left > TimeSpan.Zero ? await WithinAsync(led.Ended ? PlacedByNextAsync(topics, left, ct) : Round(led), left, ct) : "no answer in time";
+            var problem = left > TimeSpan.Zero
+                ? await WithinAsync(led.Ended ? PlacedByNextAsync(topics, left, ct) : Round(led), left, ct)
+                : "timed out";
             if (topics.Select(copy.State.Topics.GetValueOrDefault).OfType<TopicState>().FirstOrDefault(t => RefusalOf(t) is not null) is { } refused)
             {
                 throw new ApiException(
                     ApiErrorCode.Conflict,
                     refused.Partitions.IsEmpty
-                        ? $"topic {refused.Name} is created, but its partitions cannot have their channels: {RefusalOf(refused)} "
-                            + "Delete the topic, or what is in its way"
-                        : $"topic {refused.Name} has grown, but its new partitions cannot have their channels: {RefusalOf(refused)} "
-                            + "They get them when that is out of the way");
+                        ? $"topic {refused.Name} was created, but creating its channels failed: "
+                            + $"{RefusalOf(refused)} Delete the topic, or remove the cause"
+                        : $"topic {refused.Name} has new partitions, but creating their channels failed: "
+                            + $"{RefusalOf(refused)} They are created once the cause is removed");
             }
 
             if (problem is not null && time.GetElapsedTime(began) + RetryPause >= wait)
             {
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
-                    $"topic {topics.First()} is created or has grown, but its new partitions have no leaders yet ({problem}); "
-                        + "they get them as soon as the control plane answers: ask for the topic again")
+                    $"topic {topics.First()} was created or extended, but its new partitions have no leaders yet ({problem}); "
+                    + "they get leaders as soon as the control plane responds: read the topic again")
                 {
                     RetryAfterSeconds = 1,
                 };
@@ -79,7 +81,9 @@ internal sealed class TopicInitializer(
 
     // The topics are in the log, so nobody may be told that this node was not the leader: who asked the next one for them would hear that they exist. Whoever leads next gives them their places, and this copy sees that.
     private async Task<string?> PlacedByNextAsync(IReadOnlyCollection<string> topics, TimeSpan left, CancellationToken ct) =>
-        await copy.WaitAsync(s => !topics.Any(s.UnassignedTopics.Contains), left, ct) ? null : "the metadata has another leader, which has not given them any";
+        await copy.WaitAsync(s => !topics.Any(s.UnassignedTopics.Contains), left, ct)
+            ? null
+            : "the new metadata leader has not assigned any";
 
     private static async Task<string?> WithinAsync(Task<string?> round, TimeSpan left, CancellationToken ct)
     {
@@ -89,7 +93,7 @@ internal sealed class TopicInitializer(
         }
         catch (TimeoutException)
         {
-            return "no answer in time";
+            return "timed out";
         }
     }
 
@@ -130,19 +134,19 @@ internal sealed class TopicInitializer(
         }
         catch (ControlPlaneException e)
         {
-            log.LogWarning("New topics have no leaders yet: {Reason}", e.Message);
+            log.LogWarning("Failed to assign leaders to new topics, will retry: {Reason}", e.Message);
             return e.Status is null ? "the control plane cannot be reached" : e.Message;
         }
         catch (ApiException e)
         {
             // A topic was deleted meanwhile, or the log is not to be written now: the next round sees what is left.
-            log.LogInformation("Leaders of new topics were not written: {Reason}", e.Message);
+            log.LogInformation("Failed to store the leaders of new topics, will retry: {Reason}", e.Message);
             return e.Message;
         }
         catch (Exception e)
         {
             // Nobody may be waiting for this round, and the next one is begun all the same.
-            log.LogError(e, "New topics have no leaders yet");
+            log.LogError(e, "Unexpected error while assigning leaders to new topics; will retry");
             return "an unexpected error; the node's log has the details";
         }
     }
@@ -163,7 +167,7 @@ internal sealed class TopicInitializer(
                 return;
             }
 
-            log.LogWarning("Topic {Topic} gets no channels: {Reason}", topic.Name, e.Message);
+            log.LogWarning("Failed to create the channels of topic {Topic}: {Reason}", topic.Name, e.Message);
             _refused[topic.TopicId] = (e.Message, time.GetTimestamp());
         }
     }

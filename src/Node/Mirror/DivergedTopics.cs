@@ -26,7 +26,7 @@ internal sealed class DivergedTopics(
 
         try
         {
-            log.LogWarning("Topic {Topic} has diverged from the primary's. It is retired and copied anew", topic.Name);
+            log.LogWarning("Topic {Topic} has diverged from the primary's; retiring it and copying it again", topic.Name);
             MetadataCommand[] commands = [new RetireTopic(topic.Name, topic.TopicId, version)];
             var body = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest(commands), BatonJson.Options);
             var request =

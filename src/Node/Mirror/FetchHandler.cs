@@ -120,7 +120,7 @@ internal sealed class FetchHandler(
         {
             await led.ConfirmLeadershipAsync(ct);
             part.Outcome = MirrorOutcome.Diverged;
-            led.Secondaries.Acked(secondary, 0, standing.Version, problem: "its log has diverged, and it copies the topic anew");
+            led.Secondaries.Acked(secondary, 0, standing.Version, problem: "its log has diverged, and it is copying the topic again");
             return;
         }
 
@@ -200,11 +200,11 @@ internal sealed class FetchHandler(
         catch (Exception e) when (e is ApiException or WalTrimmedException)
         {
             log.LogDebug(
-                "Channel {Channel} is left out of a mirror fetch, and the secondary asks again: {Reason}", part.Led!.Name, e.Message);
+                "Channel {Channel} is left out of a mirror fetch; the secondary retries: {Reason}", part.Led!.Name, e.Message);
         }
         catch (Exception e) when (e is WalFaultedException or WalDamagedException)
         {
-            log.LogWarning(e, "Failed to read channel {Channel} for a secondary, which asks again", part.Led!.Name);
+            log.LogWarning(e, "Failed to read channel {Channel} for a secondary, which retries", part.Led!.Name);
         }
 
         (part.Outcome, part.Batches) = (MirrorOutcome.Retry, []);

@@ -136,7 +136,9 @@ internal sealed class Fetcher(
         if (part.Outcome != MirrorOutcome.Shipped)
         {
             var hasDiverged = part.Outcome == MirrorOutcome.Diverged;
-            Fail(partition, hasDiverged ? "its log has diverged, and the topic is copied anew" : "its leader on the primary is not ready");
+            Fail(
+                partition,
+                hasDiverged ? "its log has diverged, and the topic is being copied again" : "its leader on the primary is not ready");
             return hasDiverged ? diverged.RetireAsync(partition.Topic, version, ct) : Task.CompletedTask;
         }
 

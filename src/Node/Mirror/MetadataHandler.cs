@@ -79,7 +79,7 @@ internal sealed class MetadataHandler(
     {
         if (!KafkaNames.IsValid(request.Name) || role.Mirror?.Topics!.Matches(request.Name) != true)
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, $"'{Names.Shown(request.Name)}' is no name of a mirrored topic");
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"'{Names.Shown(request.Name)}' is not the name of a mirrored topic");
         }
 
         var name = KafkaNames.TopicOf(request.Name);

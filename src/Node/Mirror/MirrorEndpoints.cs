@@ -101,7 +101,7 @@ internal static class MirrorEndpoints
     {
         var (request, ct) = (await JsonBody.ReadAsync<WantedTopicRequest>(context.Request), context.RequestAborted);
         var primary = role.Mirror?.Peer(role.Mirror.Source)
-            ?? throw new ApiException(ApiErrorCode.Conflict, "this cluster is no secondary");
+            ?? throw new ApiException(ApiErrorCode.Conflict, "this cluster is not a secondary");
         try
         {
             var leader = await peers.MetadataLeaderAsync(primary, ct);

@@ -139,7 +139,10 @@ internal sealed class MirrorSurveyor(
         catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException
             && !ct.IsCancellationRequested)
         {
-            log.LogInformation("Node {NodeId} gave no mirror status, which the cluster's status says: {Reason}", node.NodeId, e.Message);
+            log.LogInformation(
+                "Failed to get the mirror status of node {NodeId}; the cluster status reports it as unchecked: {Reason}",
+                node.NodeId,
+                e.Message);
             return null;
         }
     }

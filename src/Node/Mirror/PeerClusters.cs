@@ -163,7 +163,7 @@ internal sealed class PeerClusters(TimeProvider time) : IDisposable
             var content = await response.Content.ReadAsByteArrayAsync(limit.Token);
             var name = response.Headers.NonValidated.TryGetValues(BatonHeaders.Node, out var given) ? given.ToString() : "";
             return isNode && !name.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal)
-                ? throw new PeerException($"{address.Authority} is no node of cluster {peer.ClusterId}")
+                ? throw new PeerException($"{address.Authority} is not a node of cluster {peer.ClusterId}")
                 : response.IsSuccessStatusCode ? content : throw Refusal(peer, address, (int)response.StatusCode, content);
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)

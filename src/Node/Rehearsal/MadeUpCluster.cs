@@ -49,5 +49,5 @@ internal sealed class MadeUpCluster(string nodeId, Uri gone) : ICluster
         Task.FromResult<ReplicateConfiguration?>(null);
 
     public Task<HeartbeatResponse> BeatAsync(HeartbeatRequest beat, CancellationToken ct) =>
-        throw new NotSupportedException("A rehearsal has no membership.");
+        throw new NotSupportedException("The warm-up cluster has no membership.");
 }

@@ -141,10 +141,10 @@ internal sealed partial class OpeningRehearsal(
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Rehearsed an opening in {ElapsedMs} ms")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Warm-up finished in {ElapsedMs} ms")]
     private static partial void LogRehearsed(ILogger log, long elapsedMs);
 
     [LoggerMessage(Level = LogLevel.Warning,
-        Message = "The rehearsal of an opening came to nothing, so the first one will take longer: {Reason}")]
+        Message = "Warm-up failed, so opening the first channel will take longer: {Reason}")]
     private static partial void LogFailed(ILogger log, string reason);
 }

@@ -30,7 +30,7 @@ internal static class ReplayRehearsal
         Take(WalRecordType.TxnCommit, txnId: 1);
         if (ends.Committed != ends.All)
         {
-            throw new InvalidOperationException("A made-up log without an open transaction is not readable to its end.");
+            throw new InvalidOperationException("The warm-up log has no open transaction, but is not readable to its end.");
         }
 
         void Take(WalRecordType type, long txnId)

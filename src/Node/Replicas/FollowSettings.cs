@@ -50,7 +50,9 @@ internal sealed class FollowSettings
         Check(nameof(SessionIdleMs), SessionIdleMs, 100, 3_600_000);
         if (SilenceMs < 2L * FeedIdleMs)
         {
-            throw new InvalidOperationException($"{Section}:{nameof(SilenceMs)} is {SilenceMs}: give at least twice {Section}:{nameof(FeedIdleMs)}, which is {FeedIdleMs}, or every pause of a leader looks like its death.");
+            throw new InvalidOperationException(
+                $"{Section}:{nameof(SilenceMs)} is {SilenceMs}: give at least twice {Section}:{nameof(FeedIdleMs)}, which is {FeedIdleMs}, "
+                + "or an idle leader is mistaken for a failed one.");
         }
 
         if (RetryMaxDelayMs < RetryDelayMs)

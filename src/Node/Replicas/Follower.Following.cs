@@ -150,7 +150,8 @@ internal sealed partial class Follower
                 await FetchAsync(log, step.FetchThroughLsn, order: null, ct);
                 if (log.LastLsn == before)
                 {
-                    throw new FeedException($"the leader says that LSN {step.FetchThroughLsn} is durable, but the log in the storage ends at LSN {before}");
+                    throw new FeedException(
+                        $"the leader reports LSN {step.FetchThroughLsn} as durable, but the log in storage ends at LSN {before}");
                 }
             }
             else if (buffer.Ended(out var failure))
@@ -245,9 +246,13 @@ internal sealed partial class Follower
     [LoggerMessage(Level = LogLevel.Debug, Message = "The replica of channel {Channel} was {Before} and is {Now}")]
     private static partial void LogState(ILogger log, string channel, FollowState before, FollowState now);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} waits for an order: {State}; it ends at LSN {LastLsn}")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The replica of channel {Channel} is {State} at LSN {LastLsn}; waiting for the control plane to recover it")]
     private static partial void LogParked(ILogger log, string channel, FollowState state, long lastLsn);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} (term {Term}): subscribed to {Leader}, which pushes from LSN {NextLsn} on; the replica ends at LSN {LastLsn}")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Channel {Channel} (term {Term}): subscribed to {Leader} from LSN {NextLsn}; the replica ends at LSN {LastLsn}")]
     private static partial void LogSubscribed(ILogger log, string channel, long term, Uri leader, long nextLsn, long lastLsn);
 }

@@ -151,7 +151,7 @@ internal sealed partial class Follower
     {
         if (KnownTerm is var known && epoch < known)
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"the replica of channel {Channel} knows term {known}: epoch {epoch} is below it");
+            throw new ApiException(ApiErrorCode.Conflict, $"the replica of channel {Channel} is at term {known}: epoch {epoch} is stale");
         }
     }
 
@@ -209,11 +209,15 @@ internal sealed partial class Follower
         }
     }
 
-    private ApiException Unavailable() => new(ApiErrorCode.Unavailable, $"the replica of channel {Channel} could not do that in time; the node's log has the details") { RetryAfterSeconds = 1 };
+    private ApiException Unavailable() => new(
+        ApiErrorCode.Unavailable, $"the request to the replica of channel {Channel} failed or timed out; the node's log has the details")
+    {
+        RetryAfterSeconds = 1,
+    };
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} was truncated to LSN {Lsn} by session {SessionId}")]
     private static partial void LogTruncated(ILogger log, string channel, long sessionId, long lsn);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "A recovery step of channel {Channel} did not succeed")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A recovery step of channel {Channel} failed")]
     private static partial void LogStep(ILogger log, Exception exception, string channel);
 }

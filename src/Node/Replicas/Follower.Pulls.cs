@@ -138,6 +138,8 @@ internal sealed partial class Follower
         return snapshotLsn + 1;
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "The replica of channel {Channel} is rebuilt from {Source}: LSN {FirstLsn} to {TargetLsn}")]
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Rebuilding the replica of channel {Channel} from {Source}: LSN {FirstLsn} to {TargetLsn}")]
     private static partial void LogRebuilds(ILogger log, string channel, string source, long firstLsn, long targetLsn);
 }

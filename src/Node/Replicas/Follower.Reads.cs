@@ -25,7 +25,11 @@ internal sealed partial class Follower
     {
         if (read.From < log.FirstLsn)
         {
-            throw new ApiException(ApiErrorCode.RangeNotSatisfiable, $"this node's copy of channel {Channel} begins at LSN {log.FirstLsn}") { FirstAvailable = log.FirstLsn };
+            throw new ApiException(
+                ApiErrorCode.RangeNotSatisfiable, $"this node's replica of channel {Channel} begins at LSN {log.FirstLsn}")
+            {
+                FirstAvailable = log.FirstLsn,
+            };
         }
 
         try
@@ -40,7 +44,8 @@ internal sealed partial class Follower
         }
     }
 
-    private ApiException CopyUnavailable() => new(ApiErrorCode.Unavailable, $"this node's copy of channel {Channel} cannot be read at the moment") { RetryAfterSeconds = 1 };
+    private ApiException CopyUnavailable() =>
+        new(ApiErrorCode.Unavailable, $"this node's replica of channel {Channel} cannot be read at the moment") { RetryAfterSeconds = 1 };
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} could not be read from LSN {FromLsn}")]
     private static partial void LogReadFailed(ILogger log, Exception exception, string channel, long fromLsn);

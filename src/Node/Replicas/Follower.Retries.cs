@@ -110,22 +110,24 @@ internal sealed partial class Follower
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel}: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Replication of channel {Channel} was interrupted, retrying: {Reason}")]
     private static partial void LogFeed(ILogger log, string channel, string reason);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} refused what came")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} rejected a batch; retrying")]
     private static partial void LogRefused(ILogger log, Exception exception, string channel);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "The replica of channel {Channel} has lost records")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "The replica of channel {Channel} has unreadable records; fetching them again")]
     private static partial void LogUnreadable(ILogger log, Exception exception, string channel);
 
     [LoggerMessage(Level = LogLevel.Warning,
-        Message = "The replica of channel {Channel} was cut before LSN {FirstMissingLsn}, and fetches what follows again: {Reason}")]
+        Message = "The replica of channel {Channel} was truncated before LSN {FirstMissingLsn}, and fetches the rest again: {Reason}")]
     private static partial void LogCut(ILogger log, string channel, long firstMissingLsn, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} must be rebuilt")]
     private static partial void LogUnusable(ILogger log, Exception exception, string channel);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The log of channel {Channel} cannot be read from the storage for its replica")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Failed to read the log of channel {Channel} from storage for its replica; retrying")]
     private static partial void LogStorage(ILogger log, Exception exception, string channel);
 }

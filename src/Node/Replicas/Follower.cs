@@ -326,7 +326,7 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
         }
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel} is followed at term {Term}: leader {Leader}, {Mode}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Following channel {Channel} at term {Term}: leader {Leader}, {Mode}")]
     private static partial void LogFollows(ILogger log, string channel, long term, Uri? leader, ReplicaMode mode);
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Channel {Channel}: an assignment of term {Term} is below term {KnownTerm} and is ignored")]

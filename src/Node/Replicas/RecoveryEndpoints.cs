@@ -34,7 +34,9 @@ internal static class RecoveryEndpoints
         var query = context.Request.Query;
         var lsn = query["lsn"].ToString();
         var at = 0L;
-        Require(lsn.Length == 0 || (long.TryParse(lsn, NumberStyles.None, CultureInfo.InvariantCulture, out at) && at >= 1), "lsn must be a whole number from 1 on");
+        Require(
+            lsn.Length == 0 || (long.TryParse(lsn, NumberStyles.None, CultureInfo.InvariantCulture, out at) && at >= 1),
+            "lsn must be a whole number, 1 or above");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
         return Results.Json(await channels.Led(channel).HistoryAsync(lsn.Length == 0 ? null : at, query["verifySnapshot"] == "true", either.Token), BatonJson.Options);
     }
@@ -82,7 +84,7 @@ internal static class RecoveryEndpoints
     private static void Check(ReplicaTruncateRequest request)
     {
         CheckSession(request.SessionId);
-        Require(request.Lsn >= 0, $"lsn is {request.Lsn}: it is 0 or above");
+        Require(request.Lsn >= 0, $"lsn is {request.Lsn}: it must be 0 or above");
     }
 
     private static void Check(ReplicaRebuildRequest request)
@@ -94,11 +96,11 @@ internal static class RecoveryEndpoints
             $"source must be {ReplicaRebuildRequest.SnapshotTail} or {ReplicaRebuildRequest.FullBase}");
     }
 
-    private static void CheckSession(long sessionId) => Require(sessionId >= 1, $"sessionId is {sessionId}: it is 1 or above");
+    private static void CheckSession(long sessionId) => Require(sessionId >= 1, $"sessionId is {sessionId}: it must be 1 or above");
 
     private static void CheckPull(long targetLsn, int waitMs)
     {
-        Require(targetLsn >= 0, $"targetLsn is {targetLsn}: it is 0 or above");
+        Require(targetLsn >= 0, $"targetLsn is {targetLsn}: it must be 0 or above");
         Require(waitMs is >= 0 and <= RequestLimits.WaitMs, $"waitMs is {waitMs}: give 0 to {RequestLimits.WaitMs}");
     }
 

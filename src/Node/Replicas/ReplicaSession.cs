@@ -37,7 +37,7 @@ internal sealed class ReplicaSession(TimeProvider time, TimeSpan idle)
         {
             if (id < _highest)
             {
-                throw new ApiException(ApiErrorCode.Conflict, $"session ID mismatch: session {_highest} has been here, {id} is older");
+                throw new ApiException(ApiErrorCode.Conflict, $"session ID mismatch: session {id} is older than session {_highest}");
             }
 
             if (id == _released)

@@ -93,12 +93,14 @@ internal sealed partial class UnwantedCopies(
     }
 
     [LoggerMessage(
-        Level = LogLevel.Information, Message = "The copy of channel {Channel} is deleted: the cluster does not want it here any more")]
+        Level = LogLevel.Information, Message = "Deleted the replica of channel {Channel}: it is no longer assigned to this node")]
     private static partial void LogDropped(ILogger log, string channel);
 
-    [LoggerMessage(Level = LogLevel.Debug, Message = "Whether copies that are not followed are still wanted cannot be asked: {Reason}")]
+    [LoggerMessage(
+        Level = LogLevel.Debug,
+        Message = "Failed to check whether idle replicas are still assigned to this node, will retry: {Reason}")]
     private static partial void LogNotAsked(ILogger log, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Copies that are not wanted any more cannot be looked for or deleted")]
+    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to list or delete unassigned replicas; will retry")]
     private static partial void LogDisk(ILogger log, Exception exception);
 }

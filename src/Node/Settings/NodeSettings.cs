@@ -157,13 +157,15 @@ internal sealed class NodeSettingsCheck : IValidateOptions<NodeSettings>, IValid
             wrong.Add(
                 "Node:Endpoint",
                 $"{options.Endpoint}",
-                "that is for listening, and no machine's own. Give the address that clients reach this node at.");
+                "that is a wildcard address for listening. Give the address that clients reach this node at.");
         }
 
         var address = wrong.CheckListenAddress("Node:ListenAddress", options.ListenAddress);
         if (address is not null && options.Endpoint is null && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any)))
         {
-            wrong.Add($"Node:Endpoint is missing while Node:ListenAddress is \"{options.ListenAddress}\", which nobody can call: give the address that clients reach this node at.");
+            wrong.Add(
+                $"Node:Endpoint is missing while Node:ListenAddress is \"{options.ListenAddress}\", a wildcard address: "
+                + "give the address that clients reach this node at.");
         }
 
         wrong.CheckRange("Node:ListenPort", options.ListenPort, 0, 65_535);
@@ -211,7 +213,7 @@ internal sealed class NodeSettingsCheck : IValidateOptions<NodeSettings>, IValid
         wrong.CheckSecret("Cluster:ClientSecret", options.ClientSecret, SecretFix, sent: false);
         if (options.Secret.Length > 0 && string.Equals(options.Secret, options.ClientSecret, StringComparison.Ordinal))
         {
-            wrong.Add("Cluster:ClientSecret equals Cluster:Secret: every client could then give control orders; make them two.");
+            wrong.Add("Cluster:ClientSecret equals Cluster:Secret: every client could then send control commands; use different secrets.");
         }
 
         if (options.ReplicationSecret is { Length: > 0 } replication)
@@ -228,12 +230,15 @@ internal sealed class NodeSettingsCheck : IValidateOptions<NodeSettings>, IValid
         wrong.CheckSecret(Setting, secret, SecretFix);
         if (string.Equals(secret, options.Secret, StringComparison.Ordinal))
         {
-            wrong.Add($"{Setting} equals Cluster:Secret: every cluster that replicates to this one could then give control orders; make them two.");
+            wrong.Add(
+                $"{Setting} equals Cluster:Secret: every cluster that replicates to this one could then send control commands; "
+                + "use different secrets.");
         }
 
         if (string.Equals(secret, options.ClientSecret, StringComparison.Ordinal))
         {
-            wrong.Add($"{Setting} equals Cluster:ClientSecret: every client could then send records as another cluster; make them two.");
+            wrong.Add(
+                $"{Setting} equals Cluster:ClientSecret: every client could then send records as another cluster; use different secrets.");
         }
     }
 }

@@ -45,7 +45,7 @@ public sealed class ReplicaTrimmedException : Exception
 public sealed class ReplicaCutException : Exception
 {
     internal ReplicaCutException(string channel)
-        : base($"The replica of channel '{channel}' was cut while it was read.")
+        : base($"The replica of channel '{channel}' was truncated during the read.")
     {
     }
 }

@@ -26,7 +26,11 @@ internal sealed class ReplicaFolder : IReplicaFiles
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new ReplicaFaultedException(channel, $"folder '{path}' cannot be used: set '{ReplicaLogOptions.Section}:{nameof(ReplicaLogOptions.Folder)}', now '{folder}', to one that this node may write", failure);
+            throw new ReplicaFaultedException(
+                channel,
+                $"folder '{path}' cannot be used: set '{ReplicaLogOptions.Section}:{nameof(ReplicaLogOptions.Folder)}', now '{folder}', "
+                + "to a folder that this node can write to",
+                failure);
         }
 
         try
@@ -35,7 +39,11 @@ internal sealed class ReplicaFolder : IReplicaFiles
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            throw new ReplicaFaultedException(channel, $"folder '{path}' is in use, by this process or another: '{ReplicaLogOptions.Section}:{nameof(ReplicaLogOptions.Folder)}', now '{folder}', must be a folder of this node alone", failure);
+            throw new ReplicaFaultedException(
+                channel,
+                $"folder '{path}' is in use, by this process or another: '{ReplicaLogOptions.Section}:{nameof(ReplicaLogOptions.Folder)}', "
+                + $"now '{folder}', must be a folder that only this node uses",
+                failure);
         }
     }
 

@@ -79,7 +79,7 @@ public sealed partial class ReplicaLog
         }
         catch (Exception failure) when (IsRefusal(failure))
         {
-            throw Fault("look at its files", failure);
+            throw Fault("check its files", failure);
         }
         finally
         {
@@ -110,7 +110,7 @@ public sealed partial class ReplicaLog
         using var file = _files.Open(segment.Name) ?? throw Missing(segment);
         if (segment == _tail && (file.Length, file.WrittenAt) != (_tailFile!.Length, _tailFile.WrittenAt))
         {
-            throw new IOException($"File '{segment.Name}' is another than the one that is written to.");
+            throw new IOException($"File '{segment.Name}' was replaced while it was open for writing.");
         }
 
         return file.Length < segment.LengthBytes

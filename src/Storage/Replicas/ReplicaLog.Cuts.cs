@@ -105,7 +105,9 @@ public sealed partial class ReplicaLog
 
         var at = _segments.FindLastIndex(s => s.FirstLsn <= lastLsn);
         var old = _segments[at];
-        var file = at == _segments.Count - 1 ? _tailFile! : _files.Open(old.Name) ?? throw new IOException($"File '{old.Name}' has gone.");
+        var file = at == _segments.Count - 1
+            ? _tailFile!
+            : _files.Open(old.Name) ?? throw new IOException($"File '{old.Name}' is missing.");
         using var scan = ScanTo(old, file, lastLsn);
         if (WalBatchExtent.LastWhole(scan.Batch, lastLsn) is var whole && whole < lastLsn)
         {
@@ -274,7 +276,12 @@ public sealed partial class ReplicaLog
     {
         while (_segments.Count > 1 && _segments.Sum(s => s.LengthBytes) > _options.RetainBytes)
         {
-            _logger.LogInformation("Replica of {Channel}: LSN {FirstLsn} to {LastLsn} go, its files have more than {RetainBytes} bytes", Channel, _segments[0].FirstLsn, _segments[0].Last.Lsn, _options.RetainBytes);
+            _logger.LogInformation(
+                "Replica of {Channel}: deleting LSN {FirstLsn} to {LastLsn}, because its files exceed {RetainBytes} bytes",
+                Channel,
+                _segments[0].FirstLsn,
+                _segments[0].Last.Lsn,
+                _options.RetainBytes);
             TrimFirst();
         }
     }

@@ -112,7 +112,7 @@ public sealed partial class ReplicaLog
         }
         catch (ReplicaFaultedException failure)
         {
-            _logger.LogDebug(failure, "Replica of {Channel}: no more flushes", Channel);
+            _logger.LogDebug(failure, "Replica of {Channel}: periodic flushing has stopped", Channel);
         }
     }
 }

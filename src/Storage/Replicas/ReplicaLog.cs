@@ -47,7 +47,7 @@ public sealed partial class ReplicaLog : IAsyncDisposable
         if (_segments is [.., var last])
         {
             _tail = last;
-            _tailFile = files.Open(last.Name) ?? throw new IOException($"File '{last.Name}' has gone.");
+            _tailFile = files.Open(last.Name) ?? throw new IOException($"File '{last.Name}' is missing.");
             (_written, _synced) = (last.Last, last.Last);
         }
     }
@@ -131,7 +131,7 @@ public sealed partial class ReplicaLog : IAsyncDisposable
             files.Dispose();
             if (IsRefusal(failure))
             {
-                throw new ReplicaFaultedException(channel, "it cannot be opened, the disk refused", failure);
+                throw new ReplicaFaultedException(channel, "a disk error prevented opening it", failure);
             }
 
             throw;
@@ -256,7 +256,7 @@ public sealed partial class ReplicaLog : IAsyncDisposable
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _disposed), this);
         if (Volatile.Read(ref _fault) is { } fault)
         {
-            throw new ReplicaFaultedException(Channel, "the disk refused before; it must be opened again", fault);
+            throw new ReplicaFaultedException(Channel, "an earlier disk operation failed; it must be reopened", fault);
         }
     }
 
@@ -264,9 +264,9 @@ public sealed partial class ReplicaLog : IAsyncDisposable
     {
         if (Interlocked.CompareExchange(ref _fault, failure, null) is null)
         {
-            _logger.LogError(failure, "Replica of {Channel}: the disk refused to {What}; it must be opened again", Channel, what);
+            _logger.LogError(failure, "Replica of {Channel}: failed to {What} because of a disk error; it must be reopened", Channel, what);
         }
 
-        return new ReplicaFaultedException(Channel, $"the disk refused to {what}; it must be opened again", failure);
+        return new ReplicaFaultedException(Channel, $"failed to {what} because of a disk error; it must be reopened", failure);
     }
 }

@@ -49,7 +49,8 @@ public sealed class ReplicaLogOptions
     {
         if (string.IsNullOrWhiteSpace(Folder))
         {
-            throw new InvalidOperationException($"Setting '{Section}:{nameof(Folder)}' is empty; it must be a folder of this node alone.");
+            throw new InvalidOperationException(
+                $"Setting '{Section}:{nameof(Folder)}' is empty; it must be a folder that only this node uses.");
         }
 
         if (!Enum.IsDefined(Fsync))

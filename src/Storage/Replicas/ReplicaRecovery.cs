@@ -41,18 +41,18 @@ internal sealed class ReplicaRecovery(string channel, IReplicaFiles files, TimeP
             return new ReplicaRecovered([], marker);
         }
 
-        Drop(found.FindAll(s => s.Term == 0), "a reset was cut short");
+        Drop(found.FindAll(s => s.Term == 0), "a reset was interrupted");
         found.RemoveAll(s => s.Term == 0);
         var kept = Keep(found);
         if (kept.Count == 0)
         {
             var next = found.Count == 0 ? null : WriteMarker(found[0].FirstLsn);
-            Drop(found, "it has no whole batch, or follows one that has none");
+            Drop(found, "it has no complete batch, or follows a file that has none");
             files.FlushFolder();
             return new ReplicaRecovered(kept, next);
         }
 
-        Drop(found[kept.Count..], $"it does not follow LSN {kept[^1].Last.Lsn}, the last that can be read before it, or has no whole batch");
+        Drop(found[kept.Count..], $"it does not follow LSN {kept[^1].Last.Lsn}, the last readable LSN before it, or has no complete batch");
         FlushFile(kept[^1]);
         files.FlushFolder();
         return new ReplicaRecovered(kept, null);
@@ -113,7 +113,7 @@ internal sealed class ReplicaRecovery(string channel, IReplicaFiles files, TimeP
     // False when nothing in it can be kept.
     private bool Read(ReplicaSegment segment, long? nextFileLsn)
     {
-        using var file = files.Open(segment.Name) ?? throw new IOException($"File '{segment.Name}' has gone.");
+        using var file = files.Open(segment.Name) ?? throw new IOException($"File '{segment.Name}' is missing.");
         if (nextFileLsn is { } next && ReadByIndex(segment, file, next - 1))
         {
             return true;
@@ -128,7 +128,8 @@ internal sealed class ReplicaRecovery(string channel, IReplicaFiles files, TimeP
         if (problem is not null)
         {
             logger.LogWarning(
-                "Replica of {Channel}: file {File} is cut after LSN {LastLsn}, {LengthBytes} of {FileBytes} bytes: {Problem}. What is missing is fetched again",
+                "Replica of {Channel}: truncating file {File} after LSN {LastLsn}, to {LengthBytes} of {FileBytes} bytes: {Problem}. "
+                + "The missing records will be fetched again",
                 channel,
                 segment.Name,
                 segment.Last.Lsn,
@@ -220,13 +221,13 @@ internal sealed class ReplicaRecovery(string channel, IReplicaFiles files, TimeP
 
     private void FlushFile(ReplicaSegment segment)
     {
-        using var file = files.Open(segment.Name) ?? throw new IOException($"File '{segment.Name}' has gone.");
+        using var file = files.Open(segment.Name) ?? throw new IOException($"File '{segment.Name}' is missing.");
         file.Flush();
     }
 
     private bool HasHeader(ReplicaSegment segment)
     {
-        using var file = files.Open(segment.Name) ?? throw new IOException($"File '{segment.Name}' has gone.");
+        using var file = files.Open(segment.Name) ?? throw new IOException($"File '{segment.Name}' is missing.");
         return ReadThrough(segment, file) is null;
     }
 
@@ -234,7 +235,11 @@ internal sealed class ReplicaRecovery(string channel, IReplicaFiles files, TimeP
     {
         for (var i = segments.Count - 1; i >= 0; i--)
         {
-            logger.LogWarning("Replica of {Channel}: file {File} is dropped: {Why}. What is missing is fetched again", channel, segments[i].Name, why);
+            logger.LogWarning(
+                "Replica of {Channel}: deleting file {File}: {Why}. The missing records will be fetched again",
+                channel,
+                segments[i].Name,
+                why);
             files.Delete(segments[i].Name);
             files.Delete(segments[i].IndexName);
         }

@@ -40,7 +40,7 @@ internal sealed class ReplicaScan : IDisposable
         var header = WalSegmentHeader.Decode(_buffer.AsSpan(_start, Math.Min(_end - _start, size)));
         if (header.Channel != channel || header.Term != segment.Term || header.FirstLsn != segment.FirstLsn)
         {
-            throw new WalFormatException(0, $"the header is of channel '{header.Channel}', term {header.Term}, LSN {header.FirstLsn}");
+            throw new WalFormatException(0, $"the header belongs to channel '{header.Channel}', term {header.Term}, LSN {header.FirstLsn}");
         }
 
         _start += size;

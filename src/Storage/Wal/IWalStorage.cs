@@ -30,7 +30,7 @@ internal sealed record VersionedManifest(WalManifest Manifest, ETag ETag);
 
 /// <summary>Whether a call was done is not known.</summary>
 internal sealed class WalStorageUncertainException(string call, Exception? innerException = null)
-    : Exception($"Whether '{call}' was done is not known.", innerException);
+    : Exception($"The outcome of storage call '{call}' is unknown.", innerException);
 
 /// <summary>A blob is not there.</summary>
 internal sealed class WalBlobMissingException(string blob, Exception? innerException = null)

@@ -97,7 +97,8 @@ public sealed class WalCompaction
     {
         if (_lastLsn < Math.Max(1, Math.Max(From.CompactedLsn, From.FirstLsn - 1)))
         {
-            throw new InvalidOperationException($"A pass that ends at LSN {_lastLsn} would leave a gap in channel '{From.Channel}'.");
+            throw new InvalidOperationException(
+                $"A compaction pass that ends at LSN {_lastLsn} would leave a gap in channel '{From.Channel}'.");
         }
 
         if (_blob is not null)
@@ -117,7 +118,7 @@ public sealed class WalCompaction
             var last when last == compacted.Segments[^1] => there,
             var last when last == From.Compacted?.Segments[^1] && there.FirstLsn <= _lastLsn + 1 =>
                 there with { Compacted = compacted, RemovedTombstoneLsn = Math.Max(there.RemovedTombstoneLsn, removedTombstoneLsn) },
-            _ => throw new WalFaultedException($"The log of channel '{From.Channel}' has changed under a pass of compaction."),
+            _ => throw new WalFaultedException($"The log of channel '{From.Channel}' changed during a compaction pass."),
         };
     }
 
@@ -165,7 +166,7 @@ public sealed class WalCompaction
         if (_block.WrittenCount > 0
             && (await _blob!.AppendAsync(_block.WrittenMemory, cancellationToken).ConfigureAwait(false)).Outcome != AppendOutcome.Appended)
         {
-            throw new WalFencedException(From.Channel, From.Term, "a later leader has swept its compacted segment");
+            throw new WalFencedException(From.Channel, From.Term, "a later leader has deleted its compacted segment");
         }
 
         // A call that was given up may still be reading from the old buffer.

@@ -6,7 +6,10 @@ namespace Baton.Storage.Wal;
 public sealed class WalTermRefusedException : Exception
 {
     internal WalTermRefusedException(string channel, long wantedTerm, long currentTerm)
-        : base(string.Create(CultureInfo.InvariantCulture, $"Channel '{channel}' is at term {currentTerm}: term {wantedTerm} cannot open it, a higher one can.")) =>
+        : base(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"Channel '{channel}' is at term {currentTerm}: term {wantedTerm} cannot open it, a higher term is required.")) =>
         CurrentTerm = currentTerm;
 
     /// <summary>The term in the manifest.</summary>

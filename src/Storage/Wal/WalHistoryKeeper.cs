@@ -79,7 +79,8 @@ internal sealed class WalHistoryKeeper(
         }
         catch (Exception e) when (e is WalFormatException or WalBlobMissingException)
         {
-            throw new WalFaultedException($"Snapshot '{newest.BlobName(held.Manifest.Channel)}' cannot be read, so older ones stay.", e);
+            throw new WalFaultedException(
+                $"Snapshot '{newest.BlobName(held.Manifest.Channel)}' cannot be read, so older snapshots are kept.", e);
         }
 
         var change = await fence.ChangeAsync(

@@ -33,7 +33,8 @@ internal static class WalPins
 
         return others.Count < MaxCount
             ? manifest with { Pins = [.. others, pin] }
-            : throw new InvalidOperationException($"Channel '{manifest.Channel}' has {others.Count} pins, the most that it may have: release one.");
+            : throw new InvalidOperationException(
+                $"Channel '{manifest.Channel}' has reached its limit of {others.Count} pins: release one.");
     }
 
     /// <summary><paramref name="manifest"/> without the pin of that id; itself when there is none.</summary>

@@ -98,7 +98,7 @@ internal sealed partial class WalRecovery
     }
 
     private static InvalidDataException NotInLog(WalRawBatch batch) =>
-        new($"the copy's batch of LSN {batch.FirstLsn} to {batch.LastLsn} and term {batch.Term} is not in the log");
+        new($"the replica's batch of LSN {batch.FirstLsn} to {batch.LastLsn} and term {batch.Term} is not in the log");
 
     /// <summary>A batch of a copy.</summary>
     /// <param name="Batch">The batch.</param>

@@ -8,7 +8,8 @@ namespace Baton.Storage.Wal;
 internal sealed partial class WalRecovery(IWalStorage storage, WalRetry retry, WalSegmentIndex index, WalSnapshots snapshots, int rangeBytes, ILogger logger)
 {
     private static readonly Meter Meter = new("Baton.Storage");
-    private static readonly Counter<long> Refused = Meter.CreateCounter<long>("baton_wal_snapshots_refused_total", description: "Snapshots that an opening could not use, by why");
+    private static readonly Counter<long> Refused = Meter.CreateCounter<long>(
+        "baton_wal_snapshots_refused_total", description: "Snapshots that could not be used to open a log, by reason");
 
     // Besides the one that is being read. A leadership of no long life leaves a short segment: an opening would wait for many of them, one after the other.
     private const int SegmentsAhead = 8;
@@ -66,7 +67,7 @@ internal sealed partial class WalRecovery(IWalStorage storage, WalRetry retry, W
         }
 
         var problem = restored is null
-            ? "the log ends before what was read of it"
+            ? "the log ends before the last LSN already read from it"
             : $"snapshot '{restored.BlobName(manifest.Channel)}' is ahead of the log";
         throw Damaged(manifest, tail, end, next - 1, problem);
     }
@@ -86,7 +87,7 @@ internal sealed partial class WalRecovery(IWalStorage storage, WalRetry retry, W
                 return entry;
             }
 
-            Refuse(entry.BlobName(manifest.Channel), "declined", "it was declined by the state's owner");
+            Refuse(entry.BlobName(manifest.Channel), "declined", "its content was rejected");
         }
 
         // The records below are gone: without a snapshot there is no state to begin with, and an invented one would be worse than none.
@@ -131,7 +132,7 @@ internal sealed partial class WalRecovery(IWalStorage storage, WalRetry retry, W
     private void Refuse(string snapshot, string reason, string problem)
     {
         Refused.Add(1, new KeyValuePair<string, object?>("reason", reason));
-        logger.LogWarning("Snapshot {Snapshot} cannot be used, an older one or the log must do: {Problem}", snapshot, problem);
+        logger.LogWarning("Snapshot {Snapshot} cannot be used; falling back to an older one or the log: {Problem}", snapshot, problem);
     }
 
     // From the best place known at or before the LSN.

@@ -25,7 +25,7 @@ internal sealed class WalSegmentAppender(IWalStorage storage, WalRetry retry, st
         {
             AppendOutcome.Sealed => "its segment is sealed",
             AppendOutcome.Missing => "its segment is deleted",
-            _ => "its segment ends elsewhere",
+            _ => "its segment has an unexpected length",
         });
     }
 }

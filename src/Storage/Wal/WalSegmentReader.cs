@@ -129,7 +129,7 @@ internal sealed class WalSegmentReader : IAsyncDisposable
             var header = WalSegmentHeader.Decode(bytes);
             if (!string.Equals(header.Channel, _channel, StringComparison.Ordinal) || header.Term != _segment.Term || header.FirstLsn != _segment.FirstLsn)
             {
-                throw Damaged($"the header is of channel '{header.Channel}', term {header.Term}, LSN {header.FirstLsn}");
+                throw Damaged($"the header belongs to channel '{header.Channel}', term {header.Term}, LSN {header.FirstLsn}");
             }
 
             Place = Place with { Offset = bytes.Length };

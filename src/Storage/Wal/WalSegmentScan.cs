@@ -37,7 +37,13 @@ internal sealed class WalSegmentScan(IWalStorage storage, WalRetry retry, string
                 // Records behind the manifest's end are not the log's: the next segment has those LSNs.
                 BlobMissing = failure?.InnerException is WalBlobMissingException;
                 var next = batch is not null || BlobMissing ? null : await _resume.BehindAsync(reader.Place, cancellationToken).ConfigureAwait(false);
-                failure ??= new WalDamagedException(channel, _blob, offset, batch!.FirstLsn, segment.LastLsn, $"the batch goes on to LSN {batch.LastLsn}, the segment only to {segment.LastLsn}");
+                failure ??= new WalDamagedException(
+                    channel,
+                    _blob,
+                    offset,
+                    batch!.FirstLsn,
+                    segment.LastLsn,
+                    $"the batch ends at LSN {batch.LastLsn}, but the segment at {segment.LastLsn}");
                 yield return Damaged(failure, next);
                 if (next is null or { Basis: WalJumpBasis.SegmentEnd })
                 {
@@ -98,7 +104,13 @@ internal sealed class WalSegmentScan(IWalStorage storage, WalRetry retry, string
     {
         if (!BlobMissing && segment.LengthBytes is { } length && await _resume.ReachesAsync(length + 1, cancellationToken).ConfigureAwait(false))
         {
-            yield return new WalScanned(segment, segment.LastLsn!.Value, length, 0, null, LengthDamage(length, $"the blob goes on behind byte {length}, where the manifest says that it ends"));
+            yield return new WalScanned(
+                segment,
+                segment.LastLsn!.Value,
+                length,
+                0,
+                null,
+                LengthDamage(length, $"the blob continues after byte {length}, where the manifest says that it ends"));
         }
     }
 
@@ -120,7 +132,7 @@ internal sealed class WalSegmentScan(IWalStorage storage, WalRetry retry, string
         }
 
         return await _resume.ReachesAsync(end.Offset + 1, cancellationToken).ConfigureAwait(false)
-            ? LengthDamage(end.Offset, $"the blob goes on behind byte {end.Offset}, where its last batch ends")
+            ? LengthDamage(end.Offset, $"the blob continues after byte {end.Offset}, where its last batch ends")
             : null;
     }
 

@@ -21,7 +21,8 @@ internal sealed class WalSnapshots(IWalStorage storage, WalRetry retry)
             if ((await appender.AppendAsync(block, cancellationToken).ConfigureAwait(false)).Outcome != AppendOutcome.Appended)
             {
                 // An attempt before this one had another state at the same LSN. It may be listed yet, so it is not overwritten.
-                throw new WalFaultedException($"Snapshot '{blob}' was begun with other content; a later LSN has a blob of its own.");
+                throw new WalFaultedException(
+                    $"Snapshot '{blob}' already exists with different content; a snapshot at a later LSN uses a new blob.");
             }
         }
 
@@ -49,7 +50,10 @@ internal sealed class WalSnapshots(IWalStorage storage, WalRetry retry)
         var (header, offset) = DecodeHeader(start);
         if (!string.Equals(header.Channel, channel, StringComparison.Ordinal) || header.Term != entry.Term || header.Lsn != entry.Lsn || WalSnapshotCodec.SizeOf(header, offset) != entry.LengthBytes)
         {
-            throw new WalFormatException(0, $"the header is of channel '{header.Channel}', term {header.Term}, LSN {header.Lsn} with {header.ContentLength} bytes of content");
+            throw new WalFormatException(
+                0,
+                $"the header belongs to channel '{header.Channel}', term {header.Term}, "
+                + $"LSN {header.Lsn} with {header.ContentLength} bytes of content");
         }
 
         // The whole length agrees with what was listed, so that no header asks for memory by itself.

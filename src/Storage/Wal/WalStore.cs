@@ -106,7 +106,7 @@ public sealed class WalStore
         // Under another holder it may be another log: that of a deleted channel begins at LSN 1 again.
         if (before is not null && before.Manifest.Manifest.OpenId != manifest.Manifest.OpenId)
         {
-            throw new InvalidDataException("the log has changed hands since it was read");
+            throw new InvalidDataException("another writer has opened the log since it was read");
         }
 
         var reading = copy is null
@@ -307,7 +307,11 @@ public sealed class WalStore
         ArgumentOutOfRangeException.ThrowIfLessThan(fromLsn, 1);
         if (duration <= TimeSpan.Zero || duration > TimeSpan.FromMilliseconds(_options.MaxPinMs))
         {
-            throw new ArgumentOutOfRangeException(nameof(duration), duration, $"A pin lasts more than nothing and at most '{WalOptions.Section}:{nameof(WalOptions.MaxPinMs)}', {_options.MaxPinMs} ms.");
+            throw new ArgumentOutOfRangeException(
+                nameof(duration),
+                duration,
+                $"A pin's duration must be above 0 and at most '{WalOptions.Section}:{nameof(WalOptions.MaxPinMs)}', "
+                + $"{_options.MaxPinMs} ms.");
         }
 
         var now = _time.GetUtcNow();

@@ -258,7 +258,7 @@ public sealed partial class WalWriter : IAsyncDisposable
         WalFaultedException => new WalEnd(WalEndReason.Faulted, failure),
         OperationCanceledException when _stop.IsCancellationRequested => new WalEnd(
             WalEndReason.Faulted,
-            new WalFaultedException($"The writer of channel '{Channel}' was closed before the storage had answered.", failure)),
+            new WalFaultedException($"The writer of channel '{Channel}' was closed before storage responded.", failure)),
         _ => new WalEnd(
             WalEndReason.Faulted, new WalFaultedException($"The writer of channel '{Channel}' failed: {failure.Message}", failure)),
     };
@@ -335,13 +335,21 @@ public sealed partial class WalWriter : IAsyncDisposable
 
         // A fence or a fault met while closing is what the owner must know.
         _queue.Close(Refusal(end.Reason, cause), out _);
-        _logger.LogWarning(cause, "The writer of channel {Channel} at term {Term} has ended: {Reason}, durable through LSN {LastDurableLsn}", Channel, Term, end.Reason, LastDurableLsn);
+        _logger.LogWarning(
+            cause,
+            "The writer of channel {Channel} at term {Term} has stopped: {Reason}, durable through LSN {LastDurableLsn}",
+            Channel,
+            Term,
+            end.Reason,
+            LastDurableLsn);
         _ended.TrySetResult(end);
 
         // The first append is in its blob before the listing is over. If the listing came in, the next leader has read it.
         var isUnknown = cause is WalFencedException { IsChangeUncertain: true } && _listed.Task.IsFaulted;
         inFlight?.Durable.SetException(
-            isUnknown ? new WalFaultedException($"Channel '{Channel}' may have the first append of term {Term}.", cause) : cause);
+            isUnknown
+                ? new WalFaultedException($"The first append of term {Term} may or may not be in the log of channel '{Channel}'.", cause)
+                : cause);
         foreach (var batch in _queue.Drain())
         {
             batch.Durable.SetException(cause);
@@ -349,6 +357,6 @@ public sealed partial class WalWriter : IAsyncDisposable
     }
 
     private Func<Exception> Refusal(WalEndReason reason, Exception cause) => reason == WalEndReason.Fenced
-        ? () => new WalFencedException(Channel, Term, "it has ended")
-        : () => new WalFaultedException($"The writer of channel '{Channel}' at term {Term} has ended.", cause);
+        ? () => new WalFencedException(Channel, Term, "it has stopped")
+        : () => new WalFaultedException($"The writer of channel '{Channel}' at term {Term} has stopped.", cause);
 }

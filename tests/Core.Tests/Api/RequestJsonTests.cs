@@ -16,10 +16,10 @@ public sealed class RequestJsonTests
     [InlineData("""{"messages":null}""", "'messages' must be a list, and is null.")]
     [InlineData("""{"messages":{"payload":"YQ=="}}""", "'messages' must be a list, and is an object.")]
     [InlineData("""{"messages":["YQ=="]}""", "'messages[0]' must be an object, and is \"YQ==\".")]
-    [InlineData("""{"messages":[],"messages":[]}""", "'messages' is there twice.")]
-    [InlineData("""{"message":[]}""", "'message' is not known here, where there is messages, producer.")]
+    [InlineData("""{"messages":[],"messages":[]}""", "'messages' appears twice.")]
+    [InlineData("""{"message":[]}""", "'message' is not a known field; the fields are messages, producer.")]
     [InlineData("""{"messages":[{"payload":"YQ=="},{"payload":"hello world"}]}""", "'messages[1].payload' must be base64, and is \"hello world\".")]
-    [InlineData("""{"messages":[{"payload":"YQ==","text":1}]}""", "'messages[0].text' is not known here, where there is payload, vchannel, key.")]
+    [InlineData("""{"messages":[{"payload":"YQ==","text":1}]}""", "'messages[0].text' is not a known field; the fields are payload, vchannel, key.")]
     [InlineData("""{"messages":[{"payload":"YQ==","key":7}]}""", "'messages[0].key' must be a text, and is 7.")]
     [InlineData("""{"messages":[{"payload":"YQ==","key":"\ud800"}]}""", """'messages[0].key' must be valid Unicode, and is "\ud800".""")]
     [InlineData("""{"messages":[],"producer":{"sequence":1}}""", "'producer.id' is missing.")]
@@ -52,7 +52,7 @@ public sealed class RequestJsonTests
     public void Settings_of_a_topic_are_told_by_their_names()
     {
         Assert.Equal(
-            "'commands[0].config.a' is there twice.",
+            "'commands[0].config.a' appears twice.",
             Refusal<MetadataCommandsRequest>("""{"commands":[{"type":"CreateTopic","name":"t","config":{"a":"1","a":"2"}}]}"""));
         Assert.Equal(
             "'commands[0].config.a' must be a text, and is 1.",
@@ -62,7 +62,7 @@ public sealed class RequestJsonTests
     [Fact]
     public void Bytes_that_are_no_text_are_told_for_what_they_are()
     {
-        Assert.StartsWith("The body is packed with gzip", Refusal<AppendRequest>([0x1F, 0x8B, 8, 0]), StringComparison.Ordinal);
+        Assert.StartsWith("The body is gzip-compressed", Refusal<AppendRequest>([0x1F, 0x8B, 8, 0]), StringComparison.Ordinal);
         Assert.StartsWith(
             "The body is not UTF-8",
             Refusal<AppendRequest>(Encoding.Latin1.GetBytes("""{"messages":[{"key":"é"}]}""")),

@@ -122,7 +122,7 @@ public sealed class BroadcastRulesTests
     [InlineData("drop", "ch1_v1,ch2", null)]
     [InlineData("", "ch1", "kind must be")]
     [InlineData("two words", "ch1", "kind must be")]
-    [InlineData("alterReplicateConfig", "ch1", "kind alterReplicateConfig and a configuration")]
+    [InlineData("alterReplicateConfig", "ch1", "kind alterReplicateConfig requires a configuration")]
     [InlineData("drop", "", "vchannels cannot be empty")]
     [InlineData("drop", "ch1_v1,ch1_v1", "vchannel ch1_v1 is listed twice")]
     [InlineData("drop", "ch3_v1", "vchannel ch3_v1 is on channel ch3, which this cluster does not have")]

@@ -75,8 +75,8 @@ public sealed class ChannelSnapshotTests
     }
 
     [Theory]
-    [InlineData("b", "ch1", "it is of channel ch1 of cluster c1")]
-    [InlineData("c1", "ch2", "it is of channel ch1 of cluster c1")]
+    [InlineData("b", "ch1", "it belongs to channel ch1 of cluster c1")]
+    [InlineData("c1", "ch2", "it belongs to channel ch1 of cluster c1")]
     public void A_snapshot_of_another_channel_gives_nothing(string cluster, string channel, string says)
     {
         Assert.Null(ChannelMachine.TryRestore(cluster, channel, new LiveChannel().Machine.EncodeSnapshot(), out var problem));

@@ -19,8 +19,8 @@ public sealed class ClientWriteTests
 
         Assert.Equal(ApiErrorCode.ReplicateViolation, error.Code);
         Assert.Equal(
-            "cluster b was promoted in place of cluster a by broadcast 100: records written here would be on no other cluster. "
-            + "An operator attaches this cluster to b, or keeps it, by PUT /api/replicate-configuration",
+            "cluster b was promoted in place of cluster a by broadcast 100: records written here would not be replicated. "
+            + "Use PUT /api/replicate-configuration to attach this cluster to b, or to keep writing here",
             error.Detail);
         Assert.Equal(error, new LiveChannel("a", "a-0").Machine.CheckClient(Superseded));
     }
@@ -33,7 +33,7 @@ public sealed class ClientWriteTests
         var error = channel.Machine.CheckClient(new ReplicateStanding(3, Replicates: true))!;
 
         Assert.Equal(ApiErrorCode.ReplicateViolation, error.Code);
-        Assert.StartsWith("no configuration names channel a-0 yet", error.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("channel a-0 is not in the replicate configuration yet", error.Detail, StringComparison.Ordinal);
         channel.Configure(1, Pair);
         Assert.Null(channel.Machine.CheckClient(new ReplicateStanding(3, Replicates: true)));
     }

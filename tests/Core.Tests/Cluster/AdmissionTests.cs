@@ -56,7 +56,7 @@ public sealed class AdmissionTests
     {
         var refusal = Admission.Judge(new Applicant("b", "n1", new Uri("http://127.0.0.1:7301"), "b"), null, Nobody, null);
 
-        Assert.Contains("On each machine 127.0.0.1 is that machine itself", refusal!.Detail, StringComparison.Ordinal);
+        Assert.Contains("127.0.0.1 is a loopback address", refusal!.Detail, StringComparison.Ordinal);
     }
 
     public static TheoryData<AddressCall> Lives => new(Answers("a", 7), Answers("a", 0), Answers("c", 0), Answers(instance: null, 7));

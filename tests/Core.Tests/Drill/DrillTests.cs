@@ -23,24 +23,24 @@ public sealed class DrillTests
     [Fact]
     public void It_cannot_where_a_copy_is_behind_or_its_node_is_gone_or_drained()
     {
-        const string copies = "another node has a copy in sync of each of its channels";
+        const string copies = "each of its channels has an in-sync replica on another node";
         var channels = Whole.Channels.ToDictionary(
             c => c.Key,
             c => c.Value with { Replicas = [.. c.Value.Replicas.Select(r => r with { State = ReplicaProgress.CatchingUp })] },
             StringComparer.Ordinal);
 
         Assert.Equal([copies], Failed(Whole with { Channels = channels }, "n1"));
-        Assert.Equal(["all other nodes live", copies], Failed(WithNode("n2", n => n with { Failed = true }), "n1"));
-        Assert.Equal(["all other nodes live"], Failed(WithNode("n3", n => n with { Draining = true }), "n1"));
-        Assert.Equal(["n1 lives and leads"], Failed(WithNode("n1", n => n with { Draining = true }), "n1"));
+        Assert.Equal(["all other nodes are live", copies], Failed(WithNode("n2", n => n with { Failed = true }), "n1"));
+        Assert.Equal(["all other nodes are live"], Failed(WithNode("n3", n => n with { Draining = true }), "n1"));
+        Assert.Equal(["n1 is live and leads channels"], Failed(WithNode("n1", n => n with { Draining = true }), "n1"));
     }
 
     [Fact]
     public void It_cannot_for_a_node_that_leads_nothing_or_is_unknown_nor_beside_something_else()
     {
-        Assert.Equal(["n3 lives and leads"], Failed(Whole, "n3"));
-        Assert.Equal(["nobody lives and leads"], Failed(Whole, "nobody"));
-        Assert.Equal(["nothing else is under way"], Failed(Whole, "n1", "move-x"));
+        Assert.Equal(["n3 is live and leads channels"], Failed(Whole, "n3"));
+        Assert.Equal(["nobody is live and leads channels"], Failed(Whole, "nobody"));
+        Assert.Equal(["no other operation is running"], Failed(Whole, "n1", "move-x"));
     }
 
     [Fact]

@@ -115,16 +115,16 @@ public sealed class AppendFramesTests
 
     [Theory]
     [InlineData("BF 01 00 FF FF FF FF FF FF FF FF 7F", "messages: at most 1000 in one request, got 9223372036854775807 (at byte 3)")]
-    [InlineData("BF 01 00 E8 07 00 00", "1000 messages cannot be in the 2 bytes that are left (at byte 3)")]
+    [InlineData("BF 01 00 E8 07 00 00", "1000 messages do not fit in the remaining 2 bytes (at byte 3)")]
     [InlineData("BF 01 00 01 00 FF FF FF FF 07", "payload claims 2147483647 bytes where 0 are left (at byte 5)")]
     [InlineData("BF 01 00 01 01 FF FF FF FF 07 00", "vchannel claims 2147483647 bytes where 1 are left (at byte 5)")]
     [InlineData("BF 01 00 01 02 02 C3 28 00", "key is not UTF-8 (at byte 5)")]
     [InlineData("BF 01 01 01 70 FF FF FF FF FF FF FF FF FF 01 00", "producer sequence 18446744073709551615 is above 9223372036854775807 (at byte 5)")]
-    [InlineData("BF 01 02 00", "flags 02 name unknown fields (at byte 2)")]
-    [InlineData("BF 01 00 01 04 00", "message flags 04 name unknown fields (at byte 4)")]
+    [InlineData("BF 01 02 00", "flags 02 have unknown bits set (at byte 2)")]
+    [InlineData("BF 01 00 01 04 00", "message flags 04 have unknown bits set (at byte 4)")]
     [InlineData("BF 01 00 81 00 00 00", "message count is a varint longer than it needs to be (at byte 3)")]
     [InlineData("BF 01 00 00 07", "1 bytes follow the last message (at byte 4)")]
-    [InlineData("BF 02 00 00", "version 2 is not 1, the one that is read here (at byte 1)")]
+    [InlineData("BF 02 00 00", "version 2 is not supported, expected 1 (at byte 1)")]
     [InlineData("7B 7D 00 00", "the first byte is 7B, not BF (at byte 0)")]
     public void What_is_wrong_is_named_with_its_place_and_asks_for_no_memory(string start, string expected)
     {

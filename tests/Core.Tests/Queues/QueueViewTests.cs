@@ -9,8 +9,8 @@ public sealed class QueueViewTests
     [Theory]
     [InlineData(null, 0, null)]
     [InlineData(5, 0, null)]
-    [InlineData(31, 0, "nobody takes them")]
-    [InlineData(31, 1, "nobody takes them")]
+    [InlineData(31, 0, "are not being consumed")]
+    [InlineData(31, 1, "are not being consumed")]
     [InlineData(5, 1, "baton queues --forget")]
     public void A_queue_has_advice_where_messages_wait_for_long_or_were_given_up(int? waitingForSeconds, int givenUp, string? advice)
     {

@@ -27,7 +27,7 @@ public sealed class ConfigArrivalTests
         var decision = Decide(Promoted, Base, sourceTick);
 
         Assert.Equal(ConfigArrivalOutcome.Refuse, decision.Outcome);
-        Assert.Contains("no secondary any more", decision.Reason, StringComparison.Ordinal);
+        Assert.Contains("no longer a secondary", decision.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -24,18 +24,18 @@ public sealed class PlannedSwitchoverTests
     [Fact]
     public void What_is_not_as_it_must_be_is_named()
     {
-        Assert.Equal(["c takes records, and is less than 10 s behind"], Failed(State, Shipping with { LagMs = 10_000 }));
-        Assert.Equal(["c takes records, and is less than 10 s behind"], Failed(State, new("c", CdcPhase.Connecting, 5, "nobody answers")));
-        Assert.Equal(["c takes records, and is less than 10 s behind"], Failed(State, null));
+        Assert.Equal(["c is replicating, and is less than 10 s behind"], Failed(State, Shipping with { LagMs = 10_000 }));
+        Assert.Equal(["c is replicating, and is less than 10 s behind"], Failed(State, new("c", CdcPhase.Connecting, 5, "nobody answers")));
+        Assert.Equal(["c is replicating, and is less than 10 s behind"], Failed(State, null));
         Assert.Equal(["every channel has a leader"], Failed(States.Of(["n1"], ("x", States.Led(null, 1))), Shipping));
     }
 
     [Fact]
     public void Only_a_primary_hands_over_and_only_to_one_that_follows_it()
     {
-        Assert.Equal(["e follows it"], Failed(PlannedSwitchover.Check(State, Configuration, null, null, "e")));
+        Assert.Equal(["e is its secondary"], Failed(PlannedSwitchover.Check(State, Configuration, null, null, "e")));
         Assert.Equal(
-            ["b is the primary", "b follows it"],
+            ["b is the primary", "b is its secondary"],
             Failed(PlannedSwitchover.Check(State, PlannedSwitchover.Turned(Configuration, "c"), null, null, "b")));
     }
 

@@ -19,7 +19,7 @@ public sealed partial class FailoverTests
             {
                 await twin.WaitForExitAsync(CancellationToken.None).WaitAsync(FailoverCluster.Patience);
                 Assert.Equal(IdInUse, twin.ExitCode);
-                await TimelineSaysAsync($"which answers at {Cluster.NodeAddress(leader)}; this one gives out {address}.");
+                await TimelineSaysAsync($"which responds at {Cluster.NodeAddress(leader)}; this process advertises {address}.");
             }
         }
 

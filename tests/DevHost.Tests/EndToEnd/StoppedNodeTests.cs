@@ -43,7 +43,7 @@ public sealed class StoppedNodeTests
             Assert.Equal(0, await cluster.StopNodeAsync(0, CancellationToken.None).WaitAsync(Patience));
 
             // The four of the clients, and that of the metadata.
-            Assert.Contains("0 channels taken over by others, 5 left behind", await LogAsync(folder, cluster.NodeId(0)), StringComparison.Ordinal);
+            Assert.Contains("0 channels handed over, 5 not handed over", await LogAsync(folder, cluster.NodeId(0)), StringComparison.Ordinal);
         }
 
         Directory.Delete(folder, recursive: true);
@@ -58,7 +58,10 @@ public sealed class StoppedNodeTests
         Assert.Equal(0, await cluster.StopNodeAsync(index, CancellationToken.None).WaitAsync(Patience));
 
         // What it says last: each log had a segment of its new leader when it ended.
-        Assert.Contains($"Node {leaves} leaves: {led.Count} channels taken over by others, 0 left behind", await LogAsync(folder, leaves), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Node {leaves} is leaving: {led.Count} channels handed over, 0 not handed over",
+            await LogAsync(folder, leaves),
+            StringComparison.Ordinal);
         var after = await cluster.Client.TopologyAsync(CancellationToken.None);
         Assert.All(led, c => Assert.Equal((stays, c.Term + 1), (after.Channels.Single(a => a.Name == c.Name).Leader, after.Channels.Single(a => a.Name == c.Name).Term)));
         await ClusterClient.UntilAsync(

@@ -267,7 +267,7 @@ public sealed class HoldTests
         // Little time on a machine that is busy with something else: tried until it was enough for a second attempt.
         await Eventually.HoldsAsync(
             async () => (await scene.Gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).Detail.Contains(
-                ": node node-1: as the test wants it, and at last node node-1 gave no answer in time;", StringComparison.Ordinal),
+                ": node node-1: as the test wants it, and finally the request to node node-1 timed out;", StringComparison.Ordinal),
             "the answer names the first attempt's end beside the second's");
         Assert.True(await scene.HasRetriedAsync("holdOver"));
     }
@@ -279,7 +279,7 @@ public sealed class HoldTests
         scene.First.Answer = (context, _, _) => FakeNode.Silent(context);
         await Eventually.HoldsAsync(
             async () => (await scene.Gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).Detail.Contains(
-                "node node-1 gave no answer in time", StringComparison.Ordinal),
+                "the request to node node-1 timed out", StringComparison.Ordinal),
             "the answer names the silent node");
         Assert.NotEmpty(scene.First.Received);
     }

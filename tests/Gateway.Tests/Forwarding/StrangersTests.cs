@@ -11,9 +11,9 @@ public sealed class StrangersTests
     /// <summary>Who has the address, what its answers call it, and what a report says of it.</summary>
     public static TheoryData<string, string?, string> Strangers => new()
     {
-        { "a web server", null, "a server that is no node" },
-        { "a web server with other paths", null, "a server that is no node" },
-        { "a web server that says anything", "<b>/node-1", "a server that is no node" },
+        { "a web server", null, "a server that is not a Baton node" },
+        { "a web server with other paths", null, "a server that is not a Baton node" },
+        { "a web server that says anything", "<b>/node-1", "a server that is not a Baton node" },
         { "a node of another cluster", "other/node-1", "node node-1 of cluster other" },
         { "a node of another cluster, of the first release", null, "node node-1 of cluster other" },
         { "another node of this cluster", "a/node-7", "node node-7 of cluster a" },
@@ -49,7 +49,7 @@ public sealed class StrangersTests
         Assert.Equal(["GET", "POST"], scene.Second.Received.Select(r => r.Method).Order());
         Assert.All(scene.Plane.Reports,
             r => Assert.Equal(
-            ("node-1", 11, $"at the address of node node-1 {met} answers"), (r.NodeId, r.Report.Incarnation, r.Report.Reason)));
+            ("node-1", 11, $"the address of node node-1 is served by {met}"), (r.NodeId, r.Report.Incarnation, r.Report.Reason)));
         Assert.True(await scene.HasRetriedAsync("stranger"));
     }
 

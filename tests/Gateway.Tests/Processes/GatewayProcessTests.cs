@@ -26,8 +26,8 @@ public sealed class GatewayProcessTests
                 "Cluster:ClientSecret has 11 characters: give the client secret of the cluster's nodes, at least 16.",
                 "ControlPlane:Url is \"/relative\": give the absolute http(s) base address of the cluster's function app.",
                 "ControlPlane:Key is empty: give a function key of the control plane.",
-                "ServiceBusConnection is \"(hidden)\": it is no connection string; "
-                    + "use that of a Service Bus, whole, from \"Endpoint=sb://\" to the end of its key.",
+                "ServiceBusConnection is \"(hidden)\": it is not a connection string; "
+                    + "use the complete one of a Service Bus namespace, from \"Endpoint=sb://\" to the end of its key.",
             ],
             gateway.Errors);
         Assert.Empty(gateway.Output);

@@ -26,16 +26,16 @@ public sealed class GatewaySettingsTests
     [InlineData("Gateway:ProducersPerChannel", "0", "Gateway:ProducersPerChannel is 0")]
     [InlineData("Gateway:LogFormat", "xml", "Gateway:LogFormat is \"xml\"")]
     [InlineData("Gateway:HoldMs", "5s", "Gateway:HoldMs is \"5s\": give a whole number without a unit, such as 5000.")]
-    [InlineData("Cluster:ClientSecret", "tiny\nsecret-of-some-length", "Cluster:ClientSecret has a line break")]
-    [InlineData("Cluster:ClientSecret", "tiny-schlüssel-0123456789", "Cluster:ClientSecret has characters that no header takes")]
+    [InlineData("Cluster:ClientSecret", "tiny\nsecret-of-some-length", "Cluster:ClientSecret contains a line break")]
+    [InlineData("Cluster:ClientSecret", "tiny-schlüssel-0123456789", "Cluster:ClientSecret has characters that are not valid in an HTTP header")]
     [InlineData("Cluster:ClientSecret", "tiny-secret", "Cluster:ClientSecret has 11 characters")]
     [InlineData("ControlPlane:Url", "/relative", "ControlPlane:Url is \"/relative\"")]
     [InlineData("ControlPlane:Key", "", "ControlPlane:Key is empty")]
     [InlineData("Kafka:Certificate", "tiny", "Kafka:Certificate is \"(hidden)\": give a certificate with its key")]
     [InlineData("Kafka:Certificate", "-----BEGIN tiny", "Kafka:Certificate is \"(hidden)\": give a certificate with its key")]
-    [InlineData("Kafka:CertificateFile", "nowhere.pem", "Kafka:CertificateFile is \"nowhere.pem\": give a PEM file that is there")]
+    [InlineData("Kafka:CertificateFile", "nowhere.pem", "Kafka:CertificateFile is \"nowhere.pem\": give the path of an existing PEM file")]
     [InlineData("Kafka:CertificateFile", "xunit.runner.json", "is \"xunit.runner.json\": give a PEM file with a certificate, and its key")]
-    [InlineData("ServiceBusConnection", "tiny", "ServiceBusConnection is \"(hidden)\": it is no connection string")]
+    [InlineData("ServiceBusConnection", "tiny", "ServiceBusConnection is \"(hidden)\": it is not a connection string")]
     [InlineData(
         "ServiceBusConnection",
         "Endpoint=sb://127.0.0.1;SharedAccessKeyName=n;SharedAccessKey=tiny;EntityPath=urgent-failover",
@@ -80,7 +80,7 @@ public sealed class GatewaySettingsTests
 
         Assert.Equal(2, await gateway.ExitCodeAsync());
         var line = Assert.Single(gateway.Errors);
-        Assert.StartsWith($"Gateway:ListenPort is \"{port}\": another program listens there", line, StringComparison.Ordinal);
+        Assert.StartsWith($"Gateway:ListenPort is \"{port}\": another program is listening on", line, StringComparison.Ordinal);
         Assert.Empty(gateway.Output);
     }
 

@@ -52,11 +52,11 @@ public sealed class RequestBodyTests
     }
 
     [Theory]
-    [InlineData("application/json; charset=no-such", null, "charset is not known")]
-    [InlineData("application/json; charset=utf-7", null, "charset is not known")]
+    [InlineData("application/json; charset=no-such", null, "charset is not supported")]
+    [InlineData("application/json; charset=utf-7", null, "charset is not supported")]
     [InlineData("application/json; charset=utf-16", null, "not valid utf-16")]
-    [InlineData("application/json", "br", "Content-Encoding is not known")]
-    [InlineData("application/json", "gzip", "not the gzip")]
+    [InlineData("application/json", "br", "Content-Encoding is not supported")]
+    [InlineData("application/json", "gzip", "not valid gzip")]
     public async Task What_cannot_be_made_text_of_is_refused_with_the_header_that_is_wrong(string type, string? packing, string words)
     {
         var refused = await Assert.ThrowsAsync<ApiException>(() => RequestBody.ReadAsync(Request(type, [(byte)'{', 0xFF, 0xFF], packing)));

@@ -145,7 +145,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
         var text = await answer.ReadToEndAsync();
         Assert.StartsWith("HTTP/1.1 408 ", text, StringComparison.Ordinal);
         Assert.Contains(Problem.MediaType, text, StringComparison.Ordinal);
-        Assert.Contains("came too slowly", text, StringComparison.Ordinal);
+        Assert.Contains("arrived too slowly", text, StringComparison.Ordinal);
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<BodyBudget>().TakenBytes == 0, "its room is given back");
     }
 

@@ -171,7 +171,7 @@ public sealed class DrainTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var next = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2");
 
         Assert.Equal(0, await process.ExitCodeAsync());
-        Assert.Contains(process.Lines, l => l.Contains("1 channels taken over by others, 0 left behind", StringComparison.Ordinal));
+        Assert.Contains(process.Lines, l => l.Contains("1 channels handed over, 0 not handed over", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -39,7 +39,7 @@ public sealed class RehearsalTests(NodeFixture fixture) : IClassFixture<NodeFixt
             fixture, plane.Address, "ends", builder => builder.Logging.AddProvider(lines), Rehearsing, ("Node:OpenWaitMs", "0"));
 
         await Eventually.HoldsAsync(() => Task.FromResult(lines.Of<OpeningRehearsal>().Any()), "it says how it went");
-        Assert.Matches("^Rehearsed an opening in [0-9]+ ms$", Assert.Single(lines.Of<OpeningRehearsal>()));
+        Assert.Matches("^Warm-up finished in [0-9]+ ms$", Assert.Single(lines.Of<OpeningRehearsal>()));
         Assert.Empty(plane.Failures);
     }
 

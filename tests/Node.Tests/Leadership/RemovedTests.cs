@@ -41,7 +41,7 @@ public sealed class RemovedTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         plane.Removed = true;
         await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1");
         Assert.Equal(Membership.RemovedExitCode, await process.ExitCodeAsync());
-        Assert.Contains(process.Lines, l => l.Contains("an operator has removed it", StringComparison.Ordinal));
+        Assert.Contains(process.Lines, l => l.Contains("an operator removed it", StringComparison.Ordinal));
         Assert.Empty(plane.Joins);
     }
 

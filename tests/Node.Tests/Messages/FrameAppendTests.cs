@@ -145,7 +145,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
         flipped[6] ^= 1;
         (byte[] Body, string Detail)[] cases =
         [
-            ([], "0 bytes are here, the shortest body has 8 (at byte 0)"),
+            ([], "the body has 0 bytes, the minimum is 8 (at byte 0)"),
             (whole[..^1], $"(at byte {whole.Length - 5})"),
             ([.. whole, 0], $"(at byte {whole.Length - 3})"),
             (flipped, "CRC is"),

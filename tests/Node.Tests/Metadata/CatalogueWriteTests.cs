@@ -213,7 +213,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
 
         var problem = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, new CreateTopic("early", 2)), ApiErrorCode.Unavailable);
 
-        Assert.Contains("topic early is created", problem.Detail, StringComparison.Ordinal);
+        Assert.Contains("topic early was created", problem.Detail, StringComparison.Ordinal);
         Assert.All((await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions, p => Assert.Null(p.Leader));
         scene.Plane.TakesTopics = true;
         await Eventually.HoldsAsync(async () => (await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions.All(p => p.Leader == "n1"), "its partitions have a leader");

@@ -26,7 +26,7 @@ public sealed class QueryNamesTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         var refused = Assert.Throws<ApiException>(() => QueryNames.Check(context, "dryRun"));
         Assert.Equal(ApiErrorCode.InvalidArgument, refused.Error.Code);
-        Assert.Equal($"This path does not know '{unknown}' in the query. It takes dryRun.", refused.Message);
+        Assert.Equal($"Unknown query parameter '{unknown}'. This path accepts dryRun.", refused.Message);
     }
 
     [Theory]

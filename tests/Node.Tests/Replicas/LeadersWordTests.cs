@@ -76,7 +76,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
         time.Advance(TimeSpan.FromMilliseconds(1));
         await reading.WaitAsync(TimeSpan.FromSeconds(120));
         Assert.True(buffer.Ended(out var failure));
-        Assert.Contains("has said nothing", Assert.IsType<FeedException>(failure).Message, StringComparison.Ordinal);
+        Assert.Contains("has sent nothing", Assert.IsType<FeedException>(failure).Message, StringComparison.Ordinal);
     }
 
     [Fact]

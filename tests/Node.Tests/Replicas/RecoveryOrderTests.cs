@@ -119,7 +119,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
             // A batch is cut by way of a new file, which cannot be made where a folder is.
             var inTheWay = Path.ChangeExtension(Assert.Single(Directory.GetFiles(Path.Combine(scene.Folder, scene.Channel), "*.seg")), ".new");
             Directory.CreateDirectory(inTheWay);
-            await steps.RefusedAsync("truncate", new ReplicaTruncateRequest(1, last - 1), ApiErrorCode.Unavailable, "could not do that");
+            await steps.RefusedAsync("truncate", new ReplicaTruncateRequest(1, last - 1), ApiErrorCode.Unavailable, "failed or timed out");
             Directory.Delete(inTheWay);
             Assert.Equal(last, (await steps.HandshakeAsync(1)).FlushedLsn);
             Assert.Equal(last - 1, (await steps.TruncateAsync(1, last - 1)).FlushedLsn);
@@ -271,7 +271,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
             await steps.RefusedAsync(step, body, ApiErrorCode.Conflict, "no active session");
         }
 
-        await steps.RefusedAsync("connect", new ReplicaConnectRequest(5, 2), ApiErrorCode.Conflict, "knows term 3");
+        await steps.RefusedAsync("connect", new ReplicaConnectRequest(5, 2), ApiErrorCode.Conflict, "is at term 3");
         await steps.ConnectAsync(5, 3);
         await steps.ConnectAsync(6, 3);
         await steps.RefusedAsync("connect", new ReplicaConnectRequest(5, 3), ApiErrorCode.Conflict, "session ID mismatch");

@@ -44,7 +44,7 @@ public sealed class NodeSettingsTests
     [InlineData("Node:RehearseOpening", "perhaps", "Node:RehearseOpening is \"perhaps\": give true or false.")]
     [InlineData("Node:Endpoint", "http://node:port", "Node:Endpoint is \"http://node:port\": give an absolute address")]
     [InlineData("Metadata:Commit", "7", "Metadata:Commit is \"7\": give Wal or Quorum.")]
-    [InlineData("Cluster:Secret", "geheim-und-schlüssig", "Cluster:Secret has characters that no header takes")]
+    [InlineData("Cluster:Secret", "geheim-und-schlüssig", "Cluster:Secret has characters that are not valid in an HTTP header")]
     [InlineData("Cluster:Id", "B", "Cluster:Id is \"B\"")]
     [InlineData("Cluster:Secret", "short", "Cluster:Secret has 5 characters")]
     [InlineData("Cluster:ClientSecret", "control-secret-0123456789", "Cluster:ClientSecret equals Cluster:Secret")]
@@ -69,7 +69,7 @@ public sealed class NodeSettingsTests
 
         var refusal = Refusal(("Node:ListenPort", $"{port}"));
 
-        Assert.StartsWith($"Node:ListenPort is \"{port}\": another program listens there", refusal, StringComparison.Ordinal);
+        Assert.StartsWith($"Node:ListenPort is \"{port}\": another program is listening on", refusal, StringComparison.Ordinal);
     }
 
     [Fact]

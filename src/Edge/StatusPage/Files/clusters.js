@@ -2,16 +2,16 @@
 import { count, draw, duration, element, order, since, words } from './elements.js';
 
 const PHASES = {
-  shipping: 'gets everything',
-  connecting: 'is being looked for',
-  refused: 'takes nothing',
-  historyGone: 'lacks what was deleted here',
+  shipping: 'is replicating',
+  connecting: 'is not connected yet',
+  refused: 'rejects replication',
+  historyGone: 'lacks records that were deleted here',
   superseded: 'was promoted in this cluster’s place',
-  incomplete: 'does not get everything',
+  incomplete: 'is only partly replicated',
   source: 'is the primary of this cluster',
-  interrupted: 'is the primary, and not everything arrives',
+  interrupted: 'is the primary, and mirroring is interrupted',
 };
-const UNHEARD = 'has not been heard of yet';
+const UNHEARD = 'has no status yet';
 
 /** So many answers make the line of a lag. */
 const KEPT = 120;
@@ -49,10 +49,10 @@ export function showClusters({ source, targets, mirror, unreplicated }) {
   }
 
   draw('targets', { source, rows, mirror, lags: rows.map(t => lags.get(t.clusterId)) }, () => [
-    source && !linkOf(source) && element('p', {}, `This cluster follows ${source}. How far it is, the page of ${source} shows.`),
+    source && !linkOf(source) && element('p', {}, `This cluster is a secondary of ${source}, whose page shows the lag.`),
     rows.length > 0 && element('ul', { class: 'targets' }, rows.map(target)),
     mirror?.links.length > 0 && element('p', { class: 'mirrored' }, mirrored(mirror)),
-    !source && targets.length === 0 && element('p', {}, 'This cluster replicates with no other.'),
+    !source && targets.length === 0 && element('p', {}, 'Replication is not configured.'),
   ]);
 }
 

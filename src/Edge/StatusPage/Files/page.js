@@ -72,7 +72,7 @@ async function look() {
     return;
   }
 
-  tell(failure && lastRead ? `${failure} What you see is from ${lastRead}.` : failure);
+  tell(failure && lastRead ? `${failure} The status shown is from ${lastRead}.` : failure);
   if (!document.hidden) {
     // Whoever came back to the page in between has begun another round: one goes on.
     clearTimeout(timer);
@@ -93,7 +93,7 @@ async function read(asked) {
     });
     body = await answer.json().catch(() => null);
   } catch {
-    return `The ${atControlPlane ? 'control plane' : 'gateway'} does not answer. This page goes on asking: see whether it runs.`;
+    return `The ${atControlPlane ? 'control plane' : 'gateway'} does not respond. Check that it is running. This page keeps polling.`;
   }
 
   if (secret !== asked) {
@@ -106,11 +106,11 @@ async function read(asked) {
   }
 
   if (answer.status === 404) {
-    return 'The nodes of this cluster are of an earlier version, which has no status for this page. Upgrade them.';
+    return 'The nodes of this cluster run an earlier version that does not support this page. Upgrade them.';
   }
 
   if (!answer.ok || !body) {
-    return `No status at present: ${body?.detail ?? `the answer was ${answer.status}`}. This page goes on asking.`;
+    return `Failed to read the status: ${body?.detail ?? `HTTP ${answer.status}`}. This page keeps polling.`;
   }
 
   show(body);
@@ -145,7 +145,7 @@ function showVerdict(status) {
     superseded && `Cluster ${superseded.by} was promoted in this one’s place.`,
     offlineCount > 0 && 'No live node can lead: start one.',
     failed.length > 0 && `${failed.join(', ')} failed: start ${them} again, or remove ${them}.`,
-    behind > 0 && `${behind === 1 ? 'One copy is' : `${behind} copies are`} not in sync yet.`,
+    behind > 0 && `${behind === 1 ? 'One replica is' : `${behind} replicas are`} not in sync yet.`,
   ].filter(Boolean);
   const [grade, title] = channelCount === 0 ? ['quiet', 'There are no channels yet']
     : offlineCount > 0 ? ['bad', `${offlineCount} of ${count(channelCount, 'channel')} without a leader`]
@@ -154,7 +154,7 @@ function showVerdict(status) {
   draw('verdict', { grade, title, rest, pause, unmirrored }, () => [
     pause && element('p', { class: 'problem' }, paused(pause)),
     element('h1', { class: grade }, title),
-    element('p', {}, rest.join(' ') || `${count(channelCount, 'channel')} on ${count(nodes.length, 'node')}, every copy in sync.`),
+    element('p', {}, rest.join(' ') || `${count(channelCount, 'channel')} on ${count(nodes.length, 'node')}, all replicas in sync.`),
     ...unmirrored.map(text => element('p', { class: 'problem' }, text)),
   ]);
   document.title = `${title} · ${clusterId} · Baton`;
@@ -164,7 +164,7 @@ function paused({ until, by, reason, heldBack }) {
   const gone = heldBack.map(h => h.nodeId).join(', ');
   const order = `${by ? ` by ${by}` : ''}${reason ? `: ${reason}` : ''}`;
   return `Automatic failover is paused until ${new Date(until).toLocaleString('en-GB')}${order}. `
-    + `${gone && `Gone since, and not failed over: ${gone}. `}“baton resume” lifts the pause.`;
+    + `${gone && `Failed since then, and not failed over: ${gone}. `}“baton resume” lifts the pause.`;
 }
 
 function tell(text) {

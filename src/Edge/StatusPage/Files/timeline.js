@@ -7,16 +7,16 @@ const KINDS = {
   nodeRemoved: 'Node removed',
   nodeRefused: 'Node refused',
   rebalanced: 'Rebalance',
-  promotionStarted: 'Promotion begun',
-  promotionFinished: 'Promotion done',
+  promotionStarted: 'Promotion started',
+  promotionFinished: 'Promotion finished',
   configurationApplied: 'Replication changed',
   configurationRefused: 'Replication refused',
   superseded: 'Superseded',
-  deadLetter: 'Message refused',
+  deadLetter: 'Message dead-lettered',
   paused: 'Failover paused',
-  resumed: 'Failover on again',
+  resumed: 'Failover resumed',
   heldBack: 'Failover held back',
-  ordered: 'Order',
+  ordered: 'Operator request',
   operationFailed: 'Operation failed',
 };
 
@@ -29,7 +29,7 @@ const NEWS = 120_000;
 /** Shows the timeline of a status. */
 export function showTimeline(happenings) {
   draw('timeline', happenings, shown => shown.length === 0
-    ? element('p', {}, 'Nothing yet. A failover, a move and a promotion each leave a line here.')
+    ? element('p', {}, 'No events yet. Failovers, moves and promotions appear here.')
     : element('ol', { class: 'happenings' }, shown.map(happening(stepped(shown)))));
 }
 

@@ -53,7 +53,7 @@ function table({ nodes, channels, more }) {
         nodes.map(nodeHead))),
     element('tbody', { role: 'rowgroup' }, channels.map(c => row(c, nodes))));
   made.style.setProperty('--nodes', nodes.length);
-  return [made, more > 0 && element('p', {}, `And ${count(more, 'more channel')}, with a leader and every copy in sync.`)];
+  return [made, more > 0 && element('p', {}, `And ${count(more, 'more channel')}, with a leader and all replicas in sync.`)];
 }
 
 function nodeHead(node) {
@@ -61,7 +61,7 @@ function nodeHead(node) {
     element('span', { class: 'node' }, node.nodeId),
     element('span', { class: `condition ${node.state}` }, node.state),
     element('span', { class: 'detail' }, node.silentSince
-      ? ['heard ', since(node.silentSince), ' ago']
+      ? ['heartbeat ', since(node.silentSince), ' ago']
       : `leads ${number(node.leads)}${node.zone ? `, ${node.zone}` : ''}`));
 }
 
@@ -76,8 +76,8 @@ function row(channel, nodes) {
 function cell(channel, node) {
   if (channel.leader === node.nodeId) {
     return [
-      element('span', { class: `leads${channel.move ? ' moved' : ''}`, 'data-channel': channel.name }, 'leads'),
-      channel.move && element('span', { class: 'detail' }, 'since ', since(channel.move.at)),
+      element('span', { class: `leads${channel.move ? ' moved' : ''}`, 'data-channel': channel.name }, 'leader'),
+      channel.move && element('span', { class: 'detail' }, 'for ', since(channel.move.at)),
     ];
   }
 
@@ -86,16 +86,16 @@ function cell(channel, node) {
   return [
     led && element('span', { class: 'led' }, 'led ', since(channel.move.at), ' ago'),
     replica && !(led && node.state === 'failed') && copy(replica, channel, node),
-    !replica && !led && element('span', { class: 'none' }, element('span', { class: 'unseen' }, 'no copy')),
+    !replica && !led && element('span', { class: 'none' }, element('span', { class: 'unseen' }, 'no replica')),
   ];
 }
 
 function copy(replica, channel, node) {
-  const [kind, text] = node.state === 'failed' ? ['away', 'gone']
-    : replica.state === 'needsRebuild' || replica.following === 'needsRebuild' ? ['lost', 'to be rebuilt']
-    : replica.following === 'diverged' ? ['lost', 'to be cut back']
-    : replica.state === 'inSync' ? ['whole', replica.leaving ? 'in sync, leaves' : 'in sync']
-    : replica.following === 'disconnected' || replica.state === 'disconnected' ? ['away', 'not following']
+  const [kind, text] = node.state === 'failed' ? ['away', 'offline']
+    : replica.state === 'needsRebuild' || replica.following === 'needsRebuild' ? ['lost', 'needs rebuild']
+    : replica.following === 'diverged' ? ['lost', 'diverged']
+    : replica.state === 'inSync' ? ['whole', replica.leaving ? 'in sync, leaving' : 'in sync']
+    : replica.following === 'disconnected' || replica.state === 'disconnected' ? ['away', 'disconnected']
     : ['part', 'catching up'];
   const behind = kind === 'part' && channel.lastLsn !== undefined ? Math.max(0, channel.lastLsn - replica.flushedLsn) : 0;
   return element('span', { class: `copy ${kind}` }, text, behind > 0 && element('span', { class: 'detail' }, `${number(behind)} behind`));

@@ -59,7 +59,7 @@ internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, 
         {
             if (operation is Append or Subtract && !lists.ContainsKey(name))
             {
-                return (values, $"Config '{Names.Shown(name)}' is no list, so APPEND and SUBTRACT do not apply: use SET.");
+                return (values, $"Config '{Names.Shown(name)}' is not a list, so APPEND and SUBTRACT do not apply: use SET.");
             }
 
             values[name] = operation switch

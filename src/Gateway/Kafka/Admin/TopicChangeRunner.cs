@@ -132,7 +132,7 @@ internal sealed class TopicChangeRunner(
             }
             catch (ApiException e)
             {
-                log.LogDebug("Failed to read whether a topic change is stored; its own outcome is awaited: {Reason}", e.Message);
+                log.LogDebug("Failed to check whether a topic change is stored; waiting for its result: {Reason}", e.Message);
                 break;
             }
         }

@@ -159,9 +159,11 @@ internal sealed partial class KafkaConnections(
         return output.WritePiecesAsync(answer, gone);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "The connection of the Kafka client at {Host} ends: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Closing the connection of the Kafka client at {Host}: {Reason}")]
     private static partial void LogRefused(ILogger log, string host, string reason);
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while answering the Kafka client at {Host}, whose connection ends")]
+    [LoggerMessage(
+        Level = LogLevel.Error,
+        Message = "Unexpected error while responding to the Kafka client at {Host}; closing its connection")]
     private static partial void LogFault(ILogger log, Exception exception, string host);
 }

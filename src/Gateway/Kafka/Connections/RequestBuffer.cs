@@ -47,7 +47,7 @@ internal sealed class RequestBuffer : IDisposable
         input.AdvanceTo(read.Buffer.GetPosition(sizeof(int)));
         if (length <= 0 || length > (isKnown ? MaxBytes : BodyLimits.SmallBytes))
         {
-            throw new KafkaFormatException(KafkaError.InvalidRequest, $"a request of {length} bytes");
+            throw new KafkaFormatException(KafkaError.InvalidRequest, $"invalid request size of {length} bytes");
         }
 
         var room = RequestBody.BufferBytes(length);
@@ -123,13 +123,13 @@ internal sealed class RequestBuffer : IDisposable
                 if (read.IsCompleted && filled < Bytes.Length)
                 {
                     throw new KafkaFormatException(
-                        KafkaError.InvalidRequest, $"a request that ends after {filled} of {Bytes.Length} bytes");
+                        KafkaError.InvalidRequest, $"the request ended after {filled} of {Bytes.Length} bytes");
                 }
             }
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            throw new KafkaFormatException(KafkaError.InvalidRequest, $"a request of {Bytes.Length} bytes that comes too slowly", e);
+            throw new KafkaFormatException(KafkaError.InvalidRequest, $"timed out reading a request of {Bytes.Length} bytes", e);
         }
     }
 }

@@ -117,7 +117,7 @@ internal sealed class GroupRequests(Forwarder forwarder, IOptions<GatewaySetting
         ListGroupsRequest => new ListGroupsResponse(0, KafkaError.CoordinatorNotAvailable, []),
         DeleteGroupsRequest r =>
             new DeleteGroupsResponse(0, [.. r.Groups.Select(g => new DeletedGroup(g, KafkaError.CoordinatorNotAvailable))]),
-        _ => throw new InvalidOperationException($"{request.GetType()} is not about groups"),
+        _ => throw new InvalidOperationException($"{request.GetType()} is not a group request"),
     };
 
     // The first version has an error for each partition, and none for the group.

@@ -33,7 +33,8 @@ internal sealed class ClientLogin(LoginSecrets secrets, bool isDone)
     {
         if (_mechanism is null)
         {
-            return new SaslAuthenticateResponse(KafkaError.IllegalSaslState, "name a mechanism first", ReadOnlyMemory<byte>.Empty);
+            return new SaslAuthenticateResponse(
+                KafkaError.IllegalSaslState, "send SaslHandshake with a mechanism first", ReadOnlyMemory<byte>.Empty);
         }
 
         if (Take(request.AuthBytes.Span) is { } answer)
@@ -44,7 +45,7 @@ internal sealed class ClientLogin(LoginSecrets secrets, bool isDone)
         await Task.Delay(PauseAfterFailure, aborted);
         return new SaslAuthenticateResponse(
             KafkaError.SaslAuthenticationFailed,
-            "authentication failed: the password is the cluster's client secret, the user any name",
+            "authentication failed: use the cluster's client secret as the password, with any user name",
             ReadOnlyMemory<byte>.Empty);
     }
 
@@ -52,7 +53,7 @@ internal sealed class ClientLogin(LoginSecrets secrets, bool isDone)
     /// <exception cref="KafkaFormatException">It proves nothing: this form has no words for that but the connection's end.</exception>
     public ReadOnlyMemory<byte> TakeBare(ReadOnlyMemory<byte> token) =>
         Take(token.Span) ?? throw new KafkaFormatException(
-            KafkaError.SaslAuthenticationFailed, "it has not given the cluster's client secret");
+            KafkaError.SaslAuthenticationFailed, "authentication failed: the client did not send the cluster's client secret");
 
     private byte[]? Take(ReadOnlySpan<byte> token)
     {

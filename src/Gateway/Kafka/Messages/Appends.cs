@@ -43,7 +43,7 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
 
         var failed = produced.SelectMany(t => t.Partitions).FirstOrDefault(p => p.Error != KafkaError.None);
         return failed is null ? null : throw new KafkaFormatException(
-            failed.Error, $"a batch that it wants no answer for was not written: {failed.Error} {failed.ErrorMessage}");
+            failed.Error, $"a batch with acks=0 was not written: {failed.Error} {failed.ErrorMessage}");
     }
 
     // The rest is for the leader to check, which knows the topic's policy.
@@ -51,7 +51,7 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
     {
         if (request.TransactionalId is not null)
         {
-            throw new KafkaFormatException(KafkaError.TransactionalIdAuthorizationFailed, "Baton has no transactions of Kafka's producers");
+            throw new KafkaFormatException(KafkaError.TransactionalIdAuthorizationFailed, "Baton does not support Kafka transactions");
         }
 
         if (request.Acks is not (0 or 1 or -1))
@@ -180,7 +180,7 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
     {
         if (earlier != KafkaError.None)
         {
-            throw new KafkaFormatException(earlier, "the batch before it was not written");
+            throw new KafkaFormatException(earlier, "the previous batch was not written");
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class Brokers(AdvertisedBroker self, LeaderCalls leader, RouteTa
         }
         catch (ApiException e)
         {
-            log.LogDebug("Failed to read the cluster's role, so Kafka clients are told the last one: {Reason}", e.Message);
+            log.LogDebug("Failed to read the cluster's role; Kafka clients get the last known one: {Reason}", e.Message);
         }
     }
 }

@@ -63,7 +63,7 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
         {
             if (first < 1 || count < 1 || first > long.MaxValue - count || (_lastLsn > 0 && first != _lastLsn + 1))
             {
-                throw new FeedException($"the leader pushed {count} records from LSN {first} on behind LSN {_lastLsn}");
+                throw new FeedException($"the leader pushed {count} records from LSN {first}, which do not follow LSN {_lastLsn}");
             }
 
             _lastLsn = first + count - 1;

@@ -30,7 +30,7 @@ internal sealed class FeedClient(HttpClient http, IOptions<NodeSettings> node, I
             answer = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
             if (!answer.IsSuccessStatusCode)
             {
-                throw new FeedException($"the leader answered {(int)answer.StatusCode}");
+                throw new FeedException($"the leader responded {(int)answer.StatusCode}");
             }
 
             var stream = new FeedStream(answer, await answer.Content.ReadAsStreamAsync(limit.Token), _silence, time);
@@ -61,7 +61,7 @@ internal sealed class FeedClient(HttpClient http, IOptions<NodeSettings> node, I
             using var answer = await http.SendAsync(request, limit.Token);
             if (!answer.IsSuccessStatusCode)
             {
-                throw new FeedException($"the leader answered {(int)answer.StatusCode} to a report of progress");
+                throw new FeedException($"the leader responded {(int)answer.StatusCode} to a progress report");
             }
         }
         catch (Exception e) when (e is HttpRequestException or IOException || (e is OperationCanceledException && !ct.IsCancellationRequested))
@@ -106,7 +106,7 @@ internal sealed class FeedStream : IAsyncDisposable
             Start = kind == FeedFrameKind.Start ? FeedFrame.ReadStart(payload) : throw new FeedException($"the stream begins with a frame of kind {kind}");
             if (Start.Term != term)
             {
-                throw new FeedException($"the leader leads at term {Start.Term}, not {term}");
+                throw new FeedException($"the leader is at term {Start.Term}, not {term}");
             }
         }
         catch
@@ -182,7 +182,7 @@ internal sealed class FeedStream : IAsyncDisposable
         }
         catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
         {
-            throw new FeedException($"the leader has said nothing for {_silence.TotalMilliseconds} ms", e);
+            throw new FeedException($"the leader has sent nothing for {_silence.TotalMilliseconds} ms", e);
         }
     }
 

@@ -28,7 +28,7 @@ internal static class FeedEndpoints
         var query = context.Request.Query;
         var term = long.TryParse(query["term"], NumberStyles.None, CultureInfo.InvariantCulture, out var given) && given > 0
             ? given
-            : throw new ApiException(ApiErrorCode.InvalidArgument, "term must be a whole number from 1 on");
+            : throw new ApiException(ApiErrorCode.InvalidArgument, "term must be a whole number, 1 or above");
         var nodeId = query["replica"].ToString();
         CheckNodeId(nodeId);
         var mode = query["mode"].ToString() switch
@@ -140,7 +140,7 @@ internal static class FeedEndpoints
         var progress = await JsonBody.ReadAsync<ReplicaProgressRequest>(request);
         if (progress.FlushedLsn < 0)
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, $"flushedLsn is {progress.FlushedLsn}: it is 0 or above");
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"flushedLsn is {progress.FlushedLsn}: it must be 0 or above");
         }
 
         channels.Led(channel).ReplicaAt(progress.Term, nodeId, progress.FlushedLsn);

@@ -68,7 +68,10 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
 
             if (_subscribers.Count >= (channel == MetadataChannel.Name ? FollowSettings.MaxMetadataSubscribers : FollowSettings.MaxSubscribers))
             {
-                throw new ApiException(ApiErrorCode.Overloaded, $"{_subscribers.Count} replicas follow channel {channel} already, and no more may") { RetryAfterSeconds = 5 };
+                throw new ApiException(ApiErrorCode.Overloaded, $"channel {channel} has reached its limit of {_subscribers.Count} replicas")
+                {
+                    RetryAfterSeconds = 5,
+                };
             }
 
             var subscriber = new FeedSubscriber(nodeId, mode, queueBytes);

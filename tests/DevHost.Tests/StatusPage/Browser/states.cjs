@@ -22,7 +22,7 @@ run(async (page, { url, secret }, complaints) => {
   assert.equal(await page.locator('main img, main script').count(), 0);
   assert.ok(await page.getByText('<img src=x>').count() > 0);
   assert.match(await page.locator('#verdict').innerText(), /Not mirrored: <img src=x>\s+Not replicated: extra\. Run “baton attach/);
-  assert.match(await page.locator('#targets').innerText(), /b\s+does not get everything[^]*3 topics with 1,200 partitions[^]*RPO 0/);
+  assert.match(await page.locator('#targets').innerText(), /b\s+is only partly replicated[^]*3 topics with 1,200 partitions[^]*RPO 0/);
 
   // By keyboard: the channels, which may have to be scrolled, come behind the way out.
   const order = [];
@@ -36,7 +36,7 @@ run(async (page, { url, secret }, complaints) => {
   // An outage leaves what was last known, says so, and ends by itself.
   await page.route('**/status/cluster', route => route.abort());
   await page.clock.runFor(2_000);
-  await page.getByRole('alert').filter({ hasText: 'What you see is from' }).waitFor();
+  await page.getByRole('alert').filter({ hasText: 'The status shown is from' }).waitFor();
   await checkReadable(page);
   await page.unroute('**/status/cluster');
   await page.clock.runFor(2_000);
