@@ -19,8 +19,10 @@ public sealed class RequestJsonTests
     [InlineData("""{"messages":[],"messages":[]}""", "'messages' appears twice.")]
     [InlineData("""{"message":[]}""", "'message' is not a known field; the fields are messages, producer.")]
     [InlineData("""{"messages":[{"payload":"YQ=="},{"payload":"hello world"}]}""", "'messages[1].payload' must be base64, and is \"hello world\".")]
-    [InlineData("""{"messages":[{"payload":"YQ==","text":1}]}""", "'messages[0].text' is not a known field; the fields are payload, vchannel, key.")]
-    [InlineData("""{"messages":[{"payload":"YQ==","key":7}]}""", "'messages[0].key' must be a text, and is 7.")]
+    [InlineData(
+        """{"messages":[{"payload":"YQ==","text":1}]}""",
+        "'messages[0].text' is not a known field; the fields are payload, vchannel, key.")]
+    [InlineData("""{"messages":[{"payload":"YQ==","key":7}]}""", "'messages[0].key' must be a string, and is 7.")]
     [InlineData("""{"messages":[{"payload":"YQ==","key":"\ud800"}]}""", """'messages[0].key' must be valid Unicode, and is "\ud800".""")]
     [InlineData("""{"messages":[],"producer":{"sequence":1}}""", "'producer.id' is missing.")]
     [InlineData("""{"messages":[],"producer":{"id":"p","sequence":"1"}}""", "'producer.sequence' must be a whole number below 2^63, and is \"1\".")]
@@ -55,7 +57,7 @@ public sealed class RequestJsonTests
             "'commands[0].config.a' appears twice.",
             Refusal<MetadataCommandsRequest>("""{"commands":[{"type":"CreateTopic","name":"t","config":{"a":"1","a":"2"}}]}"""));
         Assert.Equal(
-            "'commands[0].config.a' must be a text, and is 1.",
+            "'commands[0].config.a' must be a string, and is 1.",
             Refusal<MetadataCommandsRequest>("""{"commands":[{"type":"CreateTopic","name":"t","config":{"a":1}}]}"""));
     }
 

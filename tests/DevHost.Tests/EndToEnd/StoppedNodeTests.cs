@@ -43,7 +43,8 @@ public sealed class StoppedNodeTests
             Assert.Equal(0, await cluster.StopNodeAsync(0, CancellationToken.None).WaitAsync(Patience));
 
             // The four of the clients, and that of the metadata.
-            Assert.Contains("0 channels handed over, 5 not handed over", await LogAsync(folder, cluster.NodeId(0)), StringComparison.Ordinal);
+            Assert.Contains(
+                "0 channels handed over, 5 not handed over", await LogAsync(folder, cluster.NodeId(0)), StringComparison.Ordinal);
         }
 
         Directory.Delete(folder, recursive: true);

@@ -27,7 +27,8 @@ public sealed class GatewaySettingsTests
     [InlineData("Gateway:LogFormat", "xml", "Gateway:LogFormat is \"xml\"")]
     [InlineData("Gateway:HoldMs", "5s", "Gateway:HoldMs is \"5s\": give a whole number without a unit, such as 5000.")]
     [InlineData("Cluster:ClientSecret", "tiny\nsecret-of-some-length", "Cluster:ClientSecret contains a line break")]
-    [InlineData("Cluster:ClientSecret", "tiny-schlüssel-0123456789", "Cluster:ClientSecret has characters that are not valid in an HTTP header")]
+    [InlineData(
+        "Cluster:ClientSecret", "tiny-schlüssel-0123456789", "Cluster:ClientSecret has characters that are not valid in an HTTP header")]
     [InlineData("Cluster:ClientSecret", "tiny-secret", "Cluster:ClientSecret has 11 characters")]
     [InlineData("ControlPlane:Url", "/relative", "ControlPlane:Url is \"/relative\"")]
     [InlineData("ControlPlane:Key", "", "ControlPlane:Key is empty")]

@@ -71,7 +71,10 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
 
         foreach (var change in Changes(node, channel, txnId: 1))
         {
-            Assert.Contains($"channel {channel} is not in the replicate configuration yet", (await TestNode.ProblemAsync(change(), ApiErrorCode.ReplicateViolation)).Detail, StringComparison.Ordinal);
+            Assert.Contains(
+                $"channel {channel} is not in the replicate configuration yet",
+                (await TestNode.ProblemAsync(change(), ApiErrorCode.ReplicateViolation)).Detail,
+                StringComparison.Ordinal);
         }
 
         Assert.Equal(0, (await node.StatusAsync(channel)).LastLsn);

@@ -58,7 +58,8 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
     }
 
     private static List<JsonElement> Configurations(NodeProcess process) =>
-        [.. process.Lines.Select(l => JsonDocument.Parse(l).RootElement).Where(e => e.GetProperty("Message").GetString()!.Contains("received a replicate configuration", StringComparison.Ordinal))];
+        [.. process.Lines.Select(l => JsonDocument.Parse(l).RootElement)
+            .Where(e => e.GetProperty("Message").GetString()!.Contains("received a replicate configuration", StringComparison.Ordinal))];
 
     private static Task<ControlResponse> ChangeAsync(NodeProcess process, string channel, long broadcastId, ReplicateConfiguration configuration, bool forced) =>
         TestNode.OkAsync<ControlResponse>(process.SendAsync(HttpMethod.Post, $"channels/{channel}/control", new ControlRequest(
