@@ -65,7 +65,7 @@ public static class SettingsSection
             if (property.PropertyType == typeof(string) && text.Any(c => char.IsControl(c) && c != '\t'))
             {
                 // It may be a secret.
-                problems.Add($"{name} contains a line break or another control character: remove it.");
+                problems.Add($"{name} contains a line break or another control character: give a value without one.");
             }
             else if (TryConvert(text, property.PropertyType, out var value))
             {

@@ -43,7 +43,7 @@ internal sealed class WireReader(ReadOnlyMemory<byte> bytes, KafkaError error)
     public ulong Varint()
     {
         var taken = ReadVarint(_left.Span, out var value);
-        _left = taken > 0 ? _left[taken..] : throw Wrong("a varint is too long");
+        _left = taken > 0 ? _left[taken..] : throw Wrong("a varint is truncated or too long");
         return value;
     }
 

@@ -44,7 +44,7 @@ public sealed class GatewaySettingsTests
     [InlineData(
         "ServiceBusConnection:fullyQualifiedNamespace",
         "sb:// no",
-        "ServiceBusConnection__fullyQualifiedNamespace is \"sb:// no\": give the name")]
+        "ServiceBusConnection__fullyQualifiedNamespace is \"sb:// no\": give the host name")]
     public void A_wrong_setting_stops_the_start_and_is_named(string setting, string value, string expected)
     {
         var failure = Assert.Single(Assert.ThrowsAny<OptionsValidationException>(() => Build([], (setting, value))).Failures);
