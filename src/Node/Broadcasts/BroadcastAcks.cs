@@ -174,6 +174,8 @@ internal sealed partial class BroadcastAcks : IAsyncDisposable
             async ct => await _turns.TakeAsync(() => _controlPlane.AckBroadcastAsync(ack.BroadcastId, ack.Request, ct), ct), _stop.Token);
     }
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Ack of broadcast {BroadcastId} on {VChannel} (channel {Channel}, LSN {Lsn}) failed: {Reason}; again in {DelayMs} ms")]
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Ack of broadcast {BroadcastId} on {VChannel} (channel {Channel}, LSN {Lsn}) failed: {Reason}; retrying in {DelayMs} ms")]
     private static partial void LogAckFailed(ILogger log, long broadcastId, string vchannel, string channel, long lsn, string reason, int delayMs);
 }
