@@ -37,7 +37,7 @@ internal static class Completion
     public static Command Create()
     {
         Shell.AcceptOnlyFromAmong("bash", "zsh", "fish");
-        var command = new Command("completion", "Print a script that completes baton's commands: source <(baton completion bash)");
+        var command = new Command("completion", "Print a shell completion script: source <(baton completion bash)");
         command.Arguments.Add(Shell);
         command.SetAction((parsed, _) => ExitCode.OfAsync(() => Output.ToAsync(
             output =>

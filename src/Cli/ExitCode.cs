@@ -39,19 +39,22 @@ internal static class ExitCode
         }
         catch (WalFaultedException failure)
         {
-            return await CannotLookAsync($"{failure.Message} {Cause(failure)}", "Check the address, the network, and what this identity or key may do; then try again.");
+            return await CannotLookAsync(
+                $"{failure.Message} {Cause(failure)}",
+                "Check the address, the network, and the permissions of this identity or key; then try again.");
         }
         catch (AuthenticationFailedException failure)
         {
-            return await CannotLookAsync($"No identity could be used: {FirstLine(failure.Message)}", "Sign in (az login), or set Storage__ConnectionString.");
+            return await CannotLookAsync(
+                $"Authentication failed: {FirstLine(failure.Message)}", "Sign in (az login), or set Storage__ConnectionString.");
         }
         catch (IOException failure)
         {
-            return await CannotLookAsync($"The output could not be written: {FirstLine(failure.Message)}.", "What was printed is not the whole.");
+            return await CannotLookAsync($"The output could not be written: {FirstLine(failure.Message)}.", "The output is incomplete.");
         }
         catch (OperationCanceledException)
         {
-            return await CannotLookAsync("Stopped before the end.", "What was printed is not the whole.");
+            return await CannotLookAsync("Interrupted.", "The output is incomplete.");
         }
     }
 

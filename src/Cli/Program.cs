@@ -21,8 +21,8 @@ using Baton.DevHost.Commands;
 const string Local = "local";
 
 var root = new RootCommand(
-    "Shows a cluster of Baton, and does what an operator has to do. "
-    + "Exit code: 0 done, or all is well; 1 something is wrong, or the cluster refused; 2 it could not ask.");
+    "Inspect and manage a Baton cluster. Exit code: 0 success or healthy; 1 something is wrong, or the cluster rejected the request; "
+    + "2 the cluster could not be queried.");
 root.Subcommands.Add(ConnectCommand.Create());
 root.Subcommands.Add(ClustersCommand.Create());
 root.Subcommands.Add(StatusCommand.Create());

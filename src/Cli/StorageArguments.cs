@@ -10,7 +10,8 @@ internal static class StorageArguments
 {
     private static readonly Option<string?> ConnectionString = new("--connection-string")
     {
-        Description = "The account's connection string. Safer in the environment variable Storage__ConnectionString: others on the machine can read a command line, and a shell keeps it.",
+        Description = "The storage account's connection string. Prefer the environment variable Storage__ConnectionString: "
+            + "other users can read a command line, and the shell keeps it in its history.",
     };
 
     private static readonly Option<string?> BlobUri = new("--blob-uri") { Description = "Blob endpoint, with this machine's Entra identity. Or Storage__BlobServiceUri." };
@@ -62,5 +63,5 @@ internal static class StorageArguments
         ? null
         : Uri.TryCreate(text, UriKind.Absolute, out var address) ? address
         : throw new CannotLookException(
-            SettingText.Line(name, text, "that is no address."), "An endpoint looks like https://<account>.blob.core.windows.net.");
+            SettingText.Line(name, text, "not a valid URL."), "An endpoint looks like https://<account>.blob.core.windows.net.");
 }

@@ -38,7 +38,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
 
         Assert.Equal((0, "Nothing is wrong."), (run.ExitCode, run.Lines[^1]));
         Assert.Contains(run.Lines, l => l.StartsWith("ok     node b-node1", StringComparison.Ordinal));
-        Assert.Contains("ok     admin key: is taken", run.Lines);
+        Assert.Contains("ok     admin key: accepted", run.Lines);
     }
 
     [LongFact]
@@ -61,7 +61,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
             channel.Leader, (await client.TopologyAsync(CancellationToken.None)).Channels.Single(c => c.Name == channel.Name).Leader);
         Assert.StartsWith("Done in", move.Lines[^1], StringComparison.Ordinal);
         Assert.EndsWith(
-            $"By {Environment.UserName}@{Environment.MachineName}. Why: Köln is back", timeline.Lines[^1], StringComparison.Ordinal);
+            $"By {Environment.UserName}@{Environment.MachineName}. Reason: Köln is back", timeline.Lines[^1], StringComparison.Ordinal);
     }
 
     [LongFact]
@@ -136,7 +136,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
             && l.Contains("baton switchover", StringComparison.Ordinal));
         Assert.Equal((ClusterRole.Primary, ClusterRole.Secondary), before);
         Assert.Equal((0, 0, 0), (promote.ExitCode, again.ExitCode, detach.ExitCode));
-        Assert.StartsWith("b was promoted already", again.Output, StringComparison.Ordinal);
+        Assert.StartsWith("b was already promoted", again.Output, StringComparison.Ordinal);
         Assert.Equal((ClusterRole.Standalone, ClusterRole.Standalone), await clusters.RolesAsync());
     }
 

@@ -34,10 +34,10 @@ public sealed class OddAnswerTests : IAsyncLifetime
     {
         foreach (var (answer, code, words) in new (Func<IResult> Answer, int Code, string Words)[]
         {
-            (() => Results.Unauthorized(), 2, "does not take the function key from BATON_FUNCTION_KEY"),
-            (() => Results.Content("<html>Welcome</html>", "text/html"), 2, "not as Baton does"),
+            (() => Results.Unauthorized(), 2, "rejected the function key from BATON_FUNCTION_KEY"),
+            (() => Results.Content("<html>Welcome</html>", "text/html"), 2, "returned an unexpected response"),
             (() => Problem(ApiErrorCode.Conflict, "Node 'a' has failed."), 1, "Refused: Node 'a' has failed."),
-            (() => Problem(ApiErrorCode.Unavailable, "Storage does not answer."), 2, "cannot answer now: Storage does not answer."),
+            (() => Problem(ApiErrorCode.Unavailable, "Storage is down."), 2, "is temporarily unavailable: Storage is down."),
         })
         {
             _server.Answers["/api/timeline"] = answer;
@@ -84,10 +84,10 @@ public sealed class OddAnswerTests : IAsyncLifetime
         var run = await _operator.RunAsync("status");
 
         Assert.Equal((1, string.Empty), (run.ExitCode, run.Error));
-        Assert.Contains("! 1 channel without a leader: orders. No node lives that could lead. Start one.", run.Lines);
-        Assert.Contains(run.Lines, l => l.StartsWith("! 1 node gone: n1[red].", StringComparison.Ordinal));
+        Assert.Contains("! 1 channel without a leader: orders. There is no live node to lead. Start one.", run.Lines);
+        Assert.Contains(run.Lines, l => l.StartsWith("! 1 node down: n1[red].", StringComparison.Ordinal));
         Assert.Contains(
-            run.Lines, l => l.StartsWith("! 1 channel with a copy that could not lead now: clicks.", StringComparison.Ordinal));
+            run.Lines, l => l.StartsWith("! 1 channel with an out-of-sync replica: clicks.", StringComparison.Ordinal));
         Assert.Contains("n2\\u001B[2J", run.Output, StringComparison.Ordinal);
     }
 
@@ -114,7 +114,7 @@ public sealed class OddAnswerTests : IAsyncLifetime
         var run = await _operator.EndAsync(process);
         Assert.Contains("one channel", first, StringComparison.Ordinal);
         Assert.Equal(
-            (2, "Operation move-1 goes on without this command. Follow it: baton operation move-1 --wait\n"), (run.ExitCode, run.Error));
+            (2, "Operation move-1 continues in the background. Follow it: baton operation move-1 --wait\n"), (run.ExitCode, run.Error));
     }
 
     [Fact]

@@ -34,10 +34,10 @@ public sealed class PartitionLossTests
     }
 
     [Theory]
-    [InlineData(null, null, "Missing may be what a acknowledged in the last 60 s")]
-    [InlineData(0L, null, "Missing is no write that a acknowledged under RPO 0, unless that mode was left after a was last heard.")]
-    [InlineData(5_000L, null, "Missing is at most 5 s of the writes")]
-    [InlineData(null, "The metadata has no leader.", "Missing is an unknown amount")]
+    [InlineData(null, null, "Data loss: possibly what a acknowledged in the last 60 s")]
+    [InlineData(0L, null, "Data loss: no write that a acknowledged under RPO 0, unless that mode ended after the last contact with a.")]
+    [InlineData(5_000L, null, "Data loss: at most 5 s of the writes")]
+    [InlineData(null, "The metadata has no leader.", "Data loss: an unknown amount")]
     public async Task One_line_sums_up_the_loss_and_salvage_is_named_for_the_exact_one(long? maxLagMs, string? problem, string summary)
     {
         PartitionMirror[] partitions = problem is null ? [new("orders", 0, 42, Then, 0, 0)] : [];
@@ -46,8 +46,9 @@ public sealed class PartitionLossTests
         var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--yes");
 
         Assert.Equal((0, ""), (run.ExitCode, run.Error));
-        var result = run.Rows.SkipWhile(r => r != "b takes writes.").ToList();
-        Assert.StartsWith(summary, Assert.Single(result, r => r.StartsWith("Missing", StringComparison.Ordinal)), StringComparison.Ordinal);
+        var result = run.Rows.SkipWhile(r => r != "b accepts writes.").ToList();
+        Assert.StartsWith(
+            summary, Assert.Single(result, r => r.StartsWith("Data loss", StringComparison.Ordinal)), StringComparison.Ordinal);
         Assert.Contains(result, r => r.Contains(problem ?? "orders 0 42", StringComparison.Ordinal));
         Assert.Contains("The exact loss is unknown until a is back and `baton salvage` lists it there.", result, StringComparer.Ordinal);
     }

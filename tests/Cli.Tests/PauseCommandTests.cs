@@ -37,8 +37,8 @@ public sealed class PauseCommandTests : IAsyncLifetime
         var resume = await _operator.RunAsync("resume");
 
         Assert.Equal((0, 0), (pause.ExitCode, resume.ExitCode));
-        Assert.Equal("Automatic failover is paused until 2030-01-02 03:04:05Z. Lift it before: baton resume", pause.Lines.Single());
-        Assert.Contains("held back for n1", resume.Output, StringComparison.Ordinal);
+        Assert.Equal("Automatic failover is paused until 2030-01-02 03:04:05Z. To resume earlier: baton resume", pause.Lines.Single());
+        Assert.Contains("deferred for n1", resume.Output, StringComparison.Ordinal);
         Assert.Equal(
             [("PUT /api/pause", Operator, "Köln is being moved", """{"forMs":5400000}"""), ("DELETE /api/pause", Operator, "", "")],
             _server.Orders);
@@ -75,7 +75,7 @@ public sealed class PauseCommandTests : IAsyncLifetime
         Assert.Contains("FAILOVER PAUSED", run.Lines[0], StringComparison.Ordinal);
         var problem = Assert.Single(run.Lines, l => l.StartsWith("! ", StringComparison.Ordinal));
         Assert.Contains("by anna@ops1 until 2030-01-02 03:04:05Z", problem, StringComparison.Ordinal);
-        Assert.Contains("(upgrade). Gone since, and not failed over: n1. `baton resume`", problem, StringComparison.Ordinal);
+        Assert.Contains("(upgrade). Down since then, and not failed over: n1. `baton resume`", problem, StringComparison.Ordinal);
     }
 
     private static PauseView Pause() =>

@@ -49,7 +49,7 @@ public sealed class PrimaryProbeTests
         var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--dry-run", "--primary-timeout", "1");
 
         AssertGone(run, true);
-        Assert.Contains("does not answer within 1 s", run.Output, StringComparison.Ordinal);
+        Assert.Contains("did not respond within 1 s", run.Output, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -6,7 +6,7 @@ namespace Baton.Cli.Tests;
 /// <summary>What <c>baton doctor</c> says of webhooks, by the timeline.</summary>
 public sealed class WebhookFindingTests : IAsyncLifetime
 {
-    private const string Failed = "Webhook cluster.primary (msg_1) is not taken: hooks.example answers HTTP 500.";
+    private const string Failed = "Webhook cluster.primary (msg_1) could not be delivered: hooks.example returned HTTP 500.";
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-cli-").FullName;
     private ScriptedControlPlane _server = null!;
 

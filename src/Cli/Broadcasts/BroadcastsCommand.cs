@@ -13,11 +13,11 @@ namespace Baton.Cli.Broadcasts;
 internal static class BroadcastsCommand
 {
     private static readonly Argument<long?> Id =
-        new("id") { Description = "Only this broadcast, with its vchannels.", Arity = ArgumentArity.ZeroOrOne };
+        new("id") { Description = "Show only this broadcast, with its vchannels.", Arity = ArgumentArity.ZeroOrOne };
 
     private static readonly Option<BroadcastState?> State = new("--state")
     {
-        Description = "Only those in this state: pending, replicated or tombstone; without it, all that have not ended.",
+        Description = "Show only broadcasts in this state: pending, replicated or tombstone. Default: all unfinished ones.",
         CustomParser = given =>
         {
             var text = given.Tokens.Single().Value;
@@ -33,7 +33,7 @@ internal static class BroadcastsCommand
     };
 
     public static Command Create() => ClusterCommand.Create(
-        "broadcasts", "Show messages to many vchannels that are not everywhere yet.", RunAsync, Id, State);
+        "broadcasts", "Show broadcasts that have not yet reached all their vchannels.", RunAsync, Id, State);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
@@ -44,7 +44,7 @@ internal static class BroadcastsCommand
             asked.Print(one, () =>
             {
                 asked.Output.Line(Printable.Plain($"{one.BroadcastId}  {one.Kind}  {one.State}  {InWords.Time(one.CreatedAt)}"));
-                one.Acked.ToList().ForEach(a => asked.Output.Line(Printable.Plain($"  there    {a.VChannel}  LSN {a.Lsn}")));
+                one.Acked.ToList().ForEach(a => asked.Output.Line(Printable.Plain($"  present  {a.VChannel}  LSN {a.Lsn}")));
                 one.PendingVChannels.ToList().ForEach(v => asked.Output.Line(Printable.Plain($"  missing  {v}")));
             });
             return ExitCode.Clean;
@@ -55,7 +55,7 @@ internal static class BroadcastsCommand
             : await UnendedAsync(asked.Cluster, cancellationToken);
         asked.Print(broadcasts, () =>
         {
-            var table = Lines.Columns("BROADCAST", "STATE", "SINCE", "THERE", "MISSING", "KIND");
+            var table = Lines.Columns("BROADCAST", "STATE", "SINCE", "PRESENT", "MISSING", "KIND");
             foreach (var broadcast in broadcasts)
             {
                 table.AddRow(

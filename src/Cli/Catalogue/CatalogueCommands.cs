@@ -10,7 +10,7 @@ namespace Baton.Cli.Catalogue;
 internal static class CatalogueCommands
 {
     private static readonly Argument<string?> Group =
-        new("group") { Description = "Only this one, with its offsets.", Arity = ArgumentArity.ZeroOrOne };
+        new("group") { Description = "Show only this group, with its offsets.", Arity = ArgumentArity.ZeroOrOne };
 
     /// <summary><c>groups</c>.</summary>
     public static Command Groups() =>

@@ -60,6 +60,6 @@ internal static class MetadataClient
             }
         }
 
-        throw new CannotLookException("No node lives that could be asked.", "Start one.");
+        throw new CannotLookException("There is no live node to query.", "Start one.");
     }
 }

@@ -73,7 +73,8 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     public Task<T> GatewayAsync<T>(HttpMethod method, string path, object? body, CancellationToken cancellationToken) =>
         Cluster.Profile.Gateway is { } gateway
             ? ClientAsync(method, gateway, path, body, Parse<T>, cancellationToken)
-            : throw new CannotLookException("This cluster is connected without its gateway.", "Connect it again, with --gateway ADDRESS.");
+            : throw new CannotLookException(
+                "No gateway address is saved for this cluster.", "Run `baton connect` again with --gateway ADDRESS.");
 
     /// <summary><c>GET /metrics</c> of a node.</summary>
     public Task<string> MetricsAsync(Uri node, CancellationToken cancellationToken) =>
@@ -153,7 +154,8 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     {
         if (secret.Any(c => !char.IsAscii(c) || char.IsControl(c)) || !request.Headers.TryAddWithoutValidation(header, secret))
         {
-            throw new CannotLookException($"The {name} from {Cluster.Secrets.Origin} cannot be one.", "Look whether it was copied whole.");
+            throw new CannotLookException(
+                $"The {name} from {Cluster.Secrets.Origin} has invalid characters.", "Check that it was copied correctly.");
         }
     }
 
@@ -180,12 +182,12 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         catch (HttpRequestException e)
         {
             throw new NoAnswerException(
-                $"{who} does not answer: {Cause(e)}.", "Is it the right address, and does it run? `baton doctor` looks further.");
+                $"{who} is unreachable: {Cause(e)}.", "Check the address, and that it is running. `baton doctor` runs more checks.");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new NoAnswerException(
-                $"{who} has not answered in {Lines.Span(patience.TotalMilliseconds)}.", "Try again; `baton doctor` looks further.");
+                $"{who} did not respond within {Lines.Span(patience.TotalMilliseconds)}.", "Try again. `baton doctor` runs more checks.");
         }
     }
 
@@ -198,7 +200,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         catch (JsonException)
         {
             throw new CannotLookException(
-                $"{who} answers, but not as Baton does.", "Check the address, and whether both have the same version.");
+                $"{who} returned an unexpected response.", "Check the address, and that the CLI and the cluster have the same version.");
         }
     }
 
@@ -208,19 +210,22 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         if (response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden
             && ProblemIn(text) is null or { Code: nameof(ApiErrorCode.Unauthorized) })
         {
-            return new CannotLookException($"{who} does not take the {key} from {Cluster.Secrets.Origin}.", "Put the right one there.");
+            return new CannotLookException($"{who} rejected the {key} from {Cluster.Secrets.Origin}.", "Replace it with the correct one.");
         }
 
         return (ProblemIn(text), status) switch
         {
             (_, >= 300 and < 400) => new CannotLookException(
-                $"{who} sends on to {Printable.Plain($"{response.Headers.Location}")}.",
-                "Connect the cluster with that address, if it is yours."),
-            ({ } problem, 408 or 429 or >= 500) => new NoAnswerException($"{who} cannot answer now: {problem.Detail}", "Try again."),
-            (null, 408 or 429 or >= 500) => new NoAnswerException($"{who} answers HTTP {status}.", "Try again; its log says why."),
+                $"{who} redirected to {Printable.Plain($"{response.Headers.Location}")}.",
+                "If you trust that address, connect the cluster with it."),
+            ({ } problem, 408 or 429 or >= 500) => new NoAnswerException(
+                $"{who} is temporarily unavailable: {problem.Detail}", "Try again."),
+            (null, 408 or 429 or >= 500) => new NoAnswerException(
+                $"{who} returned HTTP {status}.", "Try again, or see its log for the cause."),
             ({ } problem, _) => new RefusedException(problem.Detail) { Code = problem.Code },
             _ => new CannotLookException(
-                $"{who} answers HTTP {status}, and not as Baton does.", "Check the address, and whether both have the same version."),
+                $"{who} returned HTTP {status} with an unexpected body.",
+                "Check the address, and that the CLI and the cluster have the same version."),
         };
     }
 

@@ -9,12 +9,12 @@ namespace Baton.Cli.Clusters;
 internal static class ClusterCommand
 {
     /// <summary><c>--json</c>: one JSON document instead of lines for people.</summary>
-    public static Option<bool> Json { get; } = new("--json") { Description = "Print one JSON document, for programs." };
+    public static Option<bool> Json { get; } = new("--json") { Description = "Print the result as one JSON document." };
 
     /// <summary><c>--reason</c>: for commands that change something.</summary>
     public static Option<string?> Reason { get; } = new("--reason")
     {
-        Description = "Why, for the timeline. Your name is there anyway.",
+        Description = "The reason to record on the timeline. Your name is always recorded.",
         HelpName = "text",
     };
 

@@ -30,7 +30,7 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
         try
         {
             var kept = JsonSerializer.Deserialize<ClusterProfiles>(File.ReadAllText(Path), BatonJson.Options);
-            return kept is { Clusters: not null } ? kept : throw new JsonException("it names no clusters");
+            return kept is { Clusters: not null } ? kept : throw new JsonException("it lists no clusters");
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
         {
@@ -56,7 +56,7 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
         {
             throw new CannotLookException(
                 SettingText.Line(PathVariable, Path, $"this file cannot be written ({e.Message.TrimEnd('.')})."),
-                $"Name another in {PathVariable}.");
+                $"Set {PathVariable} to another path.");
         }
     }
 }

@@ -35,7 +35,7 @@ internal sealed record ClusterSecrets(string? FunctionKey, string? AdminKey, str
         catch (JsonException)
         {
             throw new CannotLookException(
-                $"{file} holds no secrets of a cluster.",
+                $"{file} is not a valid secrets file.",
                 "It must be JSON: {\"functionKey\": \"…\", \"adminKey\": \"…\", \"clientSecret\": \"…\"}.");
         }
     }

@@ -11,9 +11,9 @@ internal static class ConnectCommand
 {
     private static readonly Argument<string?> Secrets = new("secrets-file")
     {
-        Description = "JSON file with functionKey, adminKey and clientSecret; it stays where it is. A local cluster writes "
-            + $".baton/data/secrets-<id>.json. Without a file the secrets come from {ClusterSecrets.FunctionKeyVariable}, "
-            + $"{ClusterSecrets.AdminKeyVariable} and {ClusterSecrets.ClientSecretVariable}, each time.",
+        Description = "JSON file with functionKey, adminKey and clientSecret; only its path is saved. "
+            + "A local cluster writes .baton/data/secrets-<id>.json. Without a file, every command reads the secrets from "
+            + $"{ClusterSecrets.FunctionKeyVariable}, {ClusterSecrets.AdminKeyVariable} and {ClusterSecrets.ClientSecretVariable}.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -25,14 +25,14 @@ internal static class ConnectCommand
 
     private static readonly Option<string?> Gateway = new("--gateway")
     {
-        Description = "Address of the gateway, where the nodes cannot be reached from here.",
+        Description = "Address of the gateway, for when the nodes are not reachable from this machine.",
     };
 
-    private static readonly Option<string?> Name = new("--name") { Description = "What to call it here; its id where no name is given." };
+    private static readonly Option<string?> Name = new("--name") { Description = "Local name for the cluster. Default: its id." };
 
     public static Command Create()
     {
-        var command = new Command("connect", "Remember a cluster by its address and where its secrets are, and use it from now on.");
+        var command = new Command("connect", "Save a cluster's address and the location of its secrets, and make it the default cluster.");
         command.Arguments.Add(Secrets);
         command.Options.Add(Url);
         command.Options.Add(Gateway);
@@ -57,8 +57,9 @@ internal static class ConnectCommand
         return await Output.ToAsync(
             output =>
             {
-                output.Line($"Connected {Printable.Plain(name)} at {profile.ControlPlane}: {Lines.Count(topology.Nodes.Count, "node")}, "
-                    + $"{Lines.Count(topology.PChannels.Count, "channel")}. Look at it: baton status");
+                output.Line(
+                    $"Connected {Printable.Plain(name)} at {profile.ControlPlane}: {Lines.Count(topology.Nodes.Count, "node")}, "
+                    + $"{Lines.Count(topology.PChannels.Count, "channel")}. Next: baton status");
                 return Task.FromResult(ExitCode.Clean);
             },
             () => ExitCode.Clean);
@@ -69,14 +70,14 @@ internal static class ConnectCommand
 internal static class ClustersCommand
 {
     private static readonly Option<string?> Use =
-        new("--use") { Description = "Mean this one from now on where none is named.", HelpName = "name" };
+        new("--use") { Description = "Make this cluster the default.", HelpName = "name" };
     private static readonly Option<string?> Forget =
-        new("--forget") { Description = "Forget this one. Its secrets stay where they are.", HelpName = "name" };
+        new("--forget") { Description = "Remove this cluster from the list. Its secrets are not deleted.", HelpName = "name" };
 
     public static Command Create()
     {
         var command = new Command(
-            "clusters", $"List the clusters that are connected, kept in ~/.config/baton/config.json or ${ClusterProfiles.PathVariable}.");
+            "clusters", $"List the connected clusters, which are saved in ~/.config/baton/config.json or ${ClusterProfiles.PathVariable}.");
         command.Options.Add(Use);
         command.Options.Add(Forget);
         command.Options.Add(ClusterCommand.Json);

@@ -45,11 +45,11 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
 
         if (name is null && profiles.Clusters.Count > 0)
         {
-            throw new CannotLookException("No cluster is named, and none is in use.", "Choose one: baton clusters --use <name>");
+            throw new CannotLookException("No cluster was specified, and there is no default.", "Choose one: baton clusters --use <name>");
         }
 
         throw new CannotLookException(
-            name is null ? "No cluster is named."
+            name is null ? "No cluster was specified."
                 : SettingText.Line(source, name, $"no cluster of that name is connected ({Known(profiles)})."),
             "Connect one, for example a local one: baton connect .baton/data/secrets-a.json");
     }
@@ -61,10 +61,10 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
             && address.UserInfo.Length == 0
             ? address
             : throw new CannotLookException(
-                SettingText.Line(name, text, "that is no address."), "It looks like https://<app>.azurewebsites.net.");
+                SettingText.Line(name, text, "not a valid URL."), "Example: https://<app>.azurewebsites.net.");
 
     private static string Known(ClusterProfiles profiles) =>
-        profiles.Clusters.Count == 0 ? "none is" : $"known: {string.Join(", ", profiles.Clusters.Keys.Order(StringComparer.Ordinal))}";
+        profiles.Clusters.Count == 0 ? "known: none" : $"known: {string.Join(", ", profiles.Clusters.Keys.Order(StringComparer.Ordinal))}";
 
     private static Option<string?> Named()
     {

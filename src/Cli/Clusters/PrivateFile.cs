@@ -34,7 +34,7 @@ internal static class PrivateFile
         {
             if (!OperatingSystem.IsWindows() && (File.GetUnixFileMode(path) & Others) != UnixFileMode.None)
             {
-                throw new CannotLookException($"Others may read the secrets in {path}.", $"Take that from them: chmod 600 {path}");
+                throw new CannotLookException($"Other users can read the secrets in {path}.", $"Restrict access: chmod 600 {path}");
             }
 
             return File.ReadAllText(path);

@@ -20,7 +20,7 @@ internal static class DoctorCommand
 
     public static Command Create() => ClusterCommand.Create(
         "doctor",
-        "Look at settings, keys, clocks, nodes and queues, and say what to do. Exit code: 0 nothing is wrong, 1 something is.",
+        "Check settings, keys, clocks, nodes and queues, and suggest fixes. Exit code: 0 nothing is wrong, 1 something is.",
         RunAsync);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
@@ -37,7 +37,7 @@ internal static class DoctorCommand
         }
 
         var wrong = findings.Count(f => f.Verdict == Verdict.Wrong);
-        asked.Print(findings, () => asked.Output.Line(wrong == 0 ? "Nothing is wrong." : $"{Lines.Count(wrong, "thing")} to mend."));
+        asked.Print(findings, () => asked.Output.Line(wrong == 0 ? "Nothing is wrong." : $"{Lines.Count(wrong, "problem")} to fix."));
         return wrong == 0 ? ExitCode.Clean : ExitCode.Wrong;
     }
 
@@ -52,7 +52,7 @@ internal static class DoctorCommand
             yield break;
         }
 
-        yield return new("control plane", Verdict.Ok, $"{cluster.Cluster.Profile.ControlPlane} answers, and takes the function key");
+        yield return new("control plane", Verdict.Ok, $"{cluster.Cluster.Profile.ControlPlane} is reachable and accepts the function key");
         yield return await OfAdminKeyAsync(cluster, sight.Configuration, cancellationToken);
         yield return OfClock("clock of this machine", TimeProvider.System.GetUtcNow(), cluster.Now);
         await foreach (var finding in NodeFindings.LookAsync(cluster, sight.Topology, Patience, cancellationToken))
@@ -65,8 +65,8 @@ internal static class DoctorCommand
             using var answer = await cluster.ProbeAsync(new Uri(gateway, "health"), Patience, cancellationToken);
             yield return answer is { IsSuccessStatusCode: true }
                 ? new("gateway", Verdict.Ok, $"{gateway} has a route")
-                : new("gateway", Verdict.Wrong, $"{gateway} {(answer is null ? "does not answer" : "knows no route")}.",
-                    "Clients get nothing there. Start it, or look into its log.");
+                : new("gateway", Verdict.Wrong, $"{gateway} {(answer is null ? "is unreachable" : "has no route")}.",
+                    "Clients cannot use it. Start it, or check its log.");
         }
 
         // A source that is silent is among the problems below.
@@ -76,8 +76,12 @@ internal static class DoctorCommand
         {
             var other = await OtherCluster.LookAsync(cluster, entry, cancellationToken);
             yield return other.Role is { } role
-                ? new($"cluster {other.ClusterId}", Verdict.Ok, $"{other.Uri} answers: {role.ToString().ToLowerInvariant()}")
-                : new($"cluster {other.ClusterId}", Verdict.Wrong, $"{other.Uri} does not answer from here.", "Look whether it runs.");
+                ? new($"cluster {other.ClusterId}", Verdict.Ok, $"{other.Uri} is reachable: {role.ToString().ToLowerInvariant()}")
+                : new(
+                    $"cluster {other.ClusterId}",
+                    Verdict.Wrong,
+                    $"{other.Uri} is unreachable from this machine.",
+                    "Check that it is running.");
         }
 
         yield return await OfQueuesAsync(cluster, cancellationToken);
@@ -108,8 +112,8 @@ internal static class DoctorCommand
         var error = (clock - controlPlane).Duration();
         var way = clock > controlPlane ? "ahead of" : "behind";
         return error <= MostClockError
-            ? new(what, Verdict.Ok, "as the control plane's")
-            : new(what, Verdict.Wrong, $"{Lines.Span(error.TotalMilliseconds)} {way} the control plane's.", "Have it set by NTP.");
+            ? new(what, Verdict.Ok, "in sync with the control plane's")
+            : new(what, Verdict.Wrong, $"{Lines.Span(error.TotalMilliseconds)} {way} the control plane's.", "Synchronize it with NTP.");
     }
 
     private static Finding OfSettings(NamedCluster cluster)
@@ -128,7 +132,7 @@ internal static class DoctorCommand
         const string what = "admin key";
         if (cluster.Cluster.Secrets.AdminKey is null)
         {
-            return new(what, Verdict.Note, "there is none.", "Without it nobody can promote from here.");
+            return new(what, Verdict.Note, "not configured.", "Without it you cannot promote from this machine.");
         }
 
         try
@@ -145,7 +149,7 @@ internal static class DoctorCommand
             return new(what, Verdict.Wrong, e.Message, e.Advice);
         }
 
-        return new(what, Verdict.Ok, "is taken");
+        return new(what, Verdict.Ok, "accepted");
     }
 
     private static async Task<Finding> OfQueuesAsync(ClusterApi cluster, CancellationToken cancellationToken)
@@ -156,8 +160,8 @@ internal static class DoctorCommand
             var queues = await QueuesCommand.ReadAsync(cluster, cancellationToken);
             var given = queues.SelectMany(q => q.DeadLetters).ToList();
             return queues.Select(q => q.Advice).OfType<string>().FirstOrDefault() is { } advice
-                ? new(what, Verdict.Wrong, $"{queues.Sum(q => q.Waiting)} waiting, {given.Count} given up.", advice)
-                : new(what, Verdict.Ok, "nothing waits for long, and nothing was given up");
+                ? new(what, Verdict.Wrong, $"{queues.Sum(q => q.Waiting)} waiting, {given.Count} dead-lettered.", advice)
+                : new(what, Verdict.Ok, "no backlog and no dead letters");
         }
         catch (CannotLookException e)
         {

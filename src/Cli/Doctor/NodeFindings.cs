@@ -28,14 +28,14 @@ internal static class NodeFindings
         using var answer = await cluster.ProbeAsync(new Uri(node.Endpoint, "health"), patience, cancellationToken);
         if (answer is null)
         {
-            return new(what, Verdict.Note, $"{node.Endpoint} does not answer from here.",
-                "That is as it should be where only the gateway is open to you.");
+            return new(what, Verdict.Note, $"{node.Endpoint} is unreachable from this machine.",
+                "This is expected if only the gateway is exposed to you.");
         }
 
         if (await IdAsync(answer, cancellationToken) is var id && id != node.NodeId)
         {
-            return new(what, Verdict.Wrong, $"{node.Endpoint} answers as {id ?? "something else"}.",
-                "Correct Node:Endpoint, or what forwards to it.");
+            return new(what, Verdict.Wrong, $"{node.Endpoint} identifies itself as {id ?? "something else"}.",
+                "Correct Node:Endpoint, or the proxy that forwards to it.");
         }
 
         if (answer.Headers.Date is { } date
@@ -46,16 +46,20 @@ internal static class NodeFindings
 
         if (cluster.Cluster.Secrets.ClientSecret is null)
         {
-            return new(what, Verdict.Note, "answers. There is no client secret here.", "`baton topics` and `baton groups` need one.");
+            return new(
+                what,
+                Verdict.Note,
+                "is reachable. No client secret is configured on this machine.",
+                "`baton topics` and `baton groups` need one.");
         }
 
         try
         {
             var queued = Queued(await cluster.MetricsAsync(node.Endpoint, cancellationToken));
             return queued > MuchQueued
-                ? new(what, Verdict.Wrong, $"{queued / 1_048_576} MiB wait for the storage.",
-                    "The storage account is slow, or gets more than it takes: look at its metrics.")
-                : new(what, Verdict.Ok, $"{node.Endpoint} answers; {queued / 1_024} KiB wait for the storage");
+                ? new(what, Verdict.Wrong, $"{queued / 1_048_576} MiB queued for storage.",
+                    "The storage account is slow or overloaded: check its metrics.")
+                : new(what, Verdict.Ok, $"{node.Endpoint} is reachable; {queued / 1_024} KiB queued for storage");
         }
         catch (CannotLookException e)
         {

@@ -15,7 +15,7 @@ internal static class WebhookFinding
         var entries = await cluster.GetAsync<IReadOnlyList<TimelineEntry>>("api/timeline?last=1000", cancellationToken);
         return entries.FirstOrDefault(e => e.Kind is Failed or Delivered) is { Kind: Failed } last
             && cluster.Now - last.At < TimeSpan.FromDays(1)
-            ? new("webhooks", Verdict.Wrong, last.Summary, "Look whether the receiver runs, and at Hooks:Url and Hooks:Secret.")
+            ? new("webhooks", Verdict.Wrong, last.Summary, "Check that the receiver is running, and check Hooks:Url and Hooks:Secret.")
             : null;
     }
 }

@@ -32,7 +32,7 @@ internal sealed class DrillChannel(ClusterApi cluster, string name, string? topi
         var made = await cluster.GatewayAsync<MetadataCommandsResponse>(HttpMethod.Post, "metadata/commands", create, cancellationToken);
         return made.Topics is [{ Partitions: [var partition, ..] }]
             ? new DrillChannel(cluster, partition.Channel, drill)
-            : throw new CannotLookException("No topic could be made for the drill.", "Name a channel of your own with --channel.");
+            : throw new CannotLookException("Failed to create a topic for the drill.", "Specify an existing channel with --channel.");
     }
 
     public async ValueTask DisposeAsync()
@@ -50,7 +50,8 @@ internal sealed class DrillChannel(ClusterApi cluster, string name, string? topi
         }
         catch (Exception e) when (e is CannotLookException or RefusedException or OperationCanceledException)
         {
-            await ExitCode.SayAsync(Printable.Plain($"Topic {topic} was left behind, and may be deleted: {e.Message}"));
+            await ExitCode.SayAsync(
+                Printable.Plain($"Failed to delete the drill's topic {topic}; you can delete it yourself: {e.Message}"));
         }
     }
 }

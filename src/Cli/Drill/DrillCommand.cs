@@ -23,24 +23,24 @@ internal static class DrillCommand
     /// <summary>Who was heard of so lately may be given channels. The control plane's time is known to the second only.</summary>
     private static readonly TimeSpan Heard = TimeSpan.FromSeconds(2);
 
-    private static readonly Argument<string> Node = new("node") { Description = "The node that is to fail." };
+    private static readonly Argument<string> Node = new("node") { Description = "The node to fail." };
     private static readonly Option<string?> Channel = new("--channel")
     {
-        Description = "Write marked messages to this channel, which the node must lead. Else a topic is made, and deleted.",
+        Description = "Write marked messages to this channel, which the node must lead. Default: a temporary topic.",
     };
 
     private static readonly Option<int> Seconds = Number.Option(
         "--seconds",
-        "How long the node answers nobody.",
+        "How long the node stops responding.",
         byDefault: DrillRequest.UsualOutageMs / 1_000,
         most: DrillRequest.LongestOutageMs / 1_000);
 
-    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show whether the cluster could bear it." };
+    private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only check the preconditions." };
 
     public static Command Create() => ClusterCommand.Create(
         "drill",
-        "Let a leader fail on purpose, in a cluster that can bear it, and measure what clients see. The node falls silent for some "
-            + "seconds, comes back, and leads again what it led. Exit code: 0 every promise was kept, 1 one was not.",
+        "Fail a leader on purpose, if the cluster can tolerate it, and measure what clients see. The node stops responding for some "
+        + "seconds, comes back, and regains its leaderships. Exit code: 0 the drill passed, 1 it failed.",
         RunAsync,
         Node,
         Channel,
@@ -55,7 +55,7 @@ internal static class DrillCommand
         var plan = await asked.Cluster.AdminAsync<DrillView>(HttpMethod.Post, path, new DrillRequest(DryRun: true), cancellationToken);
         if (!asked.Json)
         {
-            asked.Output.Console.MarkupLine($"[bold]A failure of {Printable.Cell(node)}[/]");
+            asked.Output.Console.MarkupLine($"[bold]Failover drill for {Printable.Cell(node)}[/]");
             Preconditions.Print(asked.Output, plan.Preconditions);
         }
 
@@ -67,7 +67,7 @@ internal static class DrillCommand
         }
 
         var seconds = asked.Parsed.GetValue(Seconds);
-        var what = $"{node} will answer nobody for {seconds} s, and others lead meanwhile.";
+        var what = $"{node} will stop responding for {seconds} s, and other nodes will lead its channels meanwhile.";
         if (!await Confirmation.AskAsync(asked, node, what, cancellationToken))
         {
             return ExitCode.Wrong;
@@ -94,7 +94,7 @@ internal static class DrillCommand
         var led = await LedAsync(cluster, node, cancellationToken);
         var term = clients.Term;
         var drill = await cluster.AdminAsync<DrillView>(HttpMethod.Post, path, order, cancellationToken);
-        Say(asked, $"{node} answers nobody");
+        Say(asked, $"{node} has stopped responding");
         string? leader = null;
         try
         {
@@ -132,8 +132,8 @@ internal static class DrillCommand
         var channel = await ChannelAsync(asked.Cluster, name, cancellationToken);
         if (channel.Leader != node && asked.Parsed.GetValue(Channel) is not null)
         {
-            var leader = channel.Leader ?? "nobody";
-            throw new RefusedException(Printable.Plain($"{name} is led by {leader}: name a channel that {node} leads."));
+            var leader = channel.Leader ?? "no node";
+            throw new RefusedException(Printable.Plain($"{name} is led by {leader}: specify a channel that {node} leads."));
         }
 
         if (channel.Leader != node)
@@ -142,7 +142,7 @@ internal static class DrillCommand
         }
 
         await UntilAsync(
-            $"another node has a copy of {name} in sync",
+            $"another node has an in-sync replica of {name}",
             async () => (await ChannelAsync(asked.Cluster, name, cancellationToken)).Replicas.Any(r => r.State == ReplicaProgress.InSync),
             cancellationToken);
     }
@@ -169,7 +169,7 @@ internal static class DrillCommand
                 moved,
                 new ParallelOptions { MaxDegreeOfParallelism = MovesAtOnce, CancellationToken = cancellationToken },
                 async (channel, ct) => await MoveAsync(cluster, channel, node, ct));
-            Say(asked, $"{node} leads again what it led");
+            Say(asked, $"{node} has regained its leaderships");
             return !led.Except(await LedAsync(cluster, node, cancellationToken), StringComparer.Ordinal).Any();
         }
         catch (Exception e) when (e is CannotLookException or RefusedException)
@@ -208,7 +208,7 @@ internal static class DrillCommand
             {
                 var patience = Lines.Span(Patience.TotalMilliseconds);
                 throw new NoAnswerException(
-                    Printable.Plain($"It took longer than {patience} until {what}."), "`baton status` says more.");
+                    Printable.Plain($"Timed out after {patience} waiting until {what}."), "See `baton status` for details.");
             }
 
             await Task.Delay(Between, cancellationToken);
@@ -222,7 +222,7 @@ internal static class DrillCommand
         table.AddRow("acknowledged writes", Lines.Number(report.Acknowledged));
         table.AddRow("errors that clients saw", Lines.Number(report.Errors));
         table.AddRow(
-            "writes lost, doubled, out of order",
+            "writes lost, duplicated, out of order",
             $"{Lines.Number(report.Lost)}, {Lines.Number(report.Doubled)}, {Lines.Number(report.Misplaced)}");
         output.Console.Write(table);
         foreach (var error in errors)
@@ -231,8 +231,8 @@ internal static class DrillCommand
         }
 
         output.Console.MarkupLine(report.Broken is { Count: > 0 } broken
-            ? $"[red]Not as promised:[/] {Printable.Cell(string.Join(", ", broken))}."
-            : "[green]Every promise was kept.[/]");
+            ? $"[red]The drill failed:[/] {Printable.Cell(string.Join(", ", broken))}."
+            : "[green]The drill passed.[/]");
     }
 
     private static void Say(Asked asked, string line) => asked.Say($"{InWords.Time(asked.Cluster.Now)}  {line}");

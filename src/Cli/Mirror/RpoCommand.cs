@@ -19,7 +19,7 @@ internal static class RpoCommand
     private static readonly Argument<string?> Bound = new("bound")
     {
         Description = "0: acknowledge a write only when every secondary has it. Milliseconds: writes wait while a secondary is further "
-            + "behind. off: no bound, also when a secondary is gone. Without it, the bound is shown.",
+            + "behind. off: no limit; works even when a secondary is down. Omit it to show the current limit.",
         Arity = ArgumentArity.ZeroOrOne,
         Validators =
         {
@@ -36,7 +36,7 @@ internal static class RpoCommand
 
     public static Command Create() => ClusterCommand.Create(
         "rpo",
-        "On a primary: bound what a forced promotion can lose. With a bound, writes stop while a secondary is away.",
+        "On a primary: limit what a forced promotion can lose. With a limit, writes stop while a secondary is down.",
         RunAsync,
         Bound,
         ClusterCommand.Reason,
@@ -45,7 +45,7 @@ internal static class RpoCommand
     /// <summary>A bound for people.</summary>
     public static string InWords(long? maxLagMs) => maxLagMs switch
     {
-        null => "no bound on lag: writes are acknowledged before a secondary has them",
+        null => "no lag limit: writes are acknowledged before a secondary has them",
         0 => "RPO 0: a write is acknowledged only when every secondary has it",
         _ => $"writes wait while a secondary is more than {maxLagMs} ms behind",
     };
@@ -77,7 +77,7 @@ internal static class RpoCommand
         if (view is not { Role: ClusterRole.Primary, Configuration.Topics: not null })
         {
             throw new RefusedException(view.Role == ClusterRole.Secondary
-                ? $"{view.ClusterId} is a secondary: ask its primary, with --cluster."
+                ? $"{view.ClusterId} is a secondary: run this on its primary, with --cluster."
                 : $"No secondary mirrors the topics of {view.ClusterId}. `baton attach` one first.");
         }
 
@@ -93,7 +93,7 @@ internal static class RpoCommand
                 }
             }
 
-            var what = $"From now on {InWords(bound)}. While a secondary is away, writes stop until you run `baton rpo off`.";
+            var what = $"New setting: {InWords(bound)}. While a secondary is down, writes stop until you run `baton rpo off`.";
             if (!await Confirmation.AskAsync(asked, view.ClusterId, what, cancellationToken))
             {
                 return false;

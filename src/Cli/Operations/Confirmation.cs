@@ -8,7 +8,7 @@ namespace Baton.Cli.Operations;
 internal static class Confirmation
 {
     /// <summary><c>--yes</c>.</summary>
-    public static Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Do not ask." };
+    public static Option<bool> Yes { get; } = new("--yes", "-y") { Description = "Skip the confirmation prompt." };
 
     /// <summary>Whether the operator wants it. If not, that was said.</summary>
     /// <param name="asked">The command.</param>
@@ -30,8 +30,9 @@ internal static class Confirmation
             return true;
         }
 
-        await ExitCode.SayAsync(typed is null ? $"{Environment.NewLine}Nothing was done: nobody answers here. --yes does not ask."
-            : "Nothing was done: that is another name.");
+        await ExitCode.SayAsync(typed is null
+            ? $"{Environment.NewLine}Nothing was done: there is no input to confirm with. Use --yes to skip the prompt."
+            : "Nothing was done: the name does not match.");
         return false;
     }
 }

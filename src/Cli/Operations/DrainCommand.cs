@@ -9,13 +9,17 @@ namespace Baton.Cli.Operations;
 internal static class DrainCommand
 {
     private static readonly Argument<string> Node = new("node") { Description = "The node." };
-    private static readonly Option<bool> Keep =
-        new("--keep") { Description = "It stays a member and keeps its copies, and leads nothing until --undo: for maintenance." };
-    private static readonly Option<bool> Undo = new("--undo") { Description = "End a drain with --keep: the node may lead again." };
+    private static readonly Option<bool> Keep = new("--keep")
+    {
+        Description = "For maintenance: the node stays a member and keeps its replicas, but leads no channels until --undo.",
+    };
+    private static readonly Option<bool> Undo =
+        new("--undo") { Description = "Undo a drain with --keep: the node is eligible for leadership again." };
 
     public static Command Create() => ClusterCommand.Create(
         "drain",
-        "Move everything off a node and take it out of the cluster. Its process ends. Started again, it joins as a new node.",
+        "Move all leaderships and replicas off a node and remove it from the cluster. Its process exits. "
+        + "If restarted, it joins as a new node.",
         RunAsync,
         Node,
         Keep,
@@ -32,7 +36,7 @@ internal static class DrainCommand
         {
             var undone = await asked.Cluster.SendAsync<NodeUndrained>(HttpMethod.Delete, $"{path}/drain", null, cancellationToken);
             asked.Print(undone, () => asked.Output.Line(Printable.Plain(undone.Changed
-                ? $"{node} may lead again. `baton rebalance` gives it its part at once."
+                ? $"{node} is eligible for leadership again. `baton rebalance` moves leaderships to it at once."
                 : $"{node} was not drained.")));
             return ExitCode.Clean;
         }
@@ -43,7 +47,8 @@ internal static class DrainCommand
             return await OperationCommands.BegunAsync(asked, begun, cancellationToken);
         }
 
-        if (!await Confirmation.AskAsync(asked, node, $"{node} leaves the cluster once others have what it has.", cancellationToken))
+        if (!await Confirmation.AskAsync(
+            asked, node, $"{node} will be removed from the cluster once its leaderships and replicas have moved.", cancellationToken))
         {
             return ExitCode.Wrong;
         }

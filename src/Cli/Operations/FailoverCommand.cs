@@ -10,12 +10,12 @@ namespace Baton.Cli.Operations;
 internal static class FailoverCommand
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private static readonly Argument<string> Node = new("node") { Description = "The node that is gone, or shall lead nothing for now." };
+    private static readonly Argument<string> Node = new("node") { Description = "The node to fail over." };
 
     public static Command Create() => ClusterCommand.Create(
         "failover",
-        "Have other nodes lead at once what a node leads. The cluster does so by itself when a node falls silent; this is for one that "
-            + "hangs. A node that lives joins again.",
+        "Move a node's leaderships to other nodes at once. The cluster does this automatically when heartbeats stop; "
+        + "use this command for a node that hangs. A node that is still running rejoins.",
         RunAsync,
         Node,
         ClusterCommand.Reason);
@@ -34,13 +34,13 @@ internal static class FailoverCommand
 
         if (led.Count > 0 && others.Count == 0)
         {
-            throw new RefusedException("no other node lives that could take over. Start one first.");
+            throw new RefusedException("there is no other live node to take over. Start one first.");
         }
 
         var eventId = Guid.NewGuid().ToString("N");
         if (led.Count > 0)
         {
-            var report = new NodeFailedRequest(asked.Cluster.Reason ?? "ordered by an operator", "operator", eventId);
+            var report = new NodeFailedRequest(asked.Cluster.Reason ?? "requested by an operator", "operator", eventId);
             await asked.Cluster.SendAsync<object>(
                 HttpMethod.Post, $"api/nodes/{Uri.EscapeDataString(id)}/failed", report, cancellationToken);
         }
@@ -52,7 +52,7 @@ internal static class FailoverCommand
             foreach (var channel in moved)
             {
                 asked.Output.Line(Printable.Plain(
-                    string.Create(CultureInfo.InvariantCulture, $"{channel.Name}  {channel.Leader ?? "nobody"}, term {channel.Term}")));
+                    string.Create(CultureInfo.InvariantCulture, $"{channel.Name}  {channel.Leader ?? "no leader"}, term {channel.Term}")));
             }
 
             asked.Output.Line($"{Lines.Count(moved.Count, "channel")} of {led.Count} moved.");

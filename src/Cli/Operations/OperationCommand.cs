@@ -13,16 +13,16 @@ internal static class OperationCommand
 {
     private static readonly Argument<string?> Id = new("id")
     {
-        Description = "The operation. Without one, the newest are listed.",
+        Description = "The operation's id. Omit it to list the newest operations.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private static readonly Option<bool> Follow = new("--wait") { Description = "Wait for its end and show its steps." };
-    private static readonly Option<bool> Running = new("--running") { Description = "List only those that run." };
+    private static readonly Option<bool> Follow = new("--wait") { Description = "Wait for it to finish, and show its steps." };
+    private static readonly Option<bool> Running = new("--running") { Description = "List only running operations." };
     private static readonly Option<int> Last = Number.Option("--last", "How many to list.", byDefault: 20, most: 100);
 
     public static Command Create() => ClusterCommand.Create(
-        "operation", "Show how an operation stands, or which there are.", RunAsync, Id, Follow, Running, Last);
+        "operation", "Show the status of an operation, or list operations.", RunAsync, Id, Follow, Running, Last);
 
     /// <summary>What runs, the newest first.</summary>
     public static Task<IReadOnlyList<Operation>> RunningAsync(ClusterApi cluster, CancellationToken cancellationToken) =>
@@ -49,11 +49,11 @@ internal static class OperationCommand
         {
             if (operations.Count == 0)
             {
-                asked.Output.Line("There is none.");
+                asked.Output.Line("No operations.");
                 return;
             }
 
-            var table = Lines.Columns("ID", "STATUS", "BEGAN", "TOOK", "");
+            var table = Lines.Columns("ID", "STATUS", "STARTED", "DURATION", "");
             foreach (var one in operations)
             {
                 var status = one.Status.ToString().ToLowerInvariant();

@@ -10,20 +10,20 @@ internal static class OperationCommands
 {
     private static readonly Argument<string> Channel = new("channel") { Description = "The channel." };
     private static readonly Option<int> Copies =
-        Number.Option("--copies", "On how many nodes, the leader's counted.", byDefault: 2, most: 16);
-    private static readonly Argument<string> To = new("node") { Description = "The node that is to lead it." };
+        Number.Option("--copies", "Replication factor, including the leader.", byDefault: 2, most: 16);
+    private static readonly Argument<string> To = new("node") { Description = "The new leader." };
 
     /// <summary><c>--wait</c> of commands that wait unless told otherwise.</summary>
     public static Option<bool> Wait { get; } = new("--wait")
     {
-        Description = "Wait for the end and show the steps. With `--wait false` print the operation's id and go.",
+        Description = "Wait for the operation and show its steps. With `--wait false`, print its id and exit.",
         DefaultValueFactory = _ => true,
     };
 
     /// <summary><c>move</c>.</summary>
     public static Command Move() => ClusterCommand.Create(
         "move",
-        "Have another node lead a channel. Clients wait a moment and see no error.",
+        "Move a channel's leadership to another node. Clients see a short delay and no error.",
         async (asked, cancellationToken) =>
         {
             var path = $"api/channels/{Uri.EscapeDataString(asked.Parsed.GetValue(Channel)!)}/move";
@@ -39,7 +39,7 @@ internal static class OperationCommands
     /// <summary><c>create</c>.</summary>
     public static Command CreateChannel() => ClusterCommand.Create(
         "create",
-        "Create a channel. The same again changes nothing.",
+        "Create a channel. Repeating the command changes nothing.",
         async (asked, cancellationToken) =>
         {
             var path = $"api/channels/{Uri.EscapeDataString(asked.Parsed.GetValue(Channel)!)}";
@@ -47,7 +47,7 @@ internal static class OperationCommands
                 HttpMethod.Put, path, new CreateChannelRequest(asked.Parsed.GetValue(Copies)), cancellationToken);
             var followers = Lines.Count(channel.Replicas.Count, "follower");
             asked.Print(
-                channel, () => asked.Output.Line(Printable.Plain($"{channel.Name}: led by {channel.Leader ?? "nobody"}, {followers}.")));
+                channel, () => asked.Output.Line(Printable.Plain($"{channel.Name}: led by {channel.Leader ?? "no node"}, {followers}.")));
             return ExitCode.Clean;
         },
         Channel,

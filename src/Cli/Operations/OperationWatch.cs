@@ -38,7 +38,7 @@ internal static class OperationWatch
                 // A control plane that dies takes nothing along: its next start goes on.
                 if (!silent)
                 {
-                    asked.Say($"          {e.Message} The operation goes on when it is back.");
+                    asked.Say($"          {e.Message} The operation continues when the control plane is back.");
                 }
 
                 silent = true;
@@ -59,7 +59,7 @@ internal static class OperationWatch
             { Status: OperationStatus.Succeeded } =>
                 $"Done in {Lines.Span(((operation.FinishedAt ?? operation.StartedAt) - operation.StartedAt).TotalMilliseconds)}.",
             { Status: OperationStatus.Running } =>
-                $"Operation {Printable.Plain(operation.Id)} runs. Follow it: {Following(asked, operation.Id)}",
+                $"Operation {Printable.Plain(operation.Id)} is running. Follow it: {Following(asked, operation.Id)}",
             { Error: { } error } => Printable.Plain($"{operation.Status}: {error.Detail}"),
             _ => $"{operation.Status}.",
         }));
@@ -83,5 +83,5 @@ internal static class OperationWatch
     }
 
     private static CannotLookException Left(Asked asked, string id) =>
-        new($"Operation {Printable.Plain(id)} goes on without this command.", $"Follow it: {Following(asked, id)}");
+        new($"Operation {Printable.Plain(id)} continues in the background.", $"Follow it: {Following(asked, id)}");
 }

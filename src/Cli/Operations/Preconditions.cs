@@ -12,11 +12,11 @@ internal static class Preconditions
     public static async Task<(Precondition Precondition, PromotionReport? Expected)> OfDryRunAsync(
         ClusterApi cluster, UpdateReplicateConfigurationRequest order, CancellationToken cancellationToken)
     {
-        const string what = "the cluster would take the order";
+        const string what = "the cluster accepts the request";
         try
         {
             var (done, _) = await cluster.ConfigureAsync(order with { DryRun = true, WaitMs = 0 }, cancellationToken);
-            var outcome = done?.Outcome.ToString().ToLowerInvariant() ?? "under way already";
+            var outcome = done?.Outcome.ToString().ToLowerInvariant() ?? "already running";
             return (new(what, true, $"dry run: {outcome}"), done?.Promotion);
         }
         catch (RefusedException e)

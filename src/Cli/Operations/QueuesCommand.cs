@@ -10,10 +10,10 @@ namespace Baton.Cli.Operations;
 /// <summary><c>queues</c>: what waits for the control plane, and what was given up.</summary>
 internal static class QueuesCommand
 {
-    private static readonly Option<bool> Forget = new("--forget") { Description = "Delete the messages that were given up." };
+    private static readonly Option<bool> Forget = new("--forget") { Description = "Delete the dead letters." };
 
     public static Command Create() => ClusterCommand.Create(
-        "queues", "Show what waits for the control plane, and the messages that nobody could act on.", RunAsync, Forget);
+        "queues", "Show the control plane's queued messages and dead letters.", RunAsync, Forget);
 
     /// <summary>How each queue stands.</summary>
     public static Task<IReadOnlyList<QueueView>> ReadAsync(ClusterApi cluster, CancellationToken cancellationToken) =>
@@ -39,7 +39,7 @@ internal static class QueuesCommand
 
     private static void Print(Output output, IReadOnlyList<QueueView> queues)
     {
-        var table = Lines.Columns("QUEUE", "WAITING", "SCHEDULED", "GIVEN UP");
+        var table = Lines.Columns("QUEUE", "WAITING", "SCHEDULED", "DEAD LETTERS");
         foreach (var queue in queues)
         {
             table.AddRow(Printable.Cell(queue.Name), Count(queue.Waiting), Count(queue.Scheduled), Count(queue.DeadLetters.Count));

@@ -11,11 +11,12 @@ namespace Baton.Cli.Operations;
 internal static class RebalanceCommand
 {
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show what would move." };
-    private static readonly Option<bool> Cancel = new("--cancel") { Description = "End the one that runs. What has moved stays." };
+    private static readonly Option<bool> Cancel =
+        new("--cancel") { Description = "Cancel the running rebalance. Completed moves are kept." };
 
     public static Command Create() => ClusterCommand.Create(
         "rebalance",
-        "Even out copies and leaderships over the nodes.",
+        "Balance replicas and leaderships across the nodes.",
         RunAsync,
         DryRun,
         Cancel,
@@ -36,7 +37,7 @@ internal static class RebalanceCommand
             HttpMethod.Post, "api/rebalance", new RebalanceRequest(DryRun: true), cancellationToken);
         asked.Print(plan, () =>
         {
-            foreach (var (what, moves) in new[] { ("leadership", plan.Moves.Leaders), ("copy", plan.Moves.Replicas) })
+            foreach (var (what, moves) in new[] { ("leadership", plan.Moves.Leaders), ("replica", plan.Moves.Replicas) })
             {
                 foreach (var move in moves)
                 {
@@ -44,7 +45,7 @@ internal static class RebalanceCommand
                 }
             }
 
-            var table = Lines.Columns("NODE", "LEADS", "COPIES");
+            var table = Lines.Columns("NODE", "LEADS", "REPLICAS");
             foreach (var node in plan.Nodes)
             {
                 table.AddRow(Printable.Cell(node.NodeId), Change(node.Leads), Change(node.Copies));

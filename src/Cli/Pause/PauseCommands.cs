@@ -33,8 +33,8 @@ internal static class PauseCommands
     {
         var command = ClusterCommand.Create(
             "pause",
-            "Stop automatic failover for a while: nodes that fall silent keep their channels. Ends by itself. "
-                + "What you order works as ever, and so does stopping a node.",
+            "Pause automatic failover for a limited time: nodes that miss heartbeats keep their channels. "
+            + "Manual commands and graceful node shutdown still work.",
             PauseAsync,
             For,
             ClusterCommand.Reason);
@@ -44,7 +44,7 @@ internal static class PauseCommands
         {
             if (string.IsNullOrWhiteSpace(typed.GetValue(ClusterCommand.Reason)))
             {
-                typed.AddError("Say why: --reason <text>.");
+                typed.AddError("A reason is required: --reason <text>.");
             }
         });
         return command;
@@ -53,14 +53,14 @@ internal static class PauseCommands
     /// <summary><c>resume</c>.</summary>
     public static Command Resume() => ClusterCommand.Create(
         "resume",
-        "Lift a pause of automatic failover. Nodes that are still silent are failed over at once.",
+        "Resume automatic failover. Nodes that still send no heartbeat are failed over at once.",
         async (asked, cancellationToken) =>
         {
             var pause = await asked.Cluster.AdminAsync<PauseView>(HttpMethod.Delete, "api/pause", null, cancellationToken);
             var held = pause.HeldBack.Select(h => h.NodeId).ToList();
             asked.Print(pause, () => asked.Output.Line(Printable.Plain(held.Count == 0
-                ? "Automatic failover is on again. Nothing was held back."
-                : $"Automatic failover is on again. It was held back for {InWords.Few(held)}; `baton status` shows who leads.")));
+                ? "Automatic failover is on again. No failover was deferred."
+                : $"Automatic failover is on again. It was deferred for {InWords.Few(held)}; `baton status` shows the leaders.")));
             return ExitCode.Clean;
         },
         ClusterCommand.Reason);
@@ -71,7 +71,7 @@ internal static class PauseCommands
         var pause = await asked.Cluster.AdminAsync<PauseView>(HttpMethod.Put, "api/pause", order, cancellationToken);
         asked.Print(pause, () => asked.Output.Line(
             $"Automatic failover is paused until {InWords.Time(pause.Until)}. "
-            + $"Lift it before: baton resume{asked.Cluster.Cluster.Argument}"));
+            + $"To resume earlier: baton resume{asked.Cluster.Cluster.Argument}"));
         return ExitCode.Clean;
     }
 }

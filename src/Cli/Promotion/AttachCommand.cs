@@ -18,7 +18,8 @@ internal static class AttachCommand
 
     private static readonly Option<string[]> Include = new("--include")
     {
-        Description = "Mirror only topics that match this pattern, such as 'orders.*'. May be repeated. Default: those so far, or all.",
+        Description = "Mirror only topics that match this pattern, such as 'orders.*'. May be repeated. "
+            + "Default: the current patterns, or all topics.",
     };
 
     private static readonly Option<string[]> Exclude = new("--exclude")
@@ -38,8 +39,8 @@ internal static class AttachCommand
 
     public static Command Create() => ClusterCommand.Create(
         "attach",
-        "Have another cluster mirror this one's topics, offsets and channels as its secondary: "
-            + "a new one, or a former primary that is back.",
+        "Attach another cluster as a secondary that mirrors this one's topics, offsets and channels: "
+        + "a new cluster, or a former primary that is back.",
         RunAsync,
         Other,
         Include,
@@ -99,7 +100,7 @@ internal static class AttachCommand
     {
         if (mine.View.Role == ClusterRole.Secondary)
         {
-            throw new RefusedException($"{mine.Id} is a secondary itself: ask its primary, with --cluster.");
+            throw new RefusedException($"{mine.Id} is itself a secondary: run this on its primary, with --cluster.");
         }
 
         if (ReplicateRoles.SourceOf(theirs.View.Configuration, theirs.Id) is { } followed && followed != mine.Id)
@@ -119,7 +120,9 @@ internal static class AttachCommand
         if (asked.Parsed.GetValue(PChannels) || (isListed && !refill))
         {
             return hasPatterns || refill
-                ? throw new RefusedException("Partitions that are listed in pchannels take no patterns. Use --refill without --pchannels.")
+                ? throw new RefusedException(
+                    "--include, --exclude and --refill do not apply to partitions that are listed in pchannels. "
+                    + "Use --refill without --pchannels.")
                 : null;
         }
 
@@ -133,14 +136,14 @@ internal static class AttachCommand
     {
         var paired = Pair(mine, theirs, withPartitions: true);
         var pairs = paired.Source.Zip(paired.Target, (from, to) => $"{from} to {to}");
-        return $"{theirs.Id} will take no writes but those of {mine.Id}: {InWords.Few([.. pairs])}.";
+        return $"{theirs.Id} will accept only writes replicated from {mine.Id}: {InWords.Few([.. pairs])}.";
     }
 
     private static string TopicsInWords(AttachedCluster mine, AttachedCluster theirs, TopicFilter topics) =>
-        $"{theirs.Id} will mirror the topics of {mine.Id} ({topics}), its consumer groups and its other channels, "
-        + "and take no writes to them."
+        $"{theirs.Id} will mirror the topics of {mine.Id} ({topics}), its consumer groups and its other channels, and "
+        + "reject client writes to them."
         + (theirs.View.Role != ClusterRole.Secondary || theirs.ListsPartitions
-            ? $" What only {theirs.Id} has of those topics is set aside for `baton salvage`."
+            ? $" Records of those topics that only {theirs.Id} has are set aside for `baton salvage`."
             : "")
         + (mine.View.Configuration?.MaxLagMs is null
             ? ""
@@ -177,7 +180,8 @@ internal static class AttachCommand
         {
             if (TimeProvider.System.GetElapsedTime(began) > DetachedWithin)
             {
-                throw new RefusedException($"{cluster.Id} has not left the old replication yet. Run the same command again when it has.");
+                throw new RefusedException(
+                    $"{cluster.Id} has not detached from the old replication yet. Run the same command again when it has.");
             }
 
             await Task.Delay(250, cancellationToken);
@@ -215,7 +219,7 @@ internal static class AttachCommand
     private static IEnumerable<string> Notes(AttachedCluster mine, AttachedCluster theirs, MirrorStatus status)
     {
         yield return $"Mirroring {Lines.Count(status.TopicCount, "topic")} with {Lines.Count(status.PartitionCount, "partition")}"
-            + (status.ExcludedCount > 0 ? $"; {status.ExcludedCount} left out." : ".");
+            + (status.ExcludedCount > 0 ? $"; {status.ExcludedCount} excluded." : ".");
         foreach (var problem in status.Problems)
         {
             yield return $"Not complete yet: {problem}";
@@ -223,19 +227,19 @@ internal static class AttachCommand
 
         if (new[] { mine, theirs }.Where(c => (c.Kafka ?? c.Known?.Kafka) is null).ToList() is [var without])
         {
-            yield return $"Kafka clients are not sent to {without.Id}, since its gateway gave no Kafka address. "
+            yield return $"Kafka clients are not redirected to {without.Id}, since its gateway reported no Kafka address. "
                 + "Connect it with --gateway, and attach again.";
         }
 
         if (mine.Api.Cluster.Secrets.ClientSecret is { } secret
             && theirs.Api.Cluster.Secrets.ClientSecret is { } another && secret != another)
         {
-            yield return "Clients that log in can follow only if both clusters have the same Cluster:ClientSecret, and these differ.";
+            yield return "Authenticated clients can switch clusters only if both have the same Cluster:ClientSecret, and these differ.";
         }
 
         if (mine.View.Configuration?.MaxLagMs is null && theirs.View.Configuration?.MaxLagMs is { } before)
         {
-            yield return $"The bound on lag is off. `baton rpo {before}` sets it again.";
+            yield return $"The lag limit is off. `baton rpo {before}` sets it again.";
         }
     }
 }

@@ -23,7 +23,8 @@ internal static class ConfigurationChange
         var operation = await OperationWatch.FollowAsync(asked, id!, cancellationToken);
         return operation.Status == OperationStatus.Succeeded
             ? operation.Result ?? throw new CannotLookException(
-                "It is done. The control plane is of an earlier version and has no report of it.", "`baton status` shows how it stands.")
-            : throw new RefusedException(Printable.Plain(operation.Error?.Detail ?? $"operation {id} was ended by an operator."));
+                "The operation succeeded, but the control plane runs an earlier version and has no report of it.",
+                "`baton status` shows the current state.")
+            : throw new RefusedException(Printable.Plain(operation.Error?.Detail ?? $"operation {id} was terminated by an operator."));
     }
 }

@@ -11,16 +11,16 @@ namespace Baton.Cli.Promotion;
 internal static class DetachCommand
 {
     private static readonly Argument<string?> Left =
-        new("cluster-id") { Description = "The secondary that is to go; all when left out.", Arity = ArgumentArity.ZeroOrOne };
+        new("cluster-id") { Description = "The secondary to detach. Default: all.", Arity = ArgumentArity.ZeroOrOne };
 
     private static readonly Option<bool> Gone = new("--gone")
     {
-        Description = "The secondary will never answer again: stop keeping the log for it.",
+        Description = "The secondary is permanently lost: stop retaining the log for it.",
     };
 
     public static Command Create() => ClusterCommand.Create(
         "detach",
-        "End the replication to a secondary, or to all. On a former primary: keep it as a cluster of its own, which takes writes again.",
+        "Stop replication to one secondary, or to all. On a former primary: keep it as a standalone cluster that accepts writes again.",
         RunAsync,
         Left,
         Gone,
@@ -39,11 +39,15 @@ internal static class DetachCommand
 
         if (view.Role == ClusterRole.Secondary)
         {
-            throw new RefusedException($"{id} is a secondary. Ask its primary, with --cluster; if that is gone: baton promote.");
+            throw new RefusedException(
+                $"{id} is a secondary. Run this on its primary, with --cluster. If the primary is gone, use `baton promote`.");
         }
 
         if (!await Confirmation.AskAsync(
-            asked, id, left is null ? $"{id} will stand alone." : $"{left} will get nothing more from {id}.", cancellationToken))
+            asked,
+            id,
+            left is null ? $"{id} will become a standalone cluster." : $"{left} will no longer replicate from {id}.",
+            cancellationToken))
         {
             return ExitCode.Wrong;
         }

@@ -58,8 +58,8 @@ internal static class PartitionLoss
     public static string? Bound(TopicLoss? loss, string source) => loss?.MaxLagMs is not { } bound ? null
         : (bound == 0
             ? $"no write that {source} acknowledged under RPO 0"
-            : $"at most {Lines.Span(bound)} of the writes that {source} acknowledged under its bound on lag")
-        + $", unless that mode was left after {source} was last heard.";
+            : $"at most {Lines.Span(bound)} of the writes that {source} acknowledged under its lag limit")
+        + $", unless that mode ended after the last contact with {source}.";
 
     /// <summary>Where the exact loss is to be had.</summary>
     public static string Exact(string source) =>
@@ -68,8 +68,8 @@ internal static class PartitionLoss
     private static bool IsUnknown(PartitionMirror partition) => partition.NextOffset is null || partition.CompleteAt is null;
 
     private static string? Unknown(TopicLoss loss, string source) =>
-        loss.Problem is { } problem ? $"The loss of the topics is unknown. {problem}"
+        loss.Problem is { } problem ? $"The data loss for topics is unknown. {problem}"
         : loss.Partitions.Where(IsUnknown).Select(p => $"{p.Topic}-{p.Partition}").ToList() is { Count: > 0 } unknown
-            ? $"The loss is unknown for {InWords.Few(unknown)}: no leader here can tell when it last had everything of {source}."
+            ? $"The loss is unknown for {InWords.Few(unknown)}: no leader in this cluster knows when it was last caught up with {source}."
             : null;
 }

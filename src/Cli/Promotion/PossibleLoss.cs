@@ -56,10 +56,10 @@ internal static class PossibleLoss
 
     /// <summary>The loss of a finished promotion in one line, over topics and channels.</summary>
     public static string Summary(PromotionReport report, string source) => Printable.Plain(
-        PartitionLoss.Bound(report.Topics, source) is { } bound ? $"Missing is {bound}"
+        PartitionLoss.Bound(report.Topics, source) is { } bound ? $"Data loss: {bound}"
         : report.EstimatedLossWindowMs is { } window && Unknown(report, source) is null
-            ? $"Missing may be what {source} acknowledged in the last {Lines.Span(window)} before the order."
-            : $"Missing is an unknown amount of what {source} acknowledged.");
+            ? $"Data loss: possibly what {source} acknowledged in the last {Lines.Span(window)} before the promotion request."
+            : $"Data loss: an unknown amount of what {source} acknowledged.");
 
     private static void PrintChannels(Output output, PromotionReport expected, string source, DateTimeOffset now)
     {
@@ -69,7 +69,7 @@ internal static class PossibleLoss
             output.Line(headline);
         }
 
-        var table = Lines.Columns("CHANNEL", "LAST RECORD THAT CAME");
+        var table = Lines.Columns("CHANNEL", "LAST REPLICATED RECORD");
         var furthest = expected.LastReplicated.OrderBy(l => l.At ?? DateTimeOffset.MinValue).Take(MostRows);
         foreach (var channel in furthest.OrderBy(l => l.Channel, StringComparer.Ordinal))
         {
@@ -77,7 +77,7 @@ internal static class PossibleLoss
                 Printable.Cell(channel.Channel),
                 channel switch
                 {
-                    { Problem: { } problem } => $"[yellow]not known: {Printable.Cell(problem)}[/]",
+                    { Problem: { } problem } => $"[yellow]unknown: {Printable.Cell(problem)}[/]",
                     { At: { } at } => $"{InWords.Time(at)}, {Lines.Ago(at, now)}",
                     _ => "none",
                 });
@@ -86,12 +86,13 @@ internal static class PossibleLoss
         output.Console.Write(table);
         if (expected.LastReplicated.Count > MostRows)
         {
-            output.Line($"and {expected.LastReplicated.Count - MostRows} channels that are nearer; --json lists all");
+            output.Line($"and {expected.LastReplicated.Count - MostRows} more channels, none of them further behind; --json lists all");
         }
     }
 
     private static string Window(PromotionReport expected, string source, DateTimeOffset now) => Printable.Plain(
         expected.LastReplicated.Min(l => l.At) is { } since
-            ? $"Writes that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}. Less where it was idle:"
-            : $"Not known: no record of {source} is known to have come.");
+            ? $"Writes that {source} acknowledged after {InWords.Time(since)}, {Lines.Ago(since, now)}. "
+                + "For idle channels this overstates the loss:"
+            : $"Unknown: no record from {source} is known to have been replicated.");
 }

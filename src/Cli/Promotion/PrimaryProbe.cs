@@ -35,11 +35,11 @@ internal static class PrimaryProbe
 
         try
         {
-            return await probe ? (false, $"{name} answers: `baton switchover` loses nothing") : (true, $"{name} does not answer");
+            return await probe ? (false, $"{name} is reachable: `baton switchover` loses nothing") : (true, $"{name} is unreachable");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return (true, $"{name} does not answer within {timeout.TotalSeconds:0} s");
+            return (true, $"{name} did not respond within {timeout.TotalSeconds:0} s");
         }
     }
 

@@ -20,12 +20,12 @@ internal static class PromoteCommand
     private const int MaxTimeoutSeconds = 600;
 
     private static readonly Option<bool> Force =
-        new("--force") { Description = "Go on although the primary answers or a channel has no leader. Loses writes." };
+        new("--force") { Description = "Promote even if the primary responds or a channel has no leader. Loses writes." };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show preconditions and what may be lost." };
     private static readonly Option<int?> PrimaryTimeout = new("--primary-timeout")
     {
-        Description = $"How long a silent primary is waited for before it counts as gone. Default {PrimaryProbe.DefaultTimeoutSeconds}, "
-            + $"with --force {ForcedTimeoutSeconds}.",
+        Description = "How long to wait for an unresponsive primary before treating it as down. "
+            + $"Default {PrimaryProbe.DefaultTimeoutSeconds}, with --force {ForcedTimeoutSeconds}.",
         HelpName = "seconds",
         Validators =
         {
@@ -41,8 +41,8 @@ internal static class PromoteCommand
 
     public static Command Create() => ClusterCommand.Create(
         "promote",
-        "Make this secondary a primary because its primary is gone. What did not arrive is lost. "
-            + "While both live, `baton switchover` loses nothing.",
+        "Promote this secondary because its primary is down. Writes that were not replicated are lost. "
+        + "If both clusters are up, use `baton switchover`, which loses nothing.",
         RunAsync,
         Force,
         DryRun,
@@ -57,7 +57,7 @@ internal static class PromoteCommand
         if (configuration is { Role: not ClusterRole.Secondary, ForceUpdated: true })
         {
             asked.Print(configuration, () => asked.Output.Line(
-                Printable.Plain($"{id} was promoted already, {InWords.Time(configuration.ForceUpdateTimestamp ?? default)}.")));
+                Printable.Plain($"{id} was already promoted at {InWords.Time(configuration.ForceUpdateTimestamp ?? default)}.")));
             return ExitCode.Clean;
         }
 
@@ -81,15 +81,15 @@ internal static class PromoteCommand
         {
             asked.Print(plan, () => asked.Output.Line(failed switch
             {
-                [] => "Nothing was changed: a dry run.",
-                _ when failed.All(p => p.Forcible) => "Nothing was changed. --force goes on all the same.",
+                [] => "Dry run: nothing was changed.",
+                _ when failed.All(p => p.Forcible) => "Nothing was changed. Use --force to promote anyway.",
                 _ => "Nothing was changed.",
             }));
             return failed.Count > 0 ? ExitCode.Wrong : ExitCode.Clean;
         }
 
         if (!await Confirmation.AskAsync(
-            asked, id, $"{id} will take writes and never again follow {source} by itself.", cancellationToken))
+            asked, id, $"{id} will accept writes, and will not follow {source} again unless you attach it.", cancellationToken))
         {
             return ExitCode.Wrong;
         }
@@ -134,7 +134,7 @@ internal static class PromoteCommand
                     "every channel has a leader",
                     offline.Count == 0,
                     offline.Count == 0 ? Lines.Count(topology.Channels.Count, "channel")
-                        : $"not {InWords.Few(offline)}: the promotion would wait for a node",
+                        : $"no leader for {InWords.Few(offline)}: the promotion would wait for a node",
                     Forcible: true),
             ],
             expected);
@@ -143,7 +143,7 @@ internal static class PromoteCommand
     private static void Print(Asked asked, UpdateReplicateConfigurationResponse answer, string source)
     {
         var output = asked.Output;
-        output.Console.MarkupLine($"[green]{Printable.Cell(answer.Meta.ClusterId)} takes writes.[/]");
+        output.Console.MarkupLine($"[green]{Printable.Cell(answer.Meta.ClusterId)} accepts writes.[/]");
         if (answer.Promotion is { } report)
         {
             var partitions = report.Topics is { Problem: null } known ? $"{Lines.Count(known.Partitions.Count, "partition")} and " : "";
@@ -178,6 +178,6 @@ internal static class PromoteCommand
         output.Line(PartitionLoss.Exact(source));
         output.Line(Printable.Plain(answer.Promotion?.Topics is null
             ? $"Point writers at {id}."
-            : $"Kafka clients that have {id} in bootstrap.servers follow by themselves. Point other writers at {id}."));
+            : $"Kafka clients that have {id} in bootstrap.servers switch automatically. Point other writers at {id}."));
     }
 }

@@ -18,19 +18,19 @@ internal static class SwitchoverCommand
     private static readonly TimeSpan Arrival = TimeSpan.FromMinutes(2);
     private static readonly Option<bool> IgnoreVeto = new("--ignore-veto")
     {
-        Description = "Do not ask the hook that may refuse it.",
+        Description = "Skip the veto hook.",
     };
 
     private static readonly Argument<string?> To = new("cluster-id")
     {
-        Description = "The secondary that is to be the primary. Without one, the switchover is shown that waits for its time.",
+        Description = "The secondary to make the primary. Omit it to show the scheduled switchover.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
     private static readonly Option<DateTimeOffset?> At = new("--at")
     {
-        Description = "Do it at this time, such as 2027-01-10T03:00Z. The control plane looks at everything again then, and does nothing "
-            + "where a precondition fails. UTC where no offset is given.",
+        Description = "Schedule it for this time, such as 2027-01-10T03:00Z (UTC if no offset is given). "
+            + "The control plane then checks the preconditions again, and does nothing if one fails.",
         CustomParser = given =>
         {
             var text = given.Tokens.Single().Value;
@@ -44,13 +44,13 @@ internal static class SwitchoverCommand
         },
     };
 
-    private static readonly Option<bool> Cancel = new("--cancel") { Description = "Cancel the one that waits for its time." };
+    private static readonly Option<bool> Cancel = new("--cancel") { Description = "Cancel the scheduled switchover." };
     private static readonly Option<bool> DryRun = new("--dry-run") { Description = "Only show the preconditions." };
 
     public static Command Create() => ClusterCommand.Create(
         "switchover",
-        "Make a secondary the primary while both live, by an order to the present primary. "
-            + "No acknowledged write is lost; open transactions are rolled back.",
+        "Make a secondary the primary while both clusters are up. Run it on the current primary. "
+        + "No acknowledged write is lost; open transactions are rolled back.",
         RunAsync,
         To,
         At,
@@ -72,14 +72,14 @@ internal static class SwitchoverCommand
         if (asked.Parsed.GetValue(To) is not { } to)
         {
             var waiting = await asked.Cluster.GetAsync<SwitchoverView>(Path, cancellationToken);
-            asked.Print(waiting, () => asked.Output.Line(waiting.Scheduled is { } one ? Said(one) : "None waits for its time."));
+            asked.Print(waiting, () => asked.Output.Line(waiting.Scheduled is { } one ? Said(one) : "No switchover is scheduled."));
             return ExitCode.Clean;
         }
 
         var (at, ignoresVeto) = (asked.Parsed.GetValue(At), asked.Parsed.GetValue(IgnoreVeto));
         if (at is not null && ignoresVeto)
         {
-            throw new RefusedException("The hook is asked at the set time: --ignore-veto goes without --at.");
+            throw new RefusedException("--ignore-veto cannot be combined with --at: the veto hook is called at the scheduled time.");
         }
 
         var query = $"?to={Uri.EscapeDataString(to)}{(ignoresVeto ? "&ignoreVeto=true" : "")}";
@@ -87,19 +87,20 @@ internal static class SwitchoverCommand
         var preconditions = plan.Preconditions ?? [];
         if (!asked.Json)
         {
-            asked.Output.Console.MarkupLine($"[bold]{Printable.Cell(to)} is to be the primary[/]");
+            asked.Output.Console.MarkupLine($"[bold]Switchover to {Printable.Cell(to)}[/]");
             Preconditions.Print(asked.Output, preconditions);
         }
 
         var passed = preconditions.All(p => p.Passed);
         if (asked.Parsed.GetValue(DryRun) || (!passed && at is null))
         {
-            asked.Print(plan, () => asked.Output.Line(passed ? "Nothing was changed: a dry run." : "Nothing was changed."));
+            asked.Print(plan, () => asked.Output.Line(passed ? "Dry run: nothing was changed." : "Nothing was changed."));
             return passed ? ExitCode.Clean : ExitCode.Wrong;
         }
 
-        var when = at is { } time ? $"At {InWords.Time(time)}, where all of this holds then, the" : "The";
-        var what = $"{when} present primary stops taking writes and rolls back open transactions; {to} begins when it has all else.";
+        var when = at is { } time ? $"At {InWords.Time(time)}, if all preconditions hold then, the" : "The";
+        var what =
+            $"{when} current primary stops accepting writes and rolls back open transactions; {to} takes over once it has caught up.";
         if (!await Confirmation.AskAsync(asked, to, what, cancellationToken))
         {
             return ExitCode.Wrong;
@@ -114,7 +115,7 @@ internal static class SwitchoverCommand
     {
         var kept = await asked.Cluster.AdminAsync<ScheduledSwitchover>(HttpMethod.Put, Path, order, cancellationToken);
         asked.Print(kept, () => asked.Output.Line(
-            $"{Said(kept)} `baton timeline` says what became of it; `baton switchover --cancel` cancels it."));
+            $"{Said(kept)} `baton timeline` will show the outcome; `baton switchover --cancel` cancels it."));
         return ExitCode.Clean;
     }
 
@@ -130,17 +131,20 @@ internal static class SwitchoverCommand
         if (!await IsPrimaryAsync(asked.Cluster, configuration.Find(to)!, cancellationToken))
         {
             throw new RefusedException(Printable.Plain(
-                $"{to} has not said in {Lines.Span(Arrival.TotalMilliseconds)} that it is the primary. `baton status` on both says why."));
+                $"{to} did not confirm within {Lines.Span(Arrival.TotalMilliseconds)} that it is the primary. "
+                + "Run `baton status` on both clusters for the cause."));
         }
 
-        var end = $"{to} takes writes, and {view.ClusterId} follows it. "
-            + (configuration.Topics is null ? $"Point writers at {to}." : $"Kafka clients follow by themselves; point others at {to}.");
+        var end = $"{to} accepts writes, and {view.ClusterId} follows it. "
+            + (configuration.Topics is null
+                ? $"Point writers at {to}."
+                : $"Kafka clients switch automatically; point other writers at {to}.");
         asked.Print(answer, () => asked.Output.Line(Printable.Plain(end)));
         return ExitCode.Clean;
     }
 
     private static string Said(ScheduledSwitchover switchover) =>
-        Printable.Plain($"{switchover.To} is to be the primary at {InWords.Time(switchover.At)}.");
+        Printable.Plain($"Switchover to {switchover.To} scheduled for {InWords.Time(switchover.At)}.");
 
     private static async Task<bool> IsPrimaryAsync(ClusterApi cluster, ReplicateCluster target, CancellationToken cancellationToken)
     {

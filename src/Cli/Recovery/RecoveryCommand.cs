@@ -20,18 +20,18 @@ internal sealed record RecoveryEntry(
 /// <summary><c>recovery</c>: how copies come in sync.</summary>
 internal static class RecoveryCommand
 {
-    private static readonly Option<string?> Channel = new("--channel") { Description = "Only this channel." };
+    private static readonly Option<string?> Channel = new("--channel") { Description = "Show only this channel." };
     private static readonly Option<int> Log =
-        Number.Option("--log", "Show the latest events instead, this many, the newest last.", byDefault: 0, most: 1_000);
+        Number.Option("--log", "Show this many recent events instead, newest last.", byDefault: 0, most: 1_000);
 
     private static readonly Option<string?> Rebuild = new("--rebuild")
     {
-        Description = "Have the copy on this node built anew; needs --channel.",
+        Description = "Rebuild the replica on this node. Requires --channel.",
         HelpName = "node",
     };
 
     public static Command Create() => ClusterCommand.Create(
-        "recovery", "Show how the copies of channels come in sync.", RunAsync, Channel, Log, Rebuild, ClusterCommand.Reason);
+        "recovery", "Show the progress of replica recovery.", RunAsync, Channel, Log, Rebuild, ClusterCommand.Reason);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
@@ -52,7 +52,7 @@ internal static class RecoveryCommand
     {
         var topology = await asked.Cluster.GetAsync<TopologyView>("api/topology", cancellationToken);
         var channel = topology.Channels.FirstOrDefault(c => c.Name == name && c.Replicas.Any(r => r.NodeId == node))
-            ?? throw new RefusedException(Printable.Plain($"{node} keeps no copy of {name ?? "a channel: name it with --channel"}."));
+            ?? throw new RefusedException(Printable.Plain($"{node} has no replica of {name ?? "a channel: specify one with --channel"}."));
         var order = new
         {
             Channel = name,
@@ -64,8 +64,8 @@ internal static class RecoveryCommand
             await asked.Cluster.SendAsync<AssignmentResult>(HttpMethod.Post, "api/recovery/assignments", order, cancellationToken);
         var refused = result.SessionsFailed.Count > 0;
         asked.Print(result, () => asked.Output.Line(refused
-            ? "No rebuild began: `baton recovery --log 5` says why."
-            : $"The copy is built anew. Follow it: baton recovery{asked.Cluster.Cluster.Argument}"));
+            ? "The rebuild did not start: `baton recovery --log 5` shows why."
+            : $"The replica is being rebuilt. Follow it: baton recovery{asked.Cluster.Cluster.Argument}"));
         return refused ? ExitCode.Wrong : ExitCode.Clean;
     }
 
@@ -86,7 +86,7 @@ internal static class RecoveryCommand
     {
         asked.Print(replicas, () =>
         {
-            var table = Lines.Columns("CHANNEL", "COPY ON", "TERM", "STATE", "SESSION");
+            var table = Lines.Columns("CHANNEL", "REPLICA", "TERM", "STATE", "SESSION");
             foreach (var replica in replicas.OrderBy(r => r.State == ReplicaProgress.InSync))
             {
                 table.AddRow(

@@ -11,7 +11,7 @@ internal static class SalvageCommand
 {
     private static readonly Option<bool> Records = new("--records")
     {
-        Description = "Print the records themselves, one JSON object a line, with payloads in base64.",
+        Description = "Print the records themselves, one JSON object per line, with payloads in base64.",
     };
 
     public static Command Create() => ClusterCommand.Create(
@@ -71,7 +71,7 @@ internal static class SalvageCommand
 
     private static Table Partitions(IEnumerable<ChannelSalvage> partitions)
     {
-        var table = Lines.Columns("TOPIC", "CHANNEL", "LACKS IT", "MESSAGES", "OFFSETS");
+        var table = Lines.Columns("TOPIC", "CHANNEL", "MISSING ON", "MESSAGES", "OFFSETS");
         foreach (var partition in partitions)
         {
             table.AddRow(
@@ -87,7 +87,7 @@ internal static class SalvageCommand
 
     private static Table Channels(IEnumerable<ChannelSalvage> channels)
     {
-        var table = Lines.Columns("CHANNEL", "LACKS IT", "TAKEN TO", "LOOKED TO", "RECORDS", "LSNS");
+        var table = Lines.Columns("CHANNEL", "MISSING ON", "REPLICATED TO", "SCANNED TO", "RECORDS", "LSNS");
         foreach (var channel in channels)
         {
             table.AddRow(

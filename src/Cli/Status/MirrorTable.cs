@@ -31,7 +31,7 @@ internal static class MirrorTable
         if (mirror.ExcludedCount > 0)
         {
             console.MarkupLine(
-                Printable.Cell($"Left out by the patterns ({mirror.Topics}): {Lines.Count(mirror.ExcludedCount, "topic")}."));
+                Printable.Cell($"Excluded by the patterns ({mirror.Topics}): {Lines.Count(mirror.ExcludedCount, "topic")}."));
         }
 
         console.WriteLine();

@@ -33,7 +33,7 @@ internal sealed record Problem(string What, string Fix)
 
         var (by, why) = (pause.By is null ? "" : $" by {pause.By}", pause.Reason is null ? "" : $" ({pause.Reason})");
         var held = pause.HeldBack.Select(h => h.NodeId).ToList();
-        var gone = held.Count == 0 ? "" : $" Gone since, and not failed over: {InWords.Few(held)}.";
+        var gone = held.Count == 0 ? "" : $" Down since then, and not failed over: {InWords.Few(held)}.";
         yield return new(
             $"Automatic failover is paused{by} until {InWords.Time(pause.Until)}, for another "
             + $"{Lines.Span((pause.Until - sight.At).TotalMilliseconds)}{why}.{gone}",
@@ -45,12 +45,12 @@ internal sealed record Problem(string What, string Fix)
         if (topology.Channels.Where(c => c.Status == ChannelAvailability.Offline).Select(c => c.Name).ToList() is { Count: > 0 } offline)
         {
             yield return new($"{Lines.Count(offline.Count, "channel")} without a leader: {InWords.Few(offline)}.",
-                "No node lives that could lead. Start one.");
+                "There is no live node to lead. Start one.");
         }
 
         if (topology.Nodes.Count == 0)
         {
-            yield return new("The cluster has no node.", "Start one: it joins by itself.");
+            yield return new("The cluster has no node.", "Start one: it joins automatically.");
         }
     }
 
@@ -59,15 +59,15 @@ internal sealed record Problem(string What, string Fix)
         if (sight.Configuration.Superseded is { } by)
         {
             yield return new(
-                $"Cluster {by.By} was promoted in this one's place{(by.RefusesWrites ? ", and this one refuses writes" : "")}.",
+                $"Cluster {by.By} was promoted in place of this one{(by.RefusesWrites ? ", which now rejects writes" : "")}.",
                 $"`baton salvage` lists what only this cluster has. Then `baton attach` it to {by.By}, or keep it with `baton detach`.");
         }
 
         if (sight.Source is { Role: null } source)
         {
             yield return new(
-                $"The primary, cluster {source.ClusterId} at {source.Uri}, does not answer from here.",
-                "If it is gone, `baton promote --dry-run` shows what taking over would mean.");
+                $"The primary, cluster {source.ClusterId} at {source.Uri}, is unreachable from this machine.",
+                "If it is gone, `baton promote --dry-run` shows what a promotion may lose.");
         }
     }
 
@@ -77,14 +77,14 @@ internal sealed record Problem(string What, string Fix)
         if (nodes.Where(n => n.Failed).Select(n => n.NodeId).ToList() is { Count: > 0 } failed)
         {
             yield return new(
-                $"{Lines.Count(failed.Count, "node")} gone: {InWords.Few(failed)}.", "Start it again, or take it out with `baton drain`.");
+                $"{Lines.Count(failed.Count, "node")} down: {InWords.Few(failed)}.", "Restart it, or remove it with `baton drain`.");
         }
 
         var silent = nodes.Where(n => !n.Failed && sight.At - n.LastHeartbeat > LongSilence).Select(n => n.NodeId).ToList();
         if (silent.Count > 0)
         {
             yield return new(
-                $"{Lines.Count(silent.Count, "node")} silent, and not failed over: {InWords.Few(silent)}.",
+                $"{Lines.Count(silent.Count, "node")} missing heartbeats, and not failed over: {InWords.Few(silent)}.",
                 "`baton failover` moves the channels at once.");
         }
     }
@@ -98,8 +98,8 @@ internal sealed record Problem(string What, string Fix)
         if (behind.Count > 0)
         {
             yield return new(
-                $"{Lines.Count(behind.Count, "channel")} with a copy that could not lead now: {InWords.Few(behind)}.",
-                "It mends itself, mostly within seconds; `baton recovery` shows how far it is.");
+                $"{Lines.Count(behind.Count, "channel")} with an out-of-sync replica: {InWords.Few(behind)}.",
+                "Replicas recover automatically, usually within seconds; `baton recovery` shows the progress.");
         }
     }
 
@@ -122,8 +122,9 @@ internal sealed record Problem(string What, string Fix)
             {
                 var reason = stuck.Select(t => t.Progress!.Reason).FirstOrDefault(r => r is not null)?.TrimEnd('.');
                 yield return new(
-                    $"Cluster {target.Key} gets nothing of {Lines.Count(stuck.Count, "channel")}: {reason ?? "nobody says why"}.",
-                    "docs/pchannels.md, Tasks, says what to do in each phase.");
+                    $"Replication to cluster {target.Key} is stalled on {Lines.Count(stuck.Count, "channel")}: "
+                    + $"{reason ?? "no reason given"}.",
+                    "See Tasks in docs/pchannels.md for what to do in each phase.");
             }
 
             if (target.Where(t => t.Progress?.Missing is { Count: > 0 }).Select(t => t.Channel).ToList() is { Count: > 0 } lacking)
@@ -131,7 +132,7 @@ internal sealed record Problem(string What, string Fix)
                 yield return new(
                     $"Cluster {target.Key} will never have some records of {InWords.Few(lacking)}: "
                         + "they were deleted before they were sent.",
-                    "`baton status --json` says which.");
+                    "`baton status --json` lists them.");
             }
         }
     }

@@ -15,13 +15,14 @@ internal static class StatusCommand
     private const int MostRows = 12;
     private const int MostOperations = 4;
     private static readonly TimeSpan Between = TimeSpan.FromSeconds(2);
-    private static readonly Option<bool> Watch = new("--watch", "-w") { Description = "Look again every 2 seconds until Ctrl-C." };
+    private static readonly Option<bool> Watch = new("--watch", "-w") { Description = "Refresh every 2 seconds until Ctrl-C." };
     private static readonly Option<bool> All =
         new("--all") { Description = $"Show all nodes and channels, not only the first {MostRows} of each." };
 
     public static Command Create() => ClusterCommand.Create(
         "status",
-        "Show role, nodes, channels, replication and what is wrong. Exit code: 0 all is well, 1 something is wrong, 2 could not ask.",
+        "Show role, nodes, channels, replication and problems. "
+        + "Exit code: 0 healthy, 1 something is wrong, 2 the cluster could not be queried.",
         RunAsync,
         Watch,
         All);
@@ -80,14 +81,14 @@ internal static class StatusCommand
         var drained = sight.Topology.Nodes.Where(n => n is { Draining: true, Failed: false }).Select(n => n.NodeId).ToList();
         if (drained.Count > 0)
         {
-            var undo = "Where that is for maintenance, `baton drain NODE --undo` ends it.";
-            console.MarkupLine($"[yellow]Leads nothing by order:[/] {Printable.Cell($"{InWords.Few(drained)}. {undo}")}");
+            var undo = "After maintenance, run `baton drain NODE --undo`.";
+            console.MarkupLine($"[yellow]Drained:[/] {Printable.Cell($"{InWords.Few(drained)}. {undo}")}");
         }
 
         foreach (var operation in sight.Operations.Take(MostOperations))
         {
             var doing = $"{operation.Id}, {OperationCommand.StepOf(operation)}. {OperationWatch.Following(asked, operation.Id)}";
-            console.MarkupLine($"[yellow]Under way:[/] {Printable.Cell(doing)}");
+            console.MarkupLine($"[yellow]Running:[/] {Printable.Cell(doing)}");
         }
 
         if (sight.Operations.Count > MostOperations)
@@ -133,13 +134,13 @@ internal static class StatusCommand
     {
         var leads = sight.Topology.Channels.Select(c => c.Leader).OfType<string>().CountBy(l => l).ToDictionary(StringComparer.Ordinal);
         var copies = sight.Topology.Channels.SelectMany(c => c.Replicas).CountBy(r => r.NodeId).ToDictionary(StringComparer.Ordinal);
-        var table = Lines.Columns("NODE", "STATE", "LEADS", "FOLLOWS", "HEARD", "ADDRESS");
+        var table = Lines.Columns("NODE", "STATE", "LEADS", "FOLLOWS", "HEARTBEAT", "ADDRESS");
         var worstFirst = sight.Topology.Nodes.OrderByDescending(n => n.Failed).ThenBy(n => n.NodeId, StringComparer.Ordinal);
         foreach (var node in worstFirst.Take(most))
         {
             table.AddRow(
                 Printable.Cell(node.NodeId),
-                node.Failed ? "[red]gone[/]" : node.Draining ? "[yellow]draining[/]" : "live",
+                node.Failed ? "[red]down[/]" : node.Draining ? "[yellow]draining[/]" : "live",
                 Lines.Number(leads.GetValueOrDefault(node.NodeId)),
                 Lines.Number(copies.GetValueOrDefault(node.NodeId)),
                 node.LastHeartbeat is { } heard ? $"{Lines.Span((sight.At - heard).TotalMilliseconds)} ago" : "never",
@@ -155,8 +156,8 @@ internal static class StatusCommand
         var partitions = (sight.Mirror?.Partitions ?? []).ToLookup(p => p.Channel, StringComparer.Ordinal);
         var mirror = sight.Configuration.Role == ClusterRole.Primary ? sight.Mirror : null;
         var sends = sight.Replication.Count > 0 || mirror is not null;
-        var table = sends ? Lines.Columns("CHANNEL", "LEADER", "TERM", "COPIES IN SYNC", "LAG")
-            : Lines.Columns("CHANNEL", "LEADER", "TERM", "COPIES IN SYNC");
+        var table = sends ? Lines.Columns("CHANNEL", "LEADER", "TERM", "REPLICAS IN SYNC", "LAG")
+            : Lines.Columns("CHANNEL", "LEADER", "TERM", "REPLICAS IN SYNC");
         var worstFirst = sight.Topology.Channels
             .OrderBy(c => c.Status == ChannelAvailability.Online && ClusterSight.Ready(c) == c.Replicas.Count)
             .ThenBy(c => !partitions[c.Name].Any(p => p.Secondaries?.All(s => s.Problem is null) != true))

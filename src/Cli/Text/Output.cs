@@ -120,7 +120,7 @@ internal sealed class Output : IDisposable
         return System.Console.OpenStandardOutput();
     }
 
-    private sealed class BrokenOutputException(IOException cause) : IOException("Nobody reads the output any more.", cause);
+    private sealed class BrokenOutputException(IOException cause) : IOException("The output pipe was closed.", cause);
 
     /// <summary>Tells a broken pipe from every other failure.</summary>
     private sealed class PipeStream(FileStream pipe) : Stream

@@ -11,11 +11,11 @@ internal static class TimelineCommand
 {
     private const int Most = 1_000;
     private static readonly Option<int> Last = Number.Option("--last", "How many entries.", byDefault: 20, most: Most);
-    private static readonly Option<bool> All = new("--all") { Description = "Show passes of reconciliation too." };
+    private static readonly Option<bool> All = new("--all") { Description = "Include reconciliation passes." };
     private static readonly Option<bool> Steps = new("--steps") { Description = "Show how long each step took." };
 
     public static Command Create() => ClusterCommand.Create(
-        "timeline", "Show failovers, moves, promotions and refusals, the newest last.", RunAsync, Last, All, Steps);
+        "timeline", "Show failovers, moves, promotions and rejected requests, newest last.", RunAsync, Last, All, Steps);
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {

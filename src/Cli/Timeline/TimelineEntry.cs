@@ -22,7 +22,7 @@ internal sealed record TimelineEntry(
     [JsonIgnore]
     public string Order =>
         (By is null ? "" : $" By {By}.")
-        + (Reason is null || Summary.Contains(Reason, StringComparison.Ordinal) ? "" : $" Why: {Reason}");
+        + (Reason is null || Summary.Contains(Reason, StringComparison.Ordinal) ? "" : $" Reason: {Reason}");
 }
 
 /// <summary>A step of an entry and how long it took.</summary>

@@ -14,13 +14,13 @@ namespace Baton.Cli.Topics;
 /// </summary>
 internal static class TopicChangeCommands
 {
-    private static readonly Argument<string?> Topic = new("topic") { Description = "Its name.", Arity = ArgumentArity.ZeroOrOne };
+    private static readonly Argument<string?> Topic = new("topic") { Description = "The topic's name.", Arity = ArgumentArity.ZeroOrOne };
 
     private static readonly Argument<string[]> Topics =
-        new("topic") { Description = "One or more. All are changed, or none.", Arity = ArgumentArity.ZeroOrMore };
+        new("topic") { Description = "One or more topics. All are changed, or none.", Arity = ArgumentArity.ZeroOrMore };
 
     private static readonly Option<int?> Partitions =
-        new("--partitions") { Description = $"How many partitions it has afterwards. 1 to {MetadataLimits.MaxPartitionsPerTopic}." };
+        new("--partitions") { Description = $"The resulting number of partitions. 1 to {MetadataLimits.MaxPartitionsPerTopic}." };
 
     private static readonly Option<int?> Factor = new("--replication-factor", "--copies")
     {

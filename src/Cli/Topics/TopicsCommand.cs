@@ -15,7 +15,7 @@ internal static class TopicsCommand
     private const string Unknown = "unknown";
 
     private static readonly Argument<string?> Topic =
-        new("topic") { Description = "Only this one, with its configs and partitions.", Arity = ArgumentArity.ZeroOrOne };
+        new("topic") { Description = "Show only this topic, with its configs and partitions.", Arity = ArgumentArity.ZeroOrOne };
 
     public static Command Create()
     {
@@ -45,7 +45,7 @@ internal static class TopicsCommand
         var logs = await PartitionLogs.ReadAsync(asked.Cluster, topics, cancellationToken);
         asked.Print(topics.Select(t => Json(t, defaults, logs)), () =>
         {
-            var table = Lines.Columns("TOPIC", "PARTITIONS", "COPIES", "WITHOUT LEADER", "SIZE", "RETENTION", "CLEANUP");
+            var table = Lines.Columns("TOPIC", "PARTITIONS", "REPLICATION FACTOR", "WITHOUT LEADER", "SIZE", "RETENTION", "CLEANUP");
             foreach (var topic in topics)
             {
                 table.AddRow(

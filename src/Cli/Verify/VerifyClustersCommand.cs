@@ -25,7 +25,8 @@ internal static class VerifyClustersCommand
 
     public static Command Create() => ClusterCommand.Create(
         "verify",
-        "Compare the topics, configs, offsets and record checksums of two clusters. Exit code: 0 equal, 1 they differ, 2 could not ask.",
+        "Compare the topics, configs, offsets and record checksums of two clusters. "
+        + "Exit code: 0 equal, 1 they differ, 2 a cluster could not be queried.",
         First,
         RunAsync,
         Names,
@@ -57,7 +58,7 @@ internal static class VerifyClustersCommand
         catch (RefusedException e)
         {
             // Exit code 1 must mean a difference.
-            throw new CannotLookException($"A cluster rejected a read: {e.Message.TrimEnd('.')}.", "`baton status` shows how it is.");
+            throw new CannotLookException($"A cluster rejected a read: {e.Message.TrimEnd('.')}.", "`baton status` shows its state.");
         }
     }
 

@@ -12,9 +12,9 @@ internal static class DumpCommand
     private static readonly Argument<string> Channel = new("channel") { Description = "The channel." };
     private static readonly Option<long> From = AtLeastOne("--from", "The first LSN to print.", byDefault: 1);
     private static readonly Option<long> To = AtLeastOne(
-        "--to", "The last LSN to print; without it, to the end of the log.", long.MaxValue);
+        "--to", "The last LSN to print. Default: the end of the log.", long.MaxValue);
 
-    private static readonly Option<long> Max = AtLeastOne("--max", "Records to print at most.", long.MaxValue);
+    private static readonly Option<long> Max = AtLeastOne("--max", "Maximum number of records to print.", long.MaxValue);
 
     private static readonly Option<PayloadForm> Payload = new("--payload")
     {
@@ -32,11 +32,15 @@ internal static class DumpCommand
         },
     };
 
-    private static readonly Option<bool> Json = new("--json") { Description = "One JSON object a line, damage included; payloads whole, in base64." };
+    private static readonly Option<bool> Json =
+        new("--json") { Description = "Print one JSON object per line, including damage, with complete payloads in base64." };
 
     public static Command Create()
     {
-        var command = new Command("dump", "Print the readable records of a log, one a line, and damage in its place. Exit code: 0 clean, 1 damage met, 2 could not look.");
+        var command = new Command(
+            "dump",
+            "Print a log's readable records, one per line, and any damage where it occurs. "
+            + "Exit code: 0 clean, 1 damage found, 2 the log could not be read.");
         command.Arguments.Add(Channel);
         foreach (Option option in new Option[] { From, To, Max, Payload, Json })
         {
@@ -68,7 +72,7 @@ internal static class DumpCommand
         var (from, to, left) = (parsed.GetValue(From), parsed.GetValue(To), parsed.GetValue(Max));
         if (from > to)
         {
-            throw new CannotLookException("--from is above --to: nothing could be printed.", "See --help.");
+            throw new CannotLookException("--from is greater than --to: the range is empty.", "See --help.");
         }
 
         var verifier = StorageArguments.Open(parsed);

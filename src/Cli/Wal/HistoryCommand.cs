@@ -13,7 +13,10 @@ internal static class HistoryCommand
 
     public static Command Create()
     {
-        var command = new Command("history", "Show a channel's term, owner, first LSN, head, snapshots, segments and pins. Exit code: 0, or 1 when the head cannot be read, or 2 could not look.");
+        var command = new Command(
+            "history",
+            "Show a channel's term, owner, first LSN, head, snapshots, segments and pins. "
+            + "Exit code: 0 success, 1 the head cannot be read, 2 the log could not be accessed.");
         command.Arguments.Add(Channel);
         command.SetAction((parsed, cancellationToken) => ExitCode.OfAsync(() => RunAsync(parsed, cancellationToken)));
         return command;

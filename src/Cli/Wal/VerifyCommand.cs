@@ -10,11 +10,14 @@ namespace Baton.Cli.Wal;
 internal static class VerifyCommand
 {
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(1);
-    private static readonly Argument<string[]> Channels = new("channel") { Description = "Channels to verify; all of the account without one.", Arity = ArgumentArity.ZeroOrMore };
+    private static readonly Argument<string[]> Channels =
+        new("channel") { Description = "Channels to verify. Default: all in the storage account.", Arity = ArgumentArity.ZeroOrMore };
 
     public static Command Create()
     {
-        var command = new Command("verify", "Read every byte of the logs and report everything that is wrong. Exit code: 0 clean, 1 damage, 2 could not look.");
+        var command = new Command(
+            "verify",
+            "Read every byte of the logs and report all damage. Exit code: 0 clean, 1 damage found, 2 the logs could not be read.");
         command.Arguments.Add(Channels);
         command.SetAction((parsed, cancellationToken) => ExitCode.OfAsync(() => RunAsync(parsed, cancellationToken)));
         return command;

@@ -9,7 +9,8 @@ internal static class WalCommand
 {
     public static Command Create()
     {
-        var command = new Command("wal", "Looks at the logs of channels, straight in the storage account. Only reads; the cluster need not run.");
+        var command = new Command(
+            "wal", "Inspect channel logs directly in the storage account. Read-only; the cluster need not be running.");
         foreach (var child in new[] { VerifyCommand.Create(), DumpCommand.Create(), HistoryCommand.Create() })
         {
             StorageArguments.AddTo(child);
@@ -25,7 +26,8 @@ internal static class WalCommand
     {
         if (!ChannelName.IsValid(channel))
         {
-            throw new CannotLookException($"That is no channel's name. {ChannelName.Rule}.", "`baton wal verify` without a name lists all channels.");
+            throw new CannotLookException(
+                $"Invalid channel name. {ChannelName.Rule}.", "`baton wal verify` without a name lists all channels.");
         }
 
         return await verifier.ReadManifestAsync(channel, cancellationToken)

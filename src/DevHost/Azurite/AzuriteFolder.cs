@@ -42,7 +42,8 @@ internal static class AzuriteFolder
     private static async Task RestoreAsync(List<string> files, string folder, CancellationToken cancellationToken)
     {
         await NodeJs.CheckAsync(cancellationToken);
-        Terminal.Console.MarkupLine("[grey]Getting Azurite, the local storage service, from npm: once, for a minute…[/]");
+        Terminal.Console.MarkupLine(
+            "[grey]Downloading Azurite, the storage emulator, from npm. This happens once and takes about a minute…[/]");
         var draft = Directory.CreateDirectory($"{folder}.{Guid.NewGuid():N}");
         try
         {
@@ -95,7 +96,7 @@ internal static class AzuriteFolder
         cancellationToken.ThrowIfCancellationRequested();
         if (npm.ExitCode != 0)
         {
-            throw new InvalidOperationException($"npm could not get Azurite, the local storage service:\n{npm.LastLines()}");
+            throw new InvalidOperationException($"npm could not install Azurite, the storage emulator:\n{npm.LastLines()}");
         }
     }
 

@@ -21,7 +21,7 @@ internal static class NodeJs
         }
         catch (InvalidOperationException e) when (e.InnerException is Win32Exception)
         {
-            throw new MissingNodeException($"The local storage service needs '{start.FileName}', which is not on the PATH: {Fix}", e);
+            throw new MissingNodeException($"The storage emulator needs '{start.FileName}', which is not on the PATH: {Fix}", e);
         }
     }
 
@@ -33,7 +33,7 @@ internal static class NodeJs
         var version = await node.WaitForLineAsync(l => l.StartsWith('v'), Patience, cancellationToken);
         if (int.TryParse(version[1..].Split('.')[0], CultureInfo.InvariantCulture, out var major) && major < LeastVersion)
         {
-            throw new MissingNodeException($"The local storage service does not run on Node.js {version}: {Fix}");
+            throw new MissingNodeException($"The storage emulator does not run on Node.js {version}: {Fix}");
         }
     }
 }

@@ -74,7 +74,7 @@ public sealed class TwoClusters : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(cluster);
         UpdateReplicateConfigurationResponse? applied = null;
         await ClusterClient.UntilAsync(
-            $"cluster {cluster.ClusterId} has taken the configuration",
+            $"cluster {cluster.ClusterId} has applied the configuration",
             async () =>
             {
                 var answer = await cluster.Client.UpdateReplicateConfigurationAsync(request, cancellationToken);
@@ -82,7 +82,8 @@ public sealed class TwoClusters : IAsyncDisposable
                 return answer.Status switch
                 {
                     200 => true,
-                    >= 400 and < 500 and not 409 and not 429 => throw new InvalidOperationException($"Cluster {cluster.ClusterId} refuses the configuration: {answer.Status} {answer.Problem?.Detail ?? answer.Text}"),
+                    >= 400 and < 500 and not 409 and not 429 => throw new InvalidOperationException(
+                        $"Cluster {cluster.ClusterId} rejected the configuration: {answer.Status} {answer.Problem?.Detail ?? answer.Text}"),
                     _ => throw new ApiAnswerException($"HTTP {answer.Status}: {answer.Problem?.Detail ?? answer.Text}", answer.Status),
                 };
             },

@@ -41,6 +41,6 @@ internal static class BuiltApps
         var path = ToolFolder is null ? built : Path.Combine(ToolFolder, Path.GetFileName(built));
         return File.Exists(path)
             ? path
-            : throw new InvalidOperationException($"{path} is not there. Build it first: dotnet build Functions.sln");
+            : throw new InvalidOperationException($"{path} does not exist. Build it first: dotnet build Functions.sln");
     }
 }

@@ -258,7 +258,7 @@ public sealed class ClusterClient : IDisposable
             await Task.Delay(PollInterval, cancellationToken);
         }
 
-        throw new TimeoutException($"Waited {timeout.TotalSeconds:0} s until {what}. {left}", last);
+        throw new TimeoutException($"Timed out after {timeout.TotalSeconds:0} s waiting until {what}. {left}", last);
     }
 
     /// <inheritdoc/>

@@ -66,7 +66,7 @@ public sealed class DataFolder
         catch (IOException e)
         {
             throw new DataFolderInUseException(
-                $"The data folder {_root} is in use by another start of Baton. Stop that one, or choose another folder with --data.", e);
+                $"The data folder {_root} is in use by another Baton process. Stop that one, or choose another folder with --data.", e);
         }
     }
 
@@ -80,7 +80,7 @@ public sealed class DataFolder
         if (File.Exists(file))
         {
             var kept = JsonSerializer.Deserialize<ClusterSecrets>(File.ReadAllText(file), BatonJson.Options)
-                ?? throw new InvalidDataException($"{file} holds no secrets. Put the old ones back, or delete it to have new ones made.");
+                ?? throw new InvalidDataException($"{file} contains no secrets. Restore the file, or delete it to generate new secrets.");
             var completed = kept.Completed();
             return completed == kept ? kept : Keep(file, completed);
         }

@@ -50,7 +50,7 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Address for Kafka's clients.</summary>
     /// <exception cref="InvalidOperationException">The cluster has none.</exception>
     public IPEndPoint Kafka =>
-        _kafka ?? throw new InvalidOperationException($"Cluster {ClusterId} was started without a port for Kafka's clients.");
+        _kafka ?? throw new InvalidOperationException($"Cluster {ClusterId} was started without a Kafka port.");
 
     /// <summary>Talks to the cluster as an operator and a client would.</summary>
     public ClusterClient Client { get; private set; } = null!;

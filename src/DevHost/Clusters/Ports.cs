@@ -19,7 +19,8 @@ public sealed record WantedPort(int Number, string Purpose, string Option)
             if (Refusal(port.Number) is { } taken)
             {
                 throw new PortInUseException(
-                    $"Port {port.Number} ({port.Purpose}) is in use. Stop what listens there, or choose another with {port.Option}.",
+                    $"Port {port.Number} ({port.Purpose}) is in use. "
+                    + $"Stop the process that listens on it, or choose another port with {port.Option}.",
                     taken);
             }
         }

@@ -11,27 +11,30 @@ namespace Baton.DevHost.Commands;
 internal static class ChaosCommand
 {
     private const double PromisedFirstWriteMs = 2_000;
-    private static readonly Option<int?> Seed = WholeNumber.Optional("--seed", "What all rounds are drawn from; a new one when left out.");
+    private static readonly Option<int?> Seed = WholeNumber.Optional("--seed", "Random seed for all rounds. Default: a new one.");
 
     private static readonly Option<int?> Rounds = WholeNumber.Optional(
         "--rounds", "How many rounds, 1 to 100000; 5 when neither this nor --minutes is given.", least: 1, most: 100_000);
 
     private static readonly Option<int?> Minutes = WholeNumber.Optional(
-        "--minutes", "No further round begins after so many minutes, 1 to 10000.", least: 1, most: 10_000);
+        "--minutes", "Start no new round after this many minutes, 1 to 10000.", least: 1, most: 10_000);
 
     private static readonly Option<int> First = WholeNumber.Option(
         "--first",
-        "Number of the first round: runs one again alone, with --rounds 1.",
+        "Number of the first round. With --rounds 1, reruns a single round.",
         byDefault: 1,
         least: int.MinValue,
         most: int.MaxValue);
 
     private static readonly Option<DirectoryInfo> Data = DataOption.Create(
-        "Folder for logs; each round makes a folder of its own in it, and removes it when all was well.", Path.Combine(".baton", "chaos"));
+        "Folder for logs. Each round creates a subfolder, and deletes it if the round passes.", Path.Combine(".baton", "chaos"));
 
     public static Command Create()
     {
-        var command = new Command("chaos", "Run two clusters under load, lose one at a random moment, promote the other, bring the first back; check the logs; again and again.");
+        var command = new Command(
+            "chaos",
+            "Run two clusters under load, lose one at a random moment, promote the other, bring the first back and check the logs. "
+            + "Repeat for each round.");
         foreach (Option option in new Option[] { Seed, Rounds, Minutes, First, Data })
         {
             command.Options.Add(option);
@@ -53,7 +56,7 @@ internal static class ChaosCommand
         var clock = Stopwatch.StartNew();
         var promotions = new List<PromotionFigures>();
         var ran = 0;
-        console.MarkupLine($"[bold]Seed {seed}[/]: the same rounds with --seed {seed}.");
+        console.MarkupLine($"[bold]Seed {seed}[/]: repeat these rounds with --seed {seed}.");
         for (var number = first; ran < rounds && (time is null || clock.Elapsed < time); number++)
         {
             var plan = RoundPlan.Draw(seed, number);
@@ -67,7 +70,7 @@ internal static class ChaosCommand
             }
             catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
             {
-                console.MarkupLine("[grey]Stopped by Ctrl-C; everything it started has ended.[/]");
+                console.MarkupLine("[grey]Stopped by Ctrl-C; all child processes have exited.[/]");
                 break;
             }
 
@@ -106,7 +109,7 @@ internal static class ChaosCommand
 
     private static void PrintFailure(IAnsiConsole console, int seed, int number, string folder, RoundResult result)
     {
-        console.MarkupLine($"[red bold]Round {number} is not as it must be:[/]");
+        console.MarkupLine($"[red bold]Round {number} failed:[/]");
         foreach (var finding in result.Findings.Take(30))
         {
             console.MarkupLine($"  [red]✗[/] {Markup.Escape(finding)}");
@@ -119,14 +122,14 @@ internal static class ChaosCommand
 
         console.WriteLine($"The logs of its processes are in {Path.Combine(folder, "logs")}.");
         console.MarkupLine(
-            $"This round alone, with the same plan: [bold]{Typed.Local} chaos --seed {seed} --first {number} --rounds 1[/]");
+            $"To rerun only this round: [bold]{Typed.Local} chaos --seed {seed} --first {number} --rounds 1[/]");
     }
 
     private static void Conclude(IAnsiConsole console, int seed, int rounds, List<PromotionFigures> promotions, TimeSpan elapsed)
     {
         if (promotions.Count == 0)
         {
-            console.WriteLine("No round came to its end.");
+            console.WriteLine("No round finished.");
             return;
         }
 
@@ -134,14 +137,14 @@ internal static class ChaosCommand
         var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "figure");
         Row("rounds", rounds);
         Row("promotions", promotions.Count);
-        Row("messages acknowledged before them", promotions.Sum(p => p.Messages));
+        Row("messages acknowledged before the promotions", promotions.Sum(p => p.Messages));
         Row("replication lag, median of the rounds' p50 (ms)", Median(promotions.Select(p => p.LagP50Ms)));
-        Row("replication lag, the largest of all (ms)", promotions.Max(p => p.LagMaxMs));
-        Row("first write after the call, undisturbed, median (ms)", Median(undisturbed.Select(p => p.FirstWriteMs)));
-        Row("the same, the slowest (ms)", undisturbed.Count == 0 ? 0 : undisturbed.Max(p => p.FirstWriteMs));
-        Row("of these above two seconds", undisturbed.Count(p => p.FirstWriteMs > PromisedFirstWriteMs));
-        Row("transactions rolled back, where the answer was not lost", promotions.Sum(p => p.RolledBack ?? 0));
-        Row("broadcasts supplemented, likewise", promotions.Sum(p => p.Supplemented ?? 0));
+        Row("replication lag, maximum (ms)", promotions.Max(p => p.LagMaxMs));
+        Row("first write after an undisturbed promotion, median (ms)", Median(undisturbed.Select(p => p.FirstWriteMs)));
+        Row("first write after an undisturbed promotion, maximum (ms)", undisturbed.Count == 0 ? 0 : undisturbed.Max(p => p.FirstWriteMs));
+        Row("of these, above two seconds", undisturbed.Count(p => p.FirstWriteMs > PromisedFirstWriteMs));
+        Row("transactions rolled back, where the response arrived", promotions.Sum(p => p.RolledBack ?? 0));
+        Row("broadcasts supplemented, where the response arrived", promotions.Sum(p => p.Supplemented ?? 0));
         Row("records listed for salvage", promotions.Sum(p => p.Salvaged));
         Row("findings", 0);
         console.WriteLine();

@@ -37,7 +37,7 @@ internal static class DataOption
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            throw new WrongOptionException(Name, folder.FullName, $"{e.Message} Choose a folder that can be written to.");
+            throw new WrongOptionException(Name, folder.FullName, $"{e.Message} Choose a writable folder.");
         }
     }
 }

@@ -7,7 +7,7 @@ namespace Baton.DevHost.Commands;
 internal static class DemoCommand
 {
     private static readonly Option<DirectoryInfo> Data = DataOption.Create(
-        "Folder for storage, secrets and logs; each run makes a folder of its own in it.", Path.Combine(".baton", "demo"));
+        "Folder for storage, secrets and logs. Each run creates a subfolder.", Path.Combine(".baton", "demo"));
 
     private static readonly Option<int> Messages = WholeNumber.Option(
         "--messages", "Messages written to each channel of the primary, 1 to 100000.", byDefault: 100, least: 1, most: 100_000);

@@ -6,7 +6,7 @@ namespace Baton.DevHost.Commands;
 /// <summary>Baton on this machine, for a command line: of DevHost itself, or of a program that has it among its commands.</summary>
 public static class DevHostCommand
 {
-    private const string Description = "Runs Baton on this machine. Without a command: one cluster that stays up.";
+    private const string Description = "Run Baton on this machine. Without a command, starts one long-running cluster.";
 
     /// <summary>As a command of another program.</summary>
     public static Command Create(string name) => WithAll(new Command(name, Description));

@@ -31,14 +31,14 @@ internal static class UpCommand
     private static readonly Option<int> Port = WholeNumber.Option("--port", "Port of the control plane.", 7071, 1, MostPorts);
 
     private static readonly Option<int> NodePort = WholeNumber.Option(
-        "--node-port", "Port of the first node; the others follow.", 7301, 1, MostPorts - MostNodes);
+        "--node-port", "Port of the first node; the other nodes use the next ports.", 7301, 1, MostPorts - MostNodes);
 
     private static readonly Option<int> GatewayPort = WholeNumber.Option(
         "--gateway-port", "Port of the gateway, the one address that clients need.", 7200, 1, MostPorts);
 
     private static readonly Option<int?> KafkaPort = WholeNumber.Optional(
         "--kafka-port",
-        $"Port of the gateway for Kafka's clients; without it {KafkaPortOfAll}, or a free one where that is taken.",
+        $"The gateway's Kafka port. Default: {KafkaPortOfAll}, or a free port if that is in use.",
         1,
         MostPorts);
 
@@ -46,7 +46,7 @@ internal static class UpCommand
 
     private static readonly Option<int> Copies = WholeNumber.Option(
         "--copies",
-        $"Copies of each channel, the leader's included, 1 to {MostCopies}; never more than there are nodes.",
+        $"Replication factor of each channel, including the leader, 1 to {MostCopies}; capped at the number of nodes.",
         byDefault: 2,
         least: 1,
         most: MostCopies);
@@ -105,7 +105,8 @@ internal static class UpCommand
         if (ports.GroupBy(p => p.Number).FirstOrDefault(p => p.Skip(1).Any()) is { } shared)
         {
             var (first, second) = (shared.First(), shared.ElementAt(1));
-            throw new WrongOptionException(second.Option, $"{second.Number}", $"the {first.Purpose} has that port. Give each its own.");
+            throw new WrongOptionException(
+                second.Option, $"{second.Number}", $"the {first.Purpose} already uses that port. Choose a different one.");
         }
     }
 
@@ -119,7 +120,7 @@ internal static class UpCommand
     {
         if (kafkaPort is { } kafka)
         {
-            ports = [.. ports, new WantedPort(kafka, $"Kafka's clients of cluster {clusterId}", KafkaPort.Name)];
+            ports = [.. ports, new WantedPort(kafka, $"Kafka listener of cluster {clusterId}", KafkaPort.Name)];
         }
 
         CheckDifferent(ports);
@@ -140,7 +141,8 @@ internal static class UpCommand
             try
             {
                 await cluster.WaitForControlPlaneExitAsync(cancellationToken);
-                Terminal.Console.MarkupLine($"[red]The control plane has ended.[/] Its log is in {Markup.Escape(Path.Combine(data, "logs"))}.");
+                Terminal.Console.MarkupLine(
+                    $"[red]The control plane has exited.[/] Its log is in {Markup.Escape(Path.Combine(data, "logs"))}.");
                 return 1;
             }
             catch (OperationCanceledException)
@@ -175,7 +177,7 @@ internal static class UpCommand
 
         foreach (var channel in topology.Channels)
         {
-            table.AddRow($"channel {channel.Name}", $"led by {channel.Leader ?? "nobody"}, term {channel.Term}{Followers(channel)}");
+            table.AddRow($"channel {channel.Name}", $"led by {channel.Leader ?? "no node"}, term {channel.Term}{Followers(channel)}");
         }
 
         table.AddRow("secrets", Markup.Escape(data.SecretsFile(cluster.ClusterId)));
@@ -183,7 +185,7 @@ internal static class UpCommand
         Terminal.Console.Write(table);
         var secrets = Typed.Path(data.SecretsFile(cluster.ClusterId));
         var messages = $"{cluster.Gateway}channels/{cluster.Channels[0]}/messages";
-        Terminal.Console.MarkupLine("Look at it, in a second terminal:");
+        Terminal.Console.MarkupLine("Inspect it from a second terminal:");
         Terminal.Command($"{Typed.Baton} connect {secrets} --url {cluster.ControlPlane.GetLeftPart(UriPartial.Authority)}");
         Terminal.Command($"{Typed.Baton} status");
         Terminal.Console.MarkupLine("Write a message, and read it:");

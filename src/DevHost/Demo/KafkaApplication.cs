@@ -27,7 +27,7 @@ internal sealed class KafkaApplication(
     {
         var history = new KafkaHistory("payments", Partitions);
         var clients = await KafkajsClients.StartAsync(history, [a, b], [new(Producer, IsIdempotent: true)], ct);
-        narrator.Say($"a producer and a consumer group of kafkajs use topic {history.Topic}, with the brokers {a.Kafka} and {b.Kafka}");
+        narrator.Say($"a kafkajs producer and consumer group use topic {history.Topic}, with the brokers {a.Kafka} and {b.Kafka}");
         return new KafkaApplication(narrator, a, b, history, clients, ct);
     }
 
@@ -78,7 +78,7 @@ internal sealed class KafkaApplication(
     {
         narrator.Chapter("A switchover makes a the primary again, while the Kafka clients run");
         await history.EndOutageAsync(cancellationToken);
-        SayFirst("the Kafka consumer got its first message of b", history.Events.Consumed);
+        SayFirst("the Kafka consumer got its first message from b", history.Events.Consumed);
         SayPause("the Kafka consumer's longest pause in the outage", history.Events.Consumed, history.Events.Groups[0], _promotedAt);
         var (began, joins) = (history.Now, clients.Joins);
         await Mirroring.SwitchOverAsync(b, a, cancellationToken);
@@ -106,7 +106,7 @@ internal sealed class KafkaApplication(
         narrator.Observe("The salvage is the same as before the failback", check.Salvage.SequenceEqual(_salvageOnReturn));
         ObserveNone("Messages that a and b do not both have at the same offset", check.Differences());
         ObserveNone("Messages in the log twice or out of order", check.Writes());
-        ObserveNone("Offsets that stand for two messages", check.ReusedOffsets());
+        ObserveNone("Offsets used for two different messages", check.ReusedOffsets());
         ObserveNone("Messages not consumed, consumed out of order, or again outside the outage", check.Deliveries());
         narrator.Say($"{check.Redelivered} messages were consumed again after the promotion, since b lacked their commit");
     }

@@ -17,22 +17,29 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
     /// <summary>Tells it.</summary>
     public async Task TellAsync()
     {
-        narrator.Chapter("Clients write to a through its gateway, and the leader that they write to dies");
+        narrator.Chapter("Clients write to a through its gateway, and their leader is killed");
         await using var load = ClientLoad.Start(a, new ClientLoadOptions { Name = "demo", LongestPauseMs = 20 }, cancellationToken);
         await load.MoreAsync(20, TwoClusters.Patience, cancellationToken);
         var history = new KafkaHistory("demo.Orders", partitions: nodes);
         await using var kafka = await KafkajsClients.StartAsync(history, [a], [Producer], cancellationToken);
         await history.UntilAsync("the Kafka consumer has a message", e => e.Consumed.Count > 0, cancellationToken);
         var before = await ChannelAsync();
-        narrator.Say(string.Create(CultureInfo.InvariantCulture, $"gateway {a.Gateway}: writers, transactions and readers on each channel, one request at a time each; none repeats a request"));
-        narrator.Say($"{a.Kafka}, the same gateway: a producer and a consumer of kafkajs, as any Kafka application has them");
+        narrator.Say(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"gateway {a.Gateway}: writers, transactions and readers on each channel, each with one request in flight and no retries"));
+        narrator.Say($"{a.Kafka}, the same gateway: an ordinary kafkajs producer and consumer");
         narrator.Say(string.Create(CultureInfo.InvariantCulture, $"{Channel} is led by {before.Leader} at term {before.Term}"));
         await KillAsync(load, before);
         await MoveBackAsync(load, before);
         await load.FinishAsync(TwoClusters.Patience);
         var findings = await load.FindingsAsync(cancellationToken);
         narrator.Observe("Errors that clients saw", 0, load.Recorder.Errors.Count);
-        narrator.Observe($"Of {load.Recorder.Messages.Count} acknowledged writes and {load.Recorder.Transactions.Count} transactions lost, written twice or out of order", 0, findings.Count - load.Recorder.Errors.Count);
+        narrator.Observe(
+            $"Lost, duplicated or reordered, of {load.Recorder.Messages.Count} acknowledged writes "
+            + $"and {load.Recorder.Transactions.Count} transactions",
+            0,
+            findings.Count - load.Recorder.Errors.Count);
         findings.Take(5).ToList().ForEach(narrator.Say);
         await kafka.StopProducersAsync(cancellationToken);
         await CheckKafkaAsync(history);
@@ -45,14 +52,14 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
         var (events, log) = (history.Events, await new TopicLog(a, history.Topic).ReadAsync(cancellationToken));
         List<string> findings = [.. events.Logged.Select(e => e.Text), .. new KafkaCheck(events, [log], Salvage: []).Findings];
         var inOrder = log.GroupBy(m => m.Partition).All(p => p.SequenceEqual(p.OrderBy(m => m.Number)));
-        findings.AddRange(inOrder ? [] : ["the log does not have the producer's order"]);
+        findings.AddRange(inOrder ? [] : ["the log is not in the producer's order"]);
         narrator.Observe(
-            $"Errors that Kafka's clients saw, and of their {events.Acknowledged.Count} messages lost, read twice or out of order",
+            $"Kafka client errors, and lost, duplicated or reordered messages, of {events.Acknowledged.Count}",
             0,
             findings.Count);
         var pause = KafkaHistory.LongestPause(events.Acknowledged, Producer.Name, TimeSpan.Zero);
         narrator.Say(
-            string.Create(CultureInfo.InvariantCulture, $"the longest that the Kafka producer waited: {pause.TotalMilliseconds:0} ms"));
+            string.Create(CultureInfo.InvariantCulture, $"the Kafka producer's longest wait: {pause.TotalMilliseconds:0} ms"));
         findings.Take(5).ToList().ForEach(narrator.Say);
     }
 
@@ -64,7 +71,10 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
         var next = await load.Acknowledgements.FirstAboveAsync(Channel, before.Term).WaitAsync(TwoClusters.Patience, cancellationToken);
         narrator.Say(string.Create(CultureInfo.InvariantCulture, $"the next write on {Channel} was acknowledged {(next.At - killed).TotalMilliseconds:0} ms after the SIGKILL, at term {next.Term}"));
         await load.MoreAsync(5, TwoClusters.Patience, cancellationToken);
-        narrator.Say(string.Create(CultureInfo.InvariantCulture, $"the longest that any client waited for an answer: {load.Acknowledgements.LongestGap(killed).Gap.TotalMilliseconds:0} ms"));
+        narrator.Say(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"the longest wait of any client for a response: {load.Acknowledgements.LongestGap(killed).Gap.TotalMilliseconds:0} ms"));
         var after = await ChannelAsync();
         narrator.Observe($"{Channel} is led by another node, at the next term", $"term {before.Term + 1}", after.Leader != before.Leader ? $"term {after.Term}" : $"still {after.Leader}");
         TimelineView? entry = null;
@@ -79,14 +89,17 @@ internal sealed class LostLeader(Narrator narrator, LocalCluster a, int nodes, C
 
     private async Task MoveBackAsync(ClientLoad load, ChannelView before)
     {
-        narrator.Chapter("The node is back, and is given its channel by a planned move, while clients write on");
+        narrator.Chapter("The node is back, and a planned move returns its channel while clients keep writing");
         await a.StartNodeAsync(a.NodeIndex(before.Leader!), cancellationToken);
         await a.Client.WaitForNodesAsync(nodes, TwoClusters.Patience, cancellationToken);
         var asked = DateTimeOffset.UtcNow;
         await new PlannedMove(narrator, a.Client, TwoClusters.Patience).RunAsync(Channel, before.Leader!, cancellationToken);
         await load.MoreAsync(5, TwoClusters.Patience, cancellationToken);
         narrator.Observe($"{Channel} is led by", before.Leader, (await ChannelAsync()).Leader);
-        narrator.Say(string.Create(CultureInfo.InvariantCulture, $"the longest that any client waited for an answer: {load.Acknowledgements.LongestGap(asked).Gap.TotalMilliseconds:0} ms"));
+        narrator.Say(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"the longest wait of any client for a response: {load.Acknowledgements.LongestGap(asked).Gap.TotalMilliseconds:0} ms"));
     }
 
     private async Task<ChannelView> ChannelAsync() => (await a.Client.TopologyAsync(cancellationToken)).Channels.Single(c => c.Name == Channel);

@@ -25,11 +25,11 @@ internal sealed class PromotionDemo
     private static readonly string[] ClusterIds = ["a", "b"];
     private static readonly Dictionary<string, string> StepMeanings = new(StringComparer.Ordinal)
     {
-        ["FenceIn"] = "alone in the cluster, everything checked again",
+        ["FenceIn"] = "takes the cluster lock and repeats the checks",
         ["Append"] = "every channel gets the forced configuration and rolls its open transactions back",
         ["Persist"] = "configuration, forced flag and version are stored",
         ["Supplement"] = "half-delivered broadcasts go to the channels that lack them",
-        ["Report"] = "what an operator must know is kept with the operation",
+        ["Report"] = "the report is stored with the operation",
     };
 
     /// <summary>Kafka clients log in. Requests are held longer than by default: a leader starts slowly on a busy machine.</summary>
@@ -112,7 +112,7 @@ internal sealed class PromotionDemo
         }
         catch (Exception e) when (e is ApiAnswerException or DataFolderInUseException or HttpRequestException or TimeoutException or InvalidOperationException or IOException)
         {
-            narrator.Observe("The demonstration ran to its end", seen: false, e.Message);
+            narrator.Observe("The demo ran to completion", seen: false, e.Message);
         }
 
         narrator.Conclude();
@@ -155,7 +155,7 @@ internal sealed class PromotionDemo
 
     private async Task WriteToAAsync()
     {
-        _narrator.Chapter("Clients write to a, and change data capture brings it to b");
+        _narrator.Chapter("Clients write to a, and change data capture replicates the writes to b");
         foreach (var channel in _a.Channels)
         {
             var clock = Stopwatch.StartNew();
@@ -182,7 +182,7 @@ internal sealed class PromotionDemo
 
     private async Task<(BroadcastView Broadcast, UnderWay UnderWay)> WriteMoreToAAsync()
     {
-        _narrator.Chapter("b's nodes are down for a moment, so CDC waits, and clients write on to a");
+        _narrator.Chapter("b's nodes are briefly down, so CDC waits while clients keep writing to a");
         for (var i = 0; i < Nodes; i++)
         {
             await _b.KillNodeAsync(i);
@@ -208,13 +208,15 @@ internal sealed class PromotionDemo
 
     private async Task DeliverUnderWayAsync(BroadcastView broadcast, UnderWay underWay)
     {
-        _narrator.Chapter("b's nodes are back, and get what a's CDC had under way when a died");
+        _narrator.Chapter("b's nodes are back, and receive what a's CDC had in flight when a died");
         await Task.WhenAll(Enumerable.Range(0, Nodes).Select(i => _b.StartNodeAsync(i, _cancellation)));
         await _b.Client.WaitUntilServingAsync(_b.Channels, Patience, _cancellation);
 
         // Which bytes of a dying process arrive is chance: this demonstration sends them itself, taken from a's log, so that each run shows the same.
         var appended = await underWay.DeliverAsync(_b, _b.Channels[0], "a", _a.Channels[0], _cancellation);
-        _narrator.Say($"{appended} records of {_a.Channels[0]}, sent by this demonstration in a's name: one of the broadcast's two copies, and the transaction without its commit");
+        _narrator.Say(
+            $"{appended} records of {_a.Channels[0]}, sent by the demo on a's behalf: "
+            + "the broadcast on one of its two vchannels, and the transaction without its commit");
 
         // The node reports a replicated broadcast to its control plane after the record is durable.
         await ClusterClient.UntilAsync("b knows of the broadcast", async () => (await _b.Client.BroadcastAsync(broadcast.BroadcastId, _cancellation)).Body is not null, Patience, _cancellation);
@@ -229,7 +231,7 @@ internal sealed class PromotionDemo
 
     private async Task RefuseOnPrimaryAsync()
     {
-        _narrator.Chapter("A force update promotes a secondary in an emergency: the primary refuses it");
+        _narrator.Chapter("A force update promotes a secondary in an emergency: the primary rejects it");
         await RefuseAsync(_a, RefusedForceUpdate.OnPrimary(_entryA));
     }
 
@@ -238,7 +240,8 @@ internal sealed class PromotionDemo
         _narrator.Chapter("Cluster a dies");
         var processes = _a.ProcessIds;
         await _a.KillEverythingAsync();
-        _narrator.Say($"SIGKILL to everything of a: control plane, nodes and gateway (processes {string.Join(", ", processes)} and the function app)");
+        _narrator.Say(
+            $"SIGKILL to all of a: control plane, nodes and gateway (processes {string.Join(", ", processes)} and the function app)");
         bool gone;
         try
         {
@@ -250,26 +253,27 @@ internal sealed class PromotionDemo
             gone = true;
         }
 
-        _narrator.Observe("Cluster a no longer answers", gone);
+        _narrator.Observe("Cluster a no longer responds", gone);
     }
 
     private async Task RefuseOnSecondaryAsync()
     {
-        _narrator.Chapter("What b refuses: each check once");
+        _narrator.Chapter("b rejects invalid force updates: one request for each check");
         foreach (var refused in RefusedForceUpdate.OnSecondary(_entryB, _entryA))
         {
             await RefuseAsync(_b, refused);
         }
 
         await RefuseAsync(_b, new("the general validator", new([_entryB with { Uri = "not a uri" }]), null));
-        _narrator.Observe("Role of b after all that", ClusterRole.Secondary, (await _b.Client.ReplicateConfigurationAsync(_cancellation)).Role);
+        _narrator.Observe(
+            "Role of b after these requests", ClusterRole.Secondary, (await _b.Client.ReplicateConfigurationAsync(_cancellation)).Role);
     }
 
     private async Task RefuseAsync(LocalCluster cluster, RefusedForceUpdate refused)
     {
         var answer = await cluster.Client.UpdateReplicateConfigurationAsync(refused.Request, _cancellation);
         var asExpected = answer.Status == 400 && answer.Problem?.Code == nameof(ApiErrorCode.InvalidArgument) && (refused.Detail is null || answer.Problem.Detail == refused.Detail);
-        _narrator.Observe($"Refused, {refused.Check}", asExpected, $"{answer.Status} \"{answer.Problem?.Detail ?? answer.Text}\"");
+        _narrator.Observe($"Rejected, {refused.Check}", asExpected, $"{answer.Status} \"{answer.Problem?.Detail ?? answer.Text}\"");
     }
 
     private async Task PromoteAsync()
@@ -280,7 +284,7 @@ internal sealed class PromotionDemo
         _narrator.Observe($"PUT /api/replicate-configuration with forceUpdate, {clock.ElapsedMilliseconds} ms", UpdateOutcome.Applied, answer.Body?.Outcome);
         if (answer.Value.Promotion is not { } promotion)
         {
-            _narrator.Observe("The answer carries the promotion's report", seen: false);
+            _narrator.Observe("The response contains the promotion's report", seen: false);
             return;
         }
 
@@ -304,7 +308,7 @@ internal sealed class PromotionDemo
             : "b cannot tell how much is missing, since its nodes have not reached a after their restart";
         _narrator.Say($"   {loss}; elapsed {promotion.ElapsedMs} ms");
         var again = await _b.Client.UpdateReplicateConfigurationAsync(new(new([_entryB with { Token = null }]), ForceUpdate: true), _cancellation);
-        _narrator.Observe("The same request once more", UpdateOutcome.Unchanged, again.Body?.Outcome);
+        _narrator.Observe("The same request, repeated", UpdateOutcome.Unchanged, again.Body?.Outcome);
         var operation = await _b.Client.OperationEndedAsync(answer.Value.OperationId!, Patience, _cancellation);
         _narrator.ObserveSucceeded($"Operation {operation.Id}", operation);
     }
@@ -314,9 +318,10 @@ internal sealed class PromotionDemo
         _narrator.Chapter("What b holds now, read back over HTTP");
         var meta = await _b.Client.ReplicateConfigurationAsync(_cancellation);
         _narrator.Observe("Role of b", ClusterRole.Standalone, meta.Role);
-        _narrator.Observe("Config meta says forced", true, meta.ForceUpdated);
-        _narrator.Observe("Config meta holds only b", "b", string.Join(", ", meta.Configuration?.Clusters?.Select(c => c?.ClusterId) ?? []));
-        _narrator.Say($"config meta: version {meta.Version}, forced at {meta.ForceUpdateTimestamp:HH:mm:ss.fff}");
+        _narrator.Observe("Configuration is marked as forced", true, meta.ForceUpdated);
+        _narrator.Observe(
+            "Configuration contains only b", "b", string.Join(", ", meta.Configuration?.Clusters?.Select(c => c?.ClusterId) ?? []));
+        _narrator.Say($"configuration: version {meta.Version}, forced at {meta.ForceUpdateTimestamp:HH:mm:ss.fff}");
 
         var task = (await _b.Client.BroadcastAsync(broadcast.BroadcastId, _cancellation)).Value;
         _narrator.Observe($"Broadcast {broadcast.BroadcastId}", $"{BroadcastState.Tombstone}, nothing pending", $"{task.State}, {(task.PendingVChannels.Count == 0 ? "nothing" : string.Join(", ", task.PendingVChannels))} pending");

@@ -27,7 +27,7 @@ public sealed record RefusedForceUpdate(string Check, ReplicateConfiguration? Co
 
     /// <summary>A force update on the primary.</summary>
     public static RefusedForceUpdate OnPrimary(ReplicateCluster self) =>
-        new("asked of the primary", new([self]), "force_update can only be used on secondary clusters, current cluster is primary");
+        new("sent to the primary", new([self]), "force_update can only be used on secondary clusters, current cluster is primary");
 
     /// <summary>The request.</summary>
     public UpdateReplicateConfigurationRequest Request => new(Configuration, ForceUpdate: true);

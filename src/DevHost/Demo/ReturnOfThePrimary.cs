@@ -28,15 +28,15 @@ internal sealed class ReturnOfThePrimary(
     {
         narrator.Chapter("a is back, and still believes that it is the primary");
         await Mirroring.RestartAsync(a, cancellationToken);
-        narrator.Say("control plane, nodes and gateway of a run again; its CDC goes on where it was, and every channel of b refuses it");
+        narrator.Say("a's control plane, nodes and gateway are running again; its CDC resumes, and every channel of b rejects it");
         await ClusterClient.UntilAsync(
             "a knows that it was superseded", async () => (await a.Client.ReplicateConfigurationAsync(cancellationToken)).Superseded is not null, TwoClusters.Patience, cancellationToken);
         var superseded = (await a.Client.ReplicateConfigurationAsync(cancellationToken)).Superseded;
-        narrator.Observe("a learnt that it was superseded by", "b", superseded?.By);
+        narrator.Observe("a learned that it was superseded by", "b", superseded?.By);
 
         // Its nodes hear of it with their next heartbeat. A transaction that is only begun leaves nothing that anybody would have to salvage.
         await ClusterClient.UntilAsync(
-            "a refuses writes",
+            "a rejects writes",
             async () => (await a.Client.LeaderAsync<BeginTransactionResponse>(
                 HttpMethod.Post, a.Channels[0], "transactions", ClusterClient.Json(new BeginTransactionRequest()), false, cancellationToken)).Status == 409,
             TwoClusters.Patience,
@@ -49,7 +49,7 @@ internal sealed class ReturnOfThePrimary(
     {
         SalvageView? salvage = null;
         await ClusterClient.UntilAsync(
-            "a's channels have been looked through",
+            "a's channels have been scanned for salvage",
             async () => (salvage = await a.Client.SalvageAsync(cancellationToken)).Channels.All(c => c.Salvage is not null)
                 && salvage.Channels.Count(c => c.Topic is null) == a.Channels.Count
                 && Count(salvage, 0) >= 2,
@@ -58,7 +58,9 @@ internal sealed class ReturnOfThePrimary(
         foreach (var channel in salvage!.Channels)
         {
             var ranges = string.Join(", ", channel.Salvage!.Ranges.Select(r => string.Create(CultureInfo.InvariantCulture, $"LSN {r.FirstLsn} to {r.LastLsn}")));
-            narrator.Say($"GET /api/salvage: {channel.Channel}, {channel.Salvage.Count} records{(ranges.Length > 0 ? $": {ranges}" : "")}; b has taken it over up to LSN {channel.TakenLsn}");
+            narrator.Say(
+                $"GET /api/salvage: {channel.Channel}, {channel.Salvage.Count} records{(ranges.Length > 0 ? $": {ranges}" : "")}; "
+                + $"b has replicated it up to LSN {channel.TakenLsn}");
         }
 
         narrator.Observe($"{a.Channels[0]}: records that only a has, the transaction's two messages", 2L, Count(salvage, 0));
@@ -76,13 +78,13 @@ internal sealed class ReturnOfThePrimary(
         foreach (var channel in a.Channels)
         {
             await ClusterClient.UntilAsync($"{channel} has caught up", async () => await CaughtUpAsync(channel) > 0, TwoClusters.Patience, cancellationToken);
-            narrator.Observe($"{channel}: messages of b that it has caught up with", 1, await CaughtUpAsync(channel));
+            narrator.Observe($"{channel}: messages replicated from b", 1, await CaughtUpAsync(channel));
         }
 
         var (roleOfA, roleOfB) = (await a.Client.ReplicateConfigurationAsync(cancellationToken), await b.Client.ReplicateConfigurationAsync(cancellationToken));
         narrator.Observe("Role of a", ClusterRole.Secondary, roleOfA.Role);
         narrator.Observe("Role of b", ClusterRole.Primary, roleOfB.Role);
-        narrator.Observe("b's configuration is an emergency's", false, roleOfB.ForceUpdated);
+        narrator.Observe("b's configuration is marked as forced", false, roleOfB.ForceUpdated);
     }
 
     private async Task<int> CaughtUpAsync(string channel) =>

@@ -33,6 +33,8 @@ public sealed record CrashPoint(string Function, bool After, int Nth, CrashScope
             && count > 0
             && parts[3..] is [] or ["handler"]
             ? new CrashPoint(function, parts[1] == "after", count, parts.Length == 4 ? CrashScope.Handler : CrashScope.HandlerAndHost)
-            : throw new FormatException($"\"{text}\" is no crash point; write Function:before:1, Function:after:2 or, to kill the handler only, Function:before:1:handler.");
+            : throw new FormatException(
+                $"\"{text}\" is not a valid crash point; "
+                + "use Function:before:1, Function:after:2 or, to kill the handler only, Function:before:1:handler.");
     }
 }

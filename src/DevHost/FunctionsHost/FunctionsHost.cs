@@ -145,7 +145,7 @@ public sealed class FunctionsHost : IAsyncDisposable
             CancellationToken.None,
             TaskContinuationOptions.OnlyOnFaulted,
             TaskScheduler.Default);
-        _logger.LogInformation("The host stops: {Reason}", await _stopAsked.Task);
+        _logger.LogInformation("The host is stopping: {Reason}", await _stopAsked.Task);
         await StopAsync();
     }
 

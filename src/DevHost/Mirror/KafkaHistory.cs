@@ -118,7 +118,7 @@ internal sealed class KafkaHistory(string topic, int partitions)
         what,
         () => Events switch
         {
-            { Failures: [var failure, ..] } => throw new InvalidOperationException($"A Kafka client has ended: {failure}"),
+            { Failures: [var failure, ..] } => throw new InvalidOperationException($"A Kafka client has exited: {failure}"),
             var events => Task.FromResult(holds(events) ? null : LastErrors(events)),
         },
         Timeout,

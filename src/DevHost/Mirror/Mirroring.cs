@@ -47,7 +47,7 @@ public static class Mirroring
 
     /// <summary>Waits until <paramref name="primary"/> takes writes and its secondary fetches every partition.</summary>
     public static Task ConnectedAsync(LocalCluster primary, CancellationToken cancellationToken) => UntilAsync(
-        primary, "takes writes and is mirrored", s => s is { TakesWrites: true, Links: [{ IsConnected: true }] }, cancellationToken);
+        primary, "accepts writes and is mirrored", s => s is { TakesWrites: true, Links: [{ IsConnected: true }] }, cancellationToken);
 
     /// <summary>Waits until the secondary of <paramref name="primary"/> has everything.</summary>
     public static Task EqualAsync(LocalCluster primary, CancellationToken cancellationToken) =>

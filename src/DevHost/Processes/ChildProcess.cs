@@ -118,7 +118,7 @@ public sealed class ChildProcess : IAsyncDisposable
             throw new TimeoutException($"{Name} was not ready within {timeout.TotalSeconds:0} s. Its last output:\n{LastLines()}", e);
         }
 
-        throw new InvalidOperationException($"{Name} ended before it was ready. Its last output:\n{LastLines()}");
+        throw new InvalidOperationException($"{Name} exited before it was ready. Its last output:\n{LastLines()}");
     }
 
     /// <summary>Writes a line to its standard input.</summary>

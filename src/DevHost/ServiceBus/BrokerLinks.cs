@@ -80,7 +80,7 @@ internal sealed class BrokerLinks(
         var path = address.Trim('/').ToLowerInvariant().Split('/');
         if (!QueueName.IsValid(path[0]))
         {
-            throw new AmqpException(AmqpErrorCode.NotFound, $"'{path[0]}' is no queue's name here: {QueueName.Rule}.");
+            throw new AmqpException(AmqpErrorCode.NotFound, $"'{path[0]}' is not a valid queue name: {QueueName.Rule}.");
         }
 
         var isDead = path.Length > 1 && path[1] == DeadLetters;
@@ -117,7 +117,7 @@ internal sealed class BrokerLinks(
             default:
                 throw new AmqpException(
                     AmqpErrorCode.NotImplemented,
-                    $"'{address}': the local broker has queues whose messages are locked and then settled, without sessions.");
+                    $"'{address}': the local broker supports only peek-lock queues without sessions.");
         }
     }
 

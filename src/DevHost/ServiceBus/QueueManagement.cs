@@ -12,7 +12,7 @@ internal sealed class QueueManagement(QueuePart queue)
     public static Error LockLost { get; } = new()
     {
         Condition = "com.microsoft:message-lock-lost",
-        Description = "The lock has ended: the message is delivered again, or was settled.",
+        Description = "The message lock was lost: the message will be redelivered, or was already settled.",
     };
 
     /// <summary>Does what is asked.</summary>
@@ -29,7 +29,7 @@ internal sealed class QueueManagement(QueuePart queue)
                 "com.microsoft:peek-message" => Peek(body),
                 "com.microsoft:schedule-message" => Schedule(body),
                 "com.microsoft:cancel-scheduled-message" => Cancel(body),
-                _ => throw new AmqpException(AmqpErrorCode.NotImplemented, $"The local broker does not know '{operation}'."),
+                _ => throw new AmqpException(AmqpErrorCode.NotImplemented, $"The local broker does not support '{operation}'."),
             };
         }
         catch (Exception e) when (e is AmqpException or IOException or InvalidCastException or NullReferenceException)
@@ -75,7 +75,7 @@ internal sealed class QueueManagement(QueuePart queue)
             "completed" => queue.Complete,
             "abandoned" => queue.Abandon,
             "suspended" => token => queue.DeadLetter(token, note),
-            var other => throw new AmqpException(AmqpErrorCode.NotImplemented, $"The local broker does not do '{other}'."),
+            var other => throw new AmqpException(AmqpErrorCode.NotImplemented, $"The local broker does not support '{other}'."),
         };
         return ((Guid[])Value(body, "lock-tokens")).Select(settle).ToList().Contains(false) ? Lost() : Done();
     }
@@ -95,7 +95,7 @@ internal sealed class QueueManagement(QueuePart queue)
     }
 
     private AmqpMessage Cancel(AmqpMap body) => ((long[])Value(body, "sequence-numbers")).Select(queue.Cancel).ToList().Contains(false)
-        ? Refusal(AmqpResponseStatusCode.NotFound, "com.microsoft:message-not-found", "A message is not scheduled, or no longer.")
+        ? Refusal(AmqpResponseStatusCode.NotFound, "com.microsoft:message-not-found", "The scheduled message was not found.")
         : Done();
 
     private static AmqpMessage Lost() => Refusal(AmqpResponseStatusCode.Gone, LockLost.Condition, LockLost.Description);

@@ -8,13 +8,13 @@ namespace Baton.DevHost.ServiceBus;
 internal static partial class QueueName
 {
     /// <summary>The rule in words.</summary>
-    public const string Rule = "3 to 63 small letters, digits and single dashes";
+    public const string Rule = "3 to 63 lowercase letters, digits and single dashes";
 
     public static bool IsValid(string name) => Form().IsMatch(name);
 
     /// <exception cref="ArgumentException">It breaks the rule.</exception>
     public static string Checked(string name) =>
-        IsValid(name) ? name : throw new ArgumentException($"'{name}' is no queue's name: {Rule}.", nameof(name));
+        IsValid(name) ? name : throw new ArgumentException($"'{name}' is not a valid queue name: {Rule}.", nameof(name));
 
     [GeneratedRegex(@"\A(?=.{3,63}\z)[a-z0-9]+(-[a-z0-9]+)*\z", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex Form();

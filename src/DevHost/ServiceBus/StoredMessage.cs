@@ -110,7 +110,7 @@ internal sealed record StoredMessage(
             var at = buffer.Buffer.AsSpan(buffer.Offset, Math.Min(buffer.Length, start));
             return at is [0, FormatCode.SmallULong, var code]
                 ? code
-                : throw new AmqpException(AmqpErrorCode.DecodeError, "No section of a message begins here.");
+                : throw new AmqpException(AmqpErrorCode.DecodeError, "Expected the start of an AMQP message section.");
         }
     }
 }

@@ -51,17 +51,18 @@ internal sealed class BroadcastAckReceive(BroadcastStore broadcasts, OperationSt
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"Broadcast {id}: its id must be above 0 and below 2^53, and neither 'lsn' nor 'timeTick' of an ack can be negative.");
+                $"Broadcast {id}: the id must be above 0 and below 2^53, and the ack's 'lsn' and 'timeTick' must not be negative.");
         }
 
         if (body.Message.ResourceKeys.Any(k => k is null))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "'message.resourceKeys' must hold objects, and no null.");
+            throw new ApiException(ApiErrorCode.InvalidArgument, "'message.resourceKeys' must not contain null.");
         }
 
         if (body.Message.VChannels is not { Count: > 0 } || !body.Message.VChannels.All(VChannels.IsValid) || !body.Message.VChannels.Contains(body.VChannel, StringComparer.Ordinal))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "The message of an ack must name valid vchannels, and the acked one among them.");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, "The ack's message must list valid vchannels, including the acknowledged one.");
         }
     }
 }

@@ -59,7 +59,7 @@ internal sealed class BroadcastCreate(
         var task = await broadcasts.AddAsync(BroadcastRules.Create(id, message, time.GetUtcNow()), CancellationToken.None);
         if (!IsSame(task.Message, message))
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"Broadcast {id} exists with another message.");
+            throw new ApiException(ApiErrorCode.Conflict, $"Broadcast {id} already exists with a different message.");
         }
 
         await starter.RequestAsync(client, BroadcastViews.OperationId(id), "Broadcast", new BroadcastInput(BroadcastViews.OperationId(id), id), OperationStarter.UnlessSucceeded, CancellationToken.None);
@@ -70,7 +70,11 @@ internal sealed class BroadcastCreate(
     {
         if (lifetime.ApplicationStopping.IsCancellationRequested)
         {
-            throw new ApiException(ApiErrorCode.Unavailable, "This control plane is stopping and takes no broadcasts any more; send it again.") { RetryAfterSeconds = 1 };
+            throw new ApiException(
+                ApiErrorCode.Unavailable, "The control plane is shutting down and accepts no more broadcasts. Retry the request.")
+            {
+                RetryAfterSeconds = 1,
+            };
         }
     }
 
@@ -83,14 +87,18 @@ internal sealed class BroadcastCreate(
     {
         if (BroadcastRules.IsConfigChange(message))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, "The replicate configuration is changed by PUT /api/replicate-configuration.");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, "Use PUT /api/replicate-configuration to change the replicate configuration.");
         }
 
         if (message.VChannels.Count > MaxVChannels || message.ResourceKeys.Count > MaxResourceKeys || message.Payload?.Length > MaxPayloadBytes || (broadcastId is { } id && !ExactNumbers.IsPosition(id)))
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                string.Create(CultureInfo.InvariantCulture, $"At most {MaxVChannels} vchannels, {MaxResourceKeys} resource keys and a payload of {MaxPayloadBytes} bytes; a broadcastId is above 0 and below 2^53."));
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"A broadcast may have at most {MaxVChannels} vchannels, {MaxResourceKeys} resource keys and a payload of "
+                    + $"{MaxPayloadBytes} bytes. 'broadcastId' must be above 0 and below 2^53."));
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;

@@ -182,7 +182,7 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
 
     private Task<long> MoveCounterAsync(Func<long, long> move, CancellationToken cancellationToken) =>
         ConditionalWrite.RunAsync(
-            "the counter of broadcast ids",
+            "the broadcast id counter",
             async ct =>
             {
                 var row = await tables.BroadcastTasks.GetEntityIfExistsAsync<TableEntity>(CounterPartition, CounterRow, cancellationToken: ct);

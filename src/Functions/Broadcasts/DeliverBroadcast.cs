@@ -28,7 +28,7 @@ internal sealed record DeliveryProgress(IReadOnlyList<MissingVChannel> Missing, 
 
     /// <summary>What is missing, in words.</summary>
     public string Describe() => WaitsFor is { } ahead
-        ? $"waits for the callback of broadcast {ahead}"
+        ? $"is waiting for the callback of broadcast {ahead}"
         : $"is missing on {StepText.List([.. Missing.Select(m => $"{m.VChannel}: {m.Reason}")])}";
 }
 

@@ -34,7 +34,7 @@ internal sealed class OrphanSweep(BroadcastStore broadcasts, OperationStore oper
             var id = BroadcastViews.OperationId(task.BroadcastId);
             if (await operations.ReadHeadAsync(id, cancellationToken) is null)
             {
-                logger.LogWarning("Broadcast {BroadcastId} was stored and never begun: it begins now", task.BroadcastId);
+                logger.LogWarning("Broadcast {BroadcastId} was stored but never started; starting it now", task.BroadcastId);
                 await starter.RequestAsync(client, id, "Broadcast", new BroadcastInput(id, task.BroadcastId), OperationStarter.UnlessSucceeded, cancellationToken);
                 isMore = true;
             }

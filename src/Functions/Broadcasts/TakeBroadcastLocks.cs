@@ -46,6 +46,6 @@ internal sealed class TakeBroadcastLocks(BroadcastStore broadcasts, LockStore lo
         }
 
         await broadcasts.UpdateAsync(input.BroadcastId, t => BroadcastRules.Refuse(t, time.GetUtcNow()), cancellationToken);
-        return new BroadcastLocks(Refused: ApiError.ReplicateViolation("This cluster became a secondary before the broadcast began."));
+        return new BroadcastLocks(Refused: ApiError.ReplicateViolation("This cluster became a secondary before the broadcast started."));
     }
 }

@@ -33,7 +33,7 @@ internal sealed class TombstoneSweep(BroadcastStore broadcasts, TombstoneStore t
 
         if (removed > 0)
         {
-            logger.LogInformation("{Count} tombstones of broadcasts are collected", removed);
+            logger.LogInformation("Deleted {Count} broadcast tombstones", removed);
         }
     }
 

@@ -34,7 +34,8 @@ internal sealed class CdcReportReceive(
     private const int MaxBodyBytes = 512 * 1024;
 
     private static readonly Meter Meter = new("Baton.Cdc");
-    private static readonly Counter<long> Supersessions = Meter.CreateCounter<long>("baton_superseded_total", description: "Times that this cluster learnt that another was promoted in its place.");
+    private static readonly Counter<long> Supersessions = Meter.CreateCounter<long>(
+        "baton_superseded_total", description: "Times that this cluster learned that another was promoted in its place.");
 
     /// <summary>Takes the report.</summary>
     [Function("CdcReport")]
@@ -44,7 +45,8 @@ internal sealed class CdcReportReceive(
     {
         var (channel, target) = (request.RouteId("channel"), request.RouteId("targetCluster"));
         var report = await RequestBody.ReadAsync<CdcReport>(request, MaxBodyBytes, cancellationToken);
-        var (task, superseded) = await ConditionalWrite.RunAsync($"the task of channel {channel} and cluster {target}", ct => TakeAsync(channel, target, report, ct), cancellationToken);
+        var (task, superseded) = await ConditionalWrite.RunAsync(
+            $"the CDC task for channel {channel} and cluster {target}", ct => TakeAsync(channel, target, report, ct), cancellationToken);
         if (superseded is not null)
         {
             await timeline.AddAsync(
@@ -52,8 +54,9 @@ internal sealed class CdcReportReceive(
                     $"{TimelineKinds.Superseded}-{superseded.By}-{superseded.BroadcastId}",
                     TimelineKinds.Superseded,
                     superseded.At,
-                    $"Cluster {superseded.By} was promoted in place of this one. Nothing more is sent to it"
-                    + $"{(superseded.RefusesWrites ? ", and clients' writes are refused," : ", and clients' writes go on,")} until an operator attaches this cluster again or keeps it. What only this cluster has: GET /api/salvage."),
+                    $"Cluster {superseded.By} was promoted in place of this one. Replication to it has stopped"
+                    + $"{(superseded.RefusesWrites ? ", and client writes are rejected," : ", and client writes continue,")} "
+                    + "until an operator attaches or detaches this cluster. GET /api/salvage lists the unreplicated records."),
                 cancellationToken);
         }
 
@@ -64,7 +67,7 @@ internal sealed class CdcReportReceive(
     {
         var configuration = await configurations.ReadAsync(cancellationToken);
         var stored = await tasks.ReadAsync(channel, target, cancellationToken)
-            ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no task of channel {channel} and cluster {target}.");
+            ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no CDC task for channel {channel} and cluster {target}.");
         if (CdcTaskRules.Check(stored.Task, cluster.Id, report) is { } wrong)
         {
             throw wrong.ToException();
@@ -78,7 +81,12 @@ internal sealed class CdcReportReceive(
 
         if (task.State != stored.Task.State)
         {
-            logger.LogInformation("The CDC task of channel {Channel} to cluster {Target} (broadcast {BroadcastId}) is {State} now", channel, target, task.BroadcastId, task.State);
+            logger.LogInformation(
+                "The CDC task of channel {Channel} to cluster {Target} (broadcast {BroadcastId}) is now {State}",
+                channel,
+                target,
+                task.BroadcastId,
+                task.State);
         }
 
         return (task, task.State == CdcTaskState.Superseded && report.Departure is { } departure ? await SupersedeAsync(configuration, departure, cancellationToken) : null);
@@ -102,7 +110,7 @@ internal sealed class CdcReportReceive(
         await configurations.SupersedeAsync(configuration, superseded, cancellationToken);
         Supersessions.Add(1);
         logger.LogWarning(
-            "Cluster {By} was promoted in place of this one (broadcast {BroadcastId}); clients' writes are refused: {RefusesWrites}",
+            "Cluster {By} was promoted in place of this one (broadcast {BroadcastId}); rejecting client writes: {RefusesWrites}",
             superseded.By, superseded.BroadcastId, superseded.RefusesWrites);
         return superseded;
     }

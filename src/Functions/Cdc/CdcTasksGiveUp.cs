@@ -28,7 +28,7 @@ internal sealed class CdcTasksGiveUp(
         var target = request.RouteId("targetCluster");
         var ended = 0;
         await ConditionalWrite.RunAsync(
-            $"the tasks of cluster {target}",
+            $"the CDC tasks for cluster {target}",
             async ct =>
             {
                 // The rows first: a configuration that makes this a target again changes them before itself, so that one of the two reads, or a write, meets it.
@@ -36,7 +36,9 @@ internal sealed class CdcTasksGiveUp(
                 var configuration = await configurations.ReadAsync(ct);
                 if (CdcTaskRules.HasEdge(configuration.Meta.Configuration, cluster.Id, target))
                 {
-                    throw new ApiException(ApiErrorCode.Conflict, $"The configuration in force replicates to cluster {target}: send one without it first.");
+                    throw new ApiException(
+                        ApiErrorCode.Conflict,
+                        $"The current configuration still replicates to cluster {target}. Apply a configuration without it first.");
                 }
 
                 var known = rows.Where(r => r.Task.TargetCluster == target && r.Task.Version <= configuration.Meta.Version).ToList();
@@ -52,8 +54,8 @@ internal sealed class CdcTasksGiveUp(
             },
             cancellationToken);
 
-        logger.LogWarning("An operator gave up {Tasks} CDC tasks to cluster {Target}", ended, target);
-        await orders.NoteAsync($"The replication to cluster {target}, which will not answer again, was given up.");
+        logger.LogWarning("An operator abandoned {Tasks} CDC tasks to cluster {Target}", ended, target);
+        await orders.NoteAsync($"Replication to cluster {target} was abandoned: the cluster is permanently lost.");
         return Results.Json(new CdcTasksGivenUp(ended), BatonJson.Options);
     }
 }

@@ -61,7 +61,7 @@ internal sealed class TargetStandings(
         if (channels.Count == 0 || channels.Any(c => c.Progress is null))
         {
             return new TargetStanding(
-                target, null, null, "the leaders of its channels have not said yet how it stands: GET /api/cdc-tasks tells it");
+                target, null, null, "the channel leaders have not reported its replication status yet: see GET /api/cdc-tasks");
         }
 
         var least = channels.Select(c => c.Progress!).MinBy(p => Array.IndexOf(LeastFirst, p.Phase))!;

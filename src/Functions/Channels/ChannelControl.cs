@@ -75,7 +75,7 @@ internal sealed class ChannelControl(
             else
             {
                 logger.LogInformation(
-                    "Leader {NodeId} of channel {Channel} does not know yet that it leads at term {Term}",
+                    "Leader {NodeId} has not opened channel {Channel} at term {Term} yet",
                     leader.NodeId, channel, leader.Term);
             }
         }

@@ -83,22 +83,26 @@ internal sealed class FastPath(
         var moved = plan.Moves.Count(m => m.To is not null);
         var what = evidence.Kind switch
         {
-            FailureEvidenceKind.Leaving => "leaves",
+            FailureEvidenceKind.Leaving => "is leaving",
             FailureEvidenceKind.CannotLead when plan.Moves.Count > 1 => $"cannot lead channel {plan.Moves[0].Channel} and {plan.Moves.Count - 1} others",
             FailureEvidenceKind.CannotLead => $"cannot lead channel {plan.Moves[0].Channel}",
             _ => "is gone",
         };
-        return $"Node {evidence.NodeId} {what} ({reason}): {moved} channels have new leaders, {plan.Moves.Count - moved} are offline for want of a live node.";
+        return $"Node {evidence.NodeId} {what} ({reason}): "
+            + $"{moved} channels have new leaders, {plan.Moves.Count - moved} are offline because no live node is available.";
     }
 
     private static List<TimelineStep> Timings(TimeSpan? queued, FailoverDone done, double hintMs, int missed) =>
     [
         .. queued is { } waited ? (TimelineStep[])[new("Queue", Math.Max(0, (long)waited.TotalMilliseconds))] : [],
-        .. done.WaitedMs < 1 ? (TimelineStep[])[] : [new("Wait", (long)done.WaitedMs, "the storage did not answer, or another writer came first")],
+        .. done.WaitedMs < 1 ? (TimelineStep[])[] : [new("Wait", (long)done.WaitedMs, "transient storage error or write conflict")],
         new("Read", (long)done.ReadMs),
         new("Plan", (long)done.PlanMs, $"state version {done.Plan.State.Version}"),
         new("Write", (long)done.WriteMs),
-        new("Open", (long)hintMs, missed == 0 ? null : $"{missed} new leaders could not be told; they learn it from their heartbeat"),
+        new(
+            "Open",
+            (long)hintMs,
+            missed == 0 ? null : $"failed to notify {missed} new leaders; they get the assignment with their next heartbeat"),
     ];
 
     // The steps that are over, under the names that the timeline has: the last has just ended, and each began when the one before ended.

@@ -29,7 +29,11 @@ internal sealed class LateReports(HeartbeatStore heartbeats, FailoverOptions opt
             cancellationToken.ThrowIfCancellationRequested();
 
             // A false alarm costs a change of leader, one that is not acted upon the node's channels.
-            logger.LogWarning("Late report {EventId} against node {NodeId} is taken as it is: its heartbeat cannot be read: {Reason}", report.EventId, report.NodeId, e.Message);
+            logger.LogWarning(
+                "Accepting late failure report {EventId} for node {NodeId} unchecked: failed to read the node's heartbeat: {Reason}",
+                report.EventId,
+                report.NodeId,
+                e.Message);
             return false;
         }
 

@@ -70,7 +70,8 @@ internal sealed class NodeFailover(
                 cancellationToken.ThrowIfCancellationRequested();
                 if (pause == FirstPause)
                 {
-                    logger.LogWarning("The failover of node {NodeId} waits for the storage: {Reason}", evidence.NodeId, e.Message);
+                    logger.LogWarning(
+                        "The failover of node {NodeId} hit a storage error and is retrying: {Reason}", evidence.NodeId, e.Message);
                 }
 
                 FailoverMetrics.StorageRetries.Add(1);

@@ -38,7 +38,13 @@ internal sealed class OpenHints(NodeClient nodes, FailoverOptions options, ILogg
         }
         catch (NodeCallException e)
         {
-            logger.LogWarning("Node {NodeId} could not be told to open channel {Channel} at term {Term}: {Reason}", leader, channel, led.Term, e.Message);
+            logger.LogWarning(
+                "Failed to ask node {NodeId} to open channel {Channel} at term {Term}: {Reason}. "
+                + "It gets the assignment with its next heartbeat",
+                leader,
+                channel,
+                led.Term,
+                e.Message);
         }
     }
 
@@ -52,7 +58,13 @@ internal sealed class OpenHints(NodeClient nodes, FailoverOptions options, ILogg
         catch (NodeCallException e)
         {
             logger.LogWarning(
-                "Node {NodeId} could not be told that it leads {Channels} more channels, such as {Channel} at term {Term}: {Reason}", nodeId, channels.Count, channels[0].Channel, channels[0].Term, e.Message);
+                "Failed to notify node {NodeId} that it leads {Channels} more channels, such as {Channel} at term {Term}: {Reason}. "
+                + "It gets the assignment with its next heartbeat",
+                nodeId,
+                channels.Count,
+                channels[0].Channel,
+                channels[0].Term,
+                e.Message);
             return false;
         }
     }

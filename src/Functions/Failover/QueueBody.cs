@@ -18,7 +18,7 @@ internal static class QueueBody
         }
         catch (JsonException e)
         {
-            return (null, $"no JSON of this form at {e.Path ?? "$"}");
+            return (null, $"invalid or unexpected JSON at {e.Path ?? "$"}");
         }
     }
 }

@@ -46,13 +46,16 @@ internal sealed class Rehearsal(
             Took = [first.Elapsed, second.Elapsed];
             if (logger.IsEnabled(LogLevel.Debug))
             {
-                logger.LogDebug("A made-up failover took {FirstMs} ms at first and {SecondMs} ms then", (long)first.Elapsed.TotalMilliseconds, (long)second.Elapsed.TotalMilliseconds);
+                logger.LogDebug(
+                    "Failover warm-up took {FirstMs} ms on the first run and {SecondMs} ms on the second",
+                    (long)first.Elapsed.TotalMilliseconds,
+                    (long)second.Elapsed.TotalMilliseconds);
             }
         }
         catch (Exception e) when (!stoppingToken.IsCancellationRequested)
         {
             // Nothing depends on it: the first failover is slower, that is all.
-            logger.LogWarning(e, "A failover could not be rehearsed");
+            logger.LogWarning(e, "Failover warm-up failed; the first failover will be slower");
         }
     }
 

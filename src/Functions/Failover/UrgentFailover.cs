@@ -43,7 +43,11 @@ internal sealed class UrgentFailover(
 
         if (message.Leaderships is { } leaderships && !Leaderships.AreValid(leaderships))
         {
-            return await DeadLetterAsync(body, message.EventId, $"its leaderships are not 1 to {Leaderships.Max} channels, each once and at a term above 0", cancellationToken);
+            return await DeadLetterAsync(
+                body,
+                message.EventId,
+                $"its leaderships must be 1 to {Leaderships.Max} distinct channels, each at a term above 0",
+                cancellationToken);
         }
 
         // Whoever writes one by hand may leave it out: it is observed when it is read.
@@ -71,7 +75,7 @@ internal sealed class UrgentFailover(
                 return await DeadLetterAsync(body, message.EventId, $"it names node '{message.NodeId}', which this cluster does not have", cancellationToken);
             case FailoverOutcome.StaleEvidence or FailoverOutcome.InCooldown:
                 logger.LogInformation(
-                    "Report {EventId} against node {NodeId} is not acted upon: {Outcome}", message.EventId, message.NodeId, plan.Outcome);
+                    "Ignoring failure report {EventId} for node {NodeId}: {Outcome}", message.EventId, message.NodeId, plan.Outcome);
                 break;
             default:
                 break;
@@ -93,7 +97,7 @@ internal sealed class UrgentFailover(
     // At once, with its reason, and as a success: delivering it again could not help, and meanwhile it would stand before others.
     private async Task<UrgentFailoverOutputs> DeadLetterAsync(ReadOnlyMemory<byte> body, string? eventId, string reason, CancellationToken cancellationToken)
     {
-        logger.LogError("A message on {Queue} is dead-lettered: {Reason}", QueueNames.Urgent, reason);
+        logger.LogError("Dead-lettering a message on {Queue}: {Reason}", QueueNames.Urgent, reason);
         var letter = new DeadLetter(QueueNames.Urgent, reason, time.GetUtcNow(), Convert.ToBase64String(body.Span));
         await timeline.AddAsync(letter.ToEntry(eventId), cancellationToken);
         return new UrgentFailoverOutputs(DeadLetter: JsonSerializer.Serialize(letter, BatonJson.Options));

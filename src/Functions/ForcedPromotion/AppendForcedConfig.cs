@@ -81,7 +81,7 @@ internal sealed class AppendForcedConfig(
             {
                 if (time.GetElapsedTime(began) >= PromotionSteps.MaxRound)
                 {
-                    failed.Enqueue($"{vchannel}: its leader has not got to it yet");
+                    failed.Enqueue($"{vchannel}: queued behind its leader's other appends");
                     return;
                 }
 
@@ -90,7 +90,10 @@ internal sealed class AppendForcedConfig(
             catch (Exception e) when (e is NodeCallException or ApiException)
             {
                 logger.LogWarning(
-                    "Promotion {OperationId}: {VChannel} is missing: {Reason} (forceUpdate=true)", operationId, vchannel, e.Message);
+                    "Promotion {OperationId}: failed to append to {VChannel}, will retry: {Reason} (forceUpdate=true)",
+                    operationId,
+                    vchannel,
+                    e.Message);
                 failed.Enqueue($"{vchannel}: {e.Message}");
             }
         })));

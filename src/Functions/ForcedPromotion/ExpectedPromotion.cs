@@ -62,7 +62,7 @@ internal sealed class ExpectedPromotion(
         }
         catch (Exception e) when (e is NodeCallException or OperationCanceledException)
         {
-            return Unknown(name, $"its leader, node {leader}, does not say");
+            return Unknown(name, $"its leader, node {leader}, did not report its status");
         }
     }
 

@@ -50,7 +50,7 @@ internal sealed class FenceIn(
     /// <summary>The promotion as the note has it.</summary>
     public static async Task<Fenced> ReadAsync(OperationStore operations, string operationId, CancellationToken cancellationToken) =>
         await operations.ReadNoteAsync<Fenced>(operationId, NoteName, cancellationToken)
-        ?? throw new InvalidOperationException($"Promotion {operationId} is not fenced in.");
+        ?? throw new InvalidOperationException($"Promotion {operationId} has not completed its FenceIn step.");
 
     /// <summary>One attempt to fence in.</summary>
     public async Task<FenceState> RunAsync(PromotionWork promotion, CancellationToken cancellationToken)
@@ -85,10 +85,10 @@ internal sealed class FenceIn(
                     $"{id}-started",
                     TimelineKinds.PromotionStarted,
                     promotion.RequestedAt,
-                    $"Forced promotion of cluster {cluster.Id} begins: {began}.",
+                    $"Forced promotion of cluster {cluster.Id} started: {began}.",
                     id).OrderedBy(promotion.Order),
                 cancellationToken));
-        logger.LogInformation("Promotion {OperationId} is fenced in: {Began} (forceUpdate=true)", id, began);
+        logger.LogInformation("Promotion {OperationId} completed FenceIn: {Began} (forceUpdate=true)", id, began);
         return new FenceState(Fenced: fenced, State: state);
     }
 

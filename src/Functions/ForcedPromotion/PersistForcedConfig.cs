@@ -41,7 +41,7 @@ internal sealed class PersistForcedConfig(
                 },
             cancellationToken);
         logger.LogInformation(
-            "Promotion {OperationId}: configuration version {Version} is in force (forceUpdate=true)", operationId, stored.Meta.Version);
+            "Promotion {OperationId}: applied configuration version {Version} (forceUpdate=true)", operationId, stored.Meta.Version);
     }
 
     // The source by the channels' own account where they have one: a configuration may have arrived here since.

@@ -8,11 +8,15 @@ namespace Baton.Functions.ForcedPromotion;
 internal static class PromotionMetrics
 {
     private static readonly Meter Meter = new("Baton.ForcedPromotion");
-    private static readonly Counter<long> Total = Meter.CreateCounter<long>("baton_force_update_total", description: "Force updates by how they ended.");
-    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>("baton_force_update_duration_seconds", "s", "From the request to the end.");
+    private static readonly Counter<long> Total =
+        Meter.CreateCounter<long>("baton_force_update_total", description: "Force updates by outcome.");
+    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
+        "baton_force_update_duration_seconds", "s", "Duration of a force update, from request to completion.");
     private static readonly Counter<long> TxnRollback = Meter.CreateCounter<long>("baton_txn_rollback_after_failover_total", description: "Open transactions ended by a forced configuration.");
-    private static readonly Counter<long> Supplementation = Meter.CreateCounter<long>("baton_broadcast_supplementation_total", description: "Half-delivered broadcasts that a promotion met.");
-    private static readonly Histogram<long> SupplementationVChannels = Meter.CreateHistogram<long>("baton_broadcast_supplementation_vchannels", description: "Vchannels that were without a supplemented broadcast.");
+    private static readonly Counter<long> Supplementation = Meter.CreateCounter<long>(
+        "baton_broadcast_supplementation_total", description: "Half-delivered broadcasts that a promotion found.");
+    private static readonly Histogram<long> SupplementationVChannels = Meter.CreateHistogram<long>(
+        "baton_broadcast_supplementation_vchannels", description: "Vchannels that lacked a supplemented broadcast.");
 
     /// <summary>Counts a force update that ended without a promotion.</summary>
     public static void Count(string status) => Total.Add(1, Tag("status", status));

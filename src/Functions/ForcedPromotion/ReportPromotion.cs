@@ -102,7 +102,7 @@ internal sealed class ReportPromotion(
         + $"{report.TransactionsRolledBack} transactions rolled back, "
         + $"{report.BroadcastsSupplemented} broadcasts supplemented, {report.BroadcastsIncomplete.Count} left incomplete."
         + (TakenOver.UnknownLoss(report.LastReplicated) is { Count: > 0 } unknown
-            ? $" The loss is unknown: nothing had arrived on {InWords.Few(unknown)}."
+            ? $" The data loss is unknown: nothing had been replicated to {InWords.Few(unknown)}."
             : "")
         + (report.LastReplicated.Count(l => l.Missing is not null) is > 0 and var lacking
             ? $" {lacking} channels lack records that the old primary had deleted before it could send them."

@@ -175,7 +175,7 @@ internal sealed class SupplementBroadcasts(
         {
             if (time.GetElapsedTime(began) >= PromotionSteps.MaxRound)
             {
-                lane.Failure = $"{vchannel}: its leader has not got to it yet";
+                lane.Failure = $"{vchannel}: queued behind its leader's other appends";
                 return;
             }
 

@@ -43,8 +43,8 @@ internal sealed class HealthRead(ReplicateConfigurationStore configurations, Clu
         }
         catch (Exception e) when (e is Azure.RequestFailedException or OperationCanceledException or AggregateException && !cancellationToken.IsCancellationRequested)
         {
-            logger.LogError("Storage does not answer a probe: {Reason}", e.Message);
-            throw new ApiException(ApiErrorCode.Unavailable, "Storage does not answer.") { RetryAfterSeconds = 1 };
+            logger.LogError("The storage health probe failed: {Reason}", e.Message);
+            throw new ApiException(ApiErrorCode.Unavailable, "Storage is unavailable.") { RetryAfterSeconds = 1 };
         }
     }
 }

@@ -53,13 +53,13 @@ internal sealed class HookClient(HookOptions options, TimeProvider time) : IDisp
             {
                 { IsSuccessStatusCode: true } => new HookReply(null, wantsAnswer ? await ReadAsync(answer, limit.Token) : []),
                 { StatusCode: >= (System.Net.HttpStatusCode)300 and < (System.Net.HttpStatusCode)400 } =>
-                    Failed($"sends on to another address (HTTP {(int)answer.StatusCode}), which is not followed"),
-                _ => Failed($"answers HTTP {(int)answer.StatusCode}"),
+                    Failed($"redirected to another address (HTTP {(int)answer.StatusCode}); redirects are not followed"),
+                _ => Failed($"returned HTTP {(int)answer.StatusCode}"),
             };
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return Failed($"has not answered in {options.Timeout.TotalSeconds:0.#} s");
+            return Failed($"did not respond within {options.Timeout.TotalSeconds:0.#} s");
         }
         catch (Exception e) when (e is HttpRequestException or IOException)
         {

@@ -86,7 +86,7 @@ internal sealed class HookDelivery(
     {
         if (hook.Tries == HookTries.Most)
         {
-            await GiveUpAsync(hook, "the last try was cut off", cancellationToken);
+            await GiveUpAsync(hook, "the last attempt was interrupted", cancellationToken);
             return;
         }
 
@@ -100,17 +100,17 @@ internal sealed class HookDelivery(
         {
             if (claimed.Tries > HookTries.BeforeWarning)
             {
-                await TellAsync(claimed, TimelineKinds.HookDelivered, $"was taken at last, by try {claimed.Tries}.", cancellationToken);
+                await TellAsync(claimed, TimelineKinds.HookDelivered, $"was delivered on attempt {claimed.Tries}.", cancellationToken);
             }
 
             await outbox.RemoveAsync(hook, cancellationToken);
             HookMetrics.Count("taken");
-            logger.LogInformation("Webhook {Id} ({Type}) is delivered by try {Try}", hook.Id, hook.Type, claimed.Tries);
+            logger.LogInformation("Webhook {Id} ({Type}) was delivered on attempt {Try}", hook.Id, hook.Type, claimed.Tries);
             return;
         }
 
         HookMetrics.Count("failed");
-        logger.LogWarning("Webhook {Id} ({Type}) is not taken at try {Try}: {Problem}", hook.Id, hook.Type, claimed.Tries, problem);
+        logger.LogWarning("Webhook {Id} ({Type}) failed on attempt {Try}: {Problem}", hook.Id, hook.Type, claimed.Tries, problem);
         if (claimed.Tries == HookTries.Most)
         {
             await GiveUpAsync(claimed, problem, cancellationToken);
@@ -119,8 +119,8 @@ internal sealed class HookDelivery(
 
         if (claimed.Tries == HookTries.BeforeWarning)
         {
-            var more = $"It is tried {HookTries.Most - claimed.Tries} more times within a day.";
-            await TellAsync(claimed, TimelineKinds.HookFailed, $"is not taken: {problem}. {more}", cancellationToken);
+            var more = $"It will be retried up to {HookTries.Most - claimed.Tries} more times within a day.";
+            await TellAsync(claimed, TimelineKinds.HookFailed, $"could not be delivered: {problem}. {more}", cancellationToken);
         }
 
         // A second later than it is due: a message that comes too early finds nothing to do.
@@ -129,7 +129,7 @@ internal sealed class HookDelivery(
 
     private async Task GiveUpAsync(StoredHook hook, string problem, CancellationToken cancellationToken)
     {
-        await TellAsync(hook, TimelineKinds.HookFailed, $"was given up after {hook.Tries} tries: {problem}.", cancellationToken);
+        await TellAsync(hook, TimelineKinds.HookFailed, $"was dropped after {hook.Tries} attempts: {problem}.", cancellationToken);
         await outbox.RemoveAsync(hook, cancellationToken);
         HookMetrics.Count("givenUp");
     }

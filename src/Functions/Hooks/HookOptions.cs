@@ -31,17 +31,19 @@ internal sealed record HookOptions(Uri? Url, Uri? VetoUrl, HookKeys? Keys, TimeS
     }
 
     /// <summary>Without addresses and secrets: options get logged, and an address may have a key in it.</summary>
-    public override string ToString() => $"events to {Url?.Authority ?? "nobody"}, promotions shown to {VetoUrl?.Authority ?? "nobody"}";
+    public override string ToString() => $"events to {Url?.Authority ?? "(none)"}, veto requests to {VetoUrl?.Authority ?? "(none)"}";
 
     private const string SecretFix =
-        "use whsec_ and 24 to 64 random bytes in base64; while you change it, the new one, a space and the old one.";
+        "use whsec_ followed by 24 to 64 random bytes in base64. To rotate it, give the new secret, a space and the old one.";
 
     private static Uri? Address(IConfiguration configuration, string name) => configuration[name] switch
     {
         null or "" => null,
         var text when Uri.TryCreate(text, UriKind.Absolute, out var address) && address.UserInfo.Length == 0 && IsSafe(address) => address,
         _ => throw new InvalidSettingException(
-            name, InvalidSettingException.Hidden, "use an https address without a user name; http is for 127.0.0.1, [::1] and localhost."),
+            name,
+            InvalidSettingException.Hidden,
+            "use an https URL without a user name; http is allowed only for 127.0.0.1, [::1] and localhost."),
     };
 
     private static bool IsSafe(Uri address) => address.Scheme == Uri.UriSchemeHttps

@@ -72,7 +72,9 @@ internal sealed class HookOutbox(
         }
         catch (Exception e)
         {
-            logger.LogWarning("Webhooks wait for some minutes, since the queue takes nothing: {Reason}", e.Message);
+            logger.LogWarning(
+                "Could not schedule webhook delivery: the Service Bus send failed: {Reason}. The timer retries within 5 minutes",
+                e.Message);
         }
     }
 

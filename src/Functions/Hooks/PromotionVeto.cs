@@ -25,7 +25,7 @@ internal sealed class PromotionVeto(
     ILogger<PromotionVeto> logger)
 {
     private const string WayRound =
-        "To go on without it, order it with \"ignoreVeto\": true, or by `baton switchover --ignore-veto`.";
+        "To skip the hook, send \"ignoreVeto\": true, or run `baton switchover --ignore-veto`.";
 
     /// <summary>Asks the hook about an update, where that is a planned promotion and there is a hook.</summary>
     /// <param name="update">The update, which is no force update.</param>
@@ -50,7 +50,7 @@ internal sealed class PromotionVeto(
         var id = $"msg_{Guid.NewGuid():N}";
         if (update.IgnoreVeto)
         {
-            await TellAsync("was ordered without asking the hook that may refuse it");
+            await TellAsync("was requested without calling the veto hook");
             return null;
         }
 
@@ -63,12 +63,12 @@ internal sealed class PromotionVeto(
             return answer with { Reason = answer.Reason is null ? null : OneLine.Of(answer.Reason) };
         }
 
-        var silence = reply.Problem ?? $"{hook.Authority} answers without \"allow\": true or false";
+        var silence = reply.Problem ?? $"{hook.Authority} responded without \"allow\": true or false";
         var refusal = answer is null
-            ? $"the hook of Hooks:VetoUrl must allow it, and {silence}"
-            : $"the hook of Hooks:VetoUrl refuses it: {OneLine.Of(answer.Reason ?? "it gives no reason")}";
-        await TellAsync($"did not begin: {refusal}");
-        throw ApiError.Conflict($"Cluster {to} is not promoted: {refusal.TrimEnd('.')}. {WayRound}").ToException();
+            ? $"the veto hook (Hooks:VetoUrl) must allow it, but {silence}"
+            : $"the veto hook (Hooks:VetoUrl) rejected it: {OneLine.Of(answer.Reason ?? "no reason given")}";
+        await TellAsync($"did not start: {refusal}");
+        throw ApiError.Conflict($"Cluster {to} was not promoted: {refusal.TrimEnd('.')}. {WayRound}").ToException();
 
         async Task TellAsync(string what)
         {

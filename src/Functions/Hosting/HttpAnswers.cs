@@ -28,7 +28,7 @@ internal sealed class HttpAnswers(IHostApplicationLifetime lifetime, ILogger<Htt
         }
         catch (Exception) when (http.RequestAborted.IsCancellationRequested)
         {
-            logger.LogDebug("The caller of {Function} hung up", context.FunctionDefinition.Name);
+            logger.LogDebug("The caller of {Function} disconnected", context.FunctionDefinition.Name);
         }
         catch (Exception e)
         {
@@ -57,7 +57,7 @@ internal sealed class HttpAnswers(IHostApplicationLifetime lifetime, ILogger<Htt
 
         http.Response.Clear();
         var problem = stopping
-            ? new ProblemResult(new ApiError(ApiErrorCode.Unavailable, "Baton is stopping here. Try again."))
+            ? new ProblemResult(new ApiError(ApiErrorCode.Unavailable, "This instance is shutting down. Retry the request."))
             : ProblemResult.From(exception);
         await problem.ExecuteAsync(http);
     }
@@ -81,6 +81,6 @@ internal sealed class HttpAnswers(IHostApplicationLifetime lifetime, ILogger<Htt
             }
         }
 
-        throw new InvalidOperationException("The function returned no answer.");
+        throw new InvalidOperationException("The function returned no response.");
     }
 }

@@ -16,11 +16,11 @@ internal sealed class ProblemResult(ApiError error, int? retryAfterSeconds = nul
         ApiException api => new ProblemResult(api.Error, api.RetryAfterSeconds, api.Leader),
         BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge } =>
             new ProblemResult(
-                new ApiError(ApiErrorCode.PayloadTooLarge, $"The body is above the limit of {WorkerSetup.MaxBodyBytes} bytes.")),
+                new ApiError(ApiErrorCode.PayloadTooLarge, $"The request body exceeds the limit of {WorkerSetup.MaxBodyBytes} bytes.")),
         BadHttpRequestException { StatusCode: StatusCodes.Status408RequestTimeout } =>
-            new ProblemResult(new ApiError(ApiErrorCode.RequestTimeout, "The body came too slowly. Send it again.")),
-        BadHttpRequestException => new ProblemResult(ApiError.InvalidArgument("The request could not be read to its end.")),
-        _ => new ProblemResult(new ApiError(ApiErrorCode.Internal, "Baton failed to answer this request. Its log says why.")),
+            new ProblemResult(new ApiError(ApiErrorCode.RequestTimeout, "Timed out reading the request body. Retry the request.")),
+        BadHttpRequestException => new ProblemResult(ApiError.InvalidArgument("The request could not be read completely.")),
+        _ => new ProblemResult(new ApiError(ApiErrorCode.Internal, "Internal error. See the control plane's log for the cause.")),
     };
 
     /// <summary>Whether <paramref name="exception"/> is an answer to the caller's doing, and no fault of Baton's own.</summary>

@@ -66,5 +66,5 @@ public static class RequestBody
     }
 
     private static ApiException TooLarge(int maxBytes) =>
-        new(ApiErrorCode.PayloadTooLarge, $"The body is above the limit of {maxBytes} bytes.");
+        new(ApiErrorCode.PayloadTooLarge, $"The request body exceeds the limit of {maxBytes} bytes.");
 }

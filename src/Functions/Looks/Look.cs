@@ -34,7 +34,7 @@ internal sealed class Look(
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            logger.LogWarning("A look is put off: {Reason}", e.Message);
+            logger.LogWarning("The operation sweep failed and will be rescheduled: {Reason}", e.Message);
             await chain.PutOffAsync(look, cancellationToken);
         }
     }
@@ -56,8 +56,8 @@ internal sealed class Look(
             await TryAsync("operations", async () => await operations.RunAsync(client, cancellationToken) ? LookChain.Pace : null),
             await TryAsync("broadcasts", async () => await orphans.RunAsync(client, cancellationToken) ? LookChain.Pace : null),
             await TryAsync("recoveries", () => recoveries.RunAsync(client, cancellationToken)),
-            await TryAsync("the pause", () => pause.RunAsync(cancellationToken)),
-            await TryAsync("the members", () => rebalance.RunAsync(client, cancellationToken)),
+            await TryAsync("the failover pause", () => pause.RunAsync(cancellationToken)),
+            await TryAsync("cluster membership", () => rebalance.RunAsync(client, cancellationToken)),
             await TryAsync("the scheduled switchover", () => switchovers.RunAsync(client, cancellationToken)),
         ];
         return waits.Min();
@@ -71,7 +71,7 @@ internal sealed class Look(
             }
             catch (Exception e) when (!cancellationToken.IsCancellationRequested)
             {
-                logger.LogError(e, "A look at {What} has failed", what);
+                logger.LogError(e, "The sweep of {What} failed; the next sweep retries it", what);
                 return LookChain.Pace;
             }
         }

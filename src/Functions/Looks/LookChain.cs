@@ -68,7 +68,7 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
             return;
         }
 
-        var (row, isNew) = await ConditionalWrite.RunAsync("the next look", ct => AskOnceAsync(within, ct), cancellationToken);
+        var (row, isNew) = await ConditionalWrite.RunAsync("the sweep schedule", ct => AskOnceAsync(within, ct), cancellationToken);
         Interlocked.Exchange(ref _isCertainUntil, row.IsCertainUntil.UtcTicks);
         if (isNew)
         {
@@ -91,7 +91,7 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
         try
         {
             await ConditionalWrite.RunAsync(
-                "the next look",
+                "the sweep schedule",
                 async ct =>
                 {
                     var (row, now) = (await ReadAsync(ct), time.GetUtcNow());
@@ -118,7 +118,7 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
         }
         catch (Exception e) when (sent is not null && !cancellationToken.IsCancellationRequested)
         {
-            logger.LogWarning("The next look is on its way, and its row could not be written: {Reason}", e.Message);
+            logger.LogWarning("Scheduled the next operation sweep, but failed to write its table row: {Reason}", e.Message);
         }
     }
 
@@ -154,7 +154,9 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
         }
         catch (Exception e)
         {
-            logger.LogWarning("What is under way has no look for some minutes, since the queue takes nothing: {Reason}", e.Message);
+            logger.LogWarning(
+                "Could not schedule the operation sweep: the Service Bus send failed: {Reason}. The timer retries within 5 minutes",
+                e.Message);
             Interlocked.Exchange(ref _isCertainUntil, 0);
 
             // Where somebody has written to it since, it counts as lost soon.
@@ -168,7 +170,7 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
     // Read by a version that knows no looks it asks for a reconciliation, which does no harm.
     private Task SendAsync(LookMessage look, TimeSpan delay, CancellationToken cancellationToken)
     {
-        var message = new ReconcileRequest($"look-{look.Id}", "work is under way", time.GetUtcNow(), Look: look);
+        var message = new ReconcileRequest($"look-{look.Id}", "operation sweep", time.GetUtcNow(), Look: look);
         return queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(message, BatonJson.Options), delay, cancellationToken);
     }
 

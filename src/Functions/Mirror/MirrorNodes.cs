@@ -100,8 +100,8 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
             async n => (n.Key, Role: await TryAsync<MirrorRoleView>(n.Value.Endpoint, "role", cancellationToken))));
         return said.Where(n => n.Role is null).Select(n => n.Key).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } older
             ? ApiError.Conflict(
-                $"topics cannot be mirrored yet: {InWords.Few(older)} did not respond as a node that can. Upgrade every node of both "
-                + "clusters first, or list the partitions in pchannels (`baton attach --pchannels`).")
+                $"topics cannot be mirrored yet: {InWords.Few(older)} did not confirm support for mirroring. "
+                + "Upgrade every node of both clusters first, or list the partitions in pchannels (`baton attach --pchannels`).")
             : null;
     }
 

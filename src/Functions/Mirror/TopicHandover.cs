@@ -44,7 +44,7 @@ internal sealed class TopicHandover(
 
             if (PlannedSwitchover.CheckTopics(status, successor) is { Passed: false } far)
             {
-                return ApiError.Conflict($"No switchover to {successor}, and nothing was changed. {far.Detail}");
+                return ApiError.Conflict($"The switchover to {successor} did not start, and nothing was changed. {far.Detail}");
             }
 
             await operations.RecordStepAsync(
@@ -54,8 +54,8 @@ internal sealed class TopicHandover(
 
         var drained = await WaitAsync(IsEqual, successor, DrainWithin, cancellationToken);
         return drained is null || IsEqual(drained) ? null : ApiError.Conflict(
-            "The switchover was called off, and writes go on here: "
-            + $"{successor} did not get everything within {DrainWithin.TotalSeconds} s. "
+            "The switchover was aborted, and writes resume on this cluster: "
+            + $"{successor} did not catch up within {DrainWithin.TotalSeconds} s. "
             + drained.Problems.FirstOrDefault(p => !p.StartsWith("Writes are paused", StringComparison.Ordinal)));
 
         bool IsEqual(MirrorStatus status) => !status.TakesWrites && status.Links.Any(l => l.ClusterId == successor && l.IsEqual);
@@ -71,7 +71,7 @@ internal sealed class TopicHandover(
         if ((await configurations.ReadStandingAsync(cancellationToken)).Mirror?.HandoverId is { } id
             && await operations.ReadHeadAsync(id, cancellationToken) is not { Running: true })
         {
-            var refusal = new AlterNote(null, ApiError.Conflict("The switchover was called off, because its operation had ended."));
+            var refusal = new AlterNote(null, ApiError.Conflict("The switchover was aborted, because its operation had ended."));
             if ((await operations.KeepNoteAsync(id, BeginAlter.NoteName, refusal, cancellationToken)).BroadcastId is null)
             {
                 await ResumeAsync(id, cancellationToken);

@@ -71,7 +71,7 @@ internal sealed class BeatWatch(
         catch (Exception e)
         {
             // What was not seen is nobody's silence, and the beat is kept.
-            logger.LogWarning("Whether other nodes live cannot be seen now: {Reason}", e.Message);
+            logger.LogWarning("Failed to check the heartbeats of other nodes; a later heartbeat retries the check: {Reason}", e.Message);
         }
         finally
         {
@@ -125,7 +125,7 @@ internal sealed class BeatWatch(
     private async Task ReportAsync(Silence silence, long incarnation, CancellationToken cancellationToken)
     {
         var report = FailureMessages.MessageOf(silence.NodeId, silence.Report(incarnation), time.GetUtcNow());
-        logger.LogWarning("Node {NodeId} is silent and is reported: {Reason}", silence.NodeId, report.Reason);
+        logger.LogWarning("Node {NodeId} missed its heartbeats; reporting it for failover: {Reason}", silence.NodeId, report.Reason);
         await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(report, BatonJson.Options), cancellationToken);
     }
 }

@@ -42,7 +42,7 @@ internal sealed class NodeAdmission(
             return;
         }
 
-        logger.LogWarning("Node {NodeId} is not taken in: {Reason}", nodeId, refusal.Detail);
+        logger.LogWarning("Rejected the join of node {NodeId}: {Reason}", nodeId, refusal.Detail);
         if (refusal.HeldBy is not null)
         {
             // Its process ends upon this: one row for each that was started.
@@ -64,8 +64,8 @@ internal sealed class NodeAdmission(
 
             // What a stranger says of itself goes into no text unless it has the form of an id.
             return Names.IsValidId(who.NodeId) && Names.IsValidId(who.ClusterId)
-                ? new AddressCall(who, $"node '{who.NodeId}' of cluster '{who.ClusterId}' answers")
-                : new AddressCall(null, "what answers is no node");
+                ? new AddressCall(who, $"node '{who.NodeId}' of cluster '{who.ClusterId}' responded")
+                : new AddressCall(null, "the response is not from a Baton node");
         }
         catch (NodeCallException e)
         {
@@ -78,9 +78,9 @@ internal sealed class NodeAdmission(
 
     private static string Saw(NodeCallException failure) => failure switch
     {
-        { Failure: NodeCallFailure.Refused } => "what answers is no node",
+        { Failure: NodeCallFailure.Refused } => "the response is not from a Baton node",
         { InnerException: HttpRequestException e } => e.Message,
-        { Failure: NodeCallFailure.Unreachable } => "no connection in time",
-        _ => "no answer in time",
+        { Failure: NodeCallFailure.Unreachable } => "the connection timed out",
+        _ => "the request timed out",
     };
 }

@@ -167,7 +167,7 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.ConfigurationLimitExceeded)
         {
             throw new NodeCallException(
-                NodeCallFailure.Refused, $"{request.RequestUri}: the answer is longer than {maxAnswerBytes} bytes", innerException: e);
+                NodeCallFailure.Refused, $"{request.RequestUri}: the response exceeds {maxAnswerBytes} bytes", innerException: e);
         }
         catch (HttpRequestException e)
         {
@@ -177,7 +177,8 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         {
             // The handler reports its connect timeout as a cancellation with a TimeoutException inside; ours has none.
             var failure = !limit.IsCancellationRequested && e.InnerException is TimeoutException ? NodeCallFailure.Unreachable : NodeCallFailure.TimedOut;
-            throw new NodeCallException(failure, $"{request.RequestUri}: no answer within {timeout.TotalMilliseconds:0} ms", innerException: e);
+            throw new NodeCallException(
+                failure, $"{request.RequestUri}: no response within {timeout.TotalMilliseconds:0} ms", innerException: e);
         }
     }
 
@@ -200,11 +201,12 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     {
         try
         {
-            return JsonSerializer.Deserialize<T>(content, BatonJson.Options) ?? throw new NodeCallException(NodeCallFailure.Refused, "The node's answer is null.");
+            return JsonSerializer.Deserialize<T>(content, BatonJson.Options)
+                ?? throw new NodeCallException(NodeCallFailure.Refused, "The node's response is null.");
         }
         catch (JsonException e)
         {
-            throw new NodeCallException(NodeCallFailure.Refused, $"The node's answer cannot be read: {e.Message}", innerException: e);
+            throw new NodeCallException(NodeCallFailure.Refused, $"The node's response cannot be parsed: {e.Message}", innerException: e);
         }
     }
 }

@@ -50,7 +50,8 @@ internal sealed class NodeDrill(
 
         if (preconditions.Where(p => !p.Passed).Select(p => $"{p.What}: {p.Detail}").ToList() is { Count: > 0 } failed)
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"The cluster could not bear it. Not so: {string.Join("; ", failed)}.");
+            throw new ApiException(
+                ApiErrorCode.Conflict, $"The cluster is not ready for a drill. Failed preconditions: {string.Join("; ", failed)}.");
         }
 
         await OrderAsync(state.Nodes[nodeId].Endpoint, nodeId, order.OutageMs, cancellationToken);
@@ -58,7 +59,7 @@ internal sealed class NodeDrill(
         // The node fails now: whoever hung up wants it on the timeline all the same.
         var id = $"drill-{Guid.NewGuid():N}";
         var seconds = (order.OutageMs / 1_000d).ToString("0.#", CultureInfo.InvariantCulture);
-        var summary = $"A drill: node {nodeId} answers nobody for {seconds} s.";
+        var summary = $"Drill: node {nodeId} stops responding for {seconds} s.";
         var entry = new TimelineEntry(id, TimelineKinds.Drill, time.GetUtcNow(), summary);
         await timeline.AddAsync(entry.OrderedBy(Orders.Present), CancellationToken.None);
         return Results.Json(new DrillView(nodeId, preconditions, id), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
@@ -74,7 +75,7 @@ internal sealed class NodeDrill(
         {
             throw new ApiException(
                 e.Failure == NodeCallFailure.Refused ? ApiErrorCode.Conflict : ApiErrorCode.Unavailable,
-                $"Node '{nodeId}' did not take the order: {e.Message}. A node of an earlier version does not know it.");
+                $"Node '{nodeId}' did not accept the drill request: {e.Message}. Nodes of an earlier version do not support drills.");
         }
     }
 }
@@ -94,7 +95,7 @@ internal sealed class DrillReportReceive(TimelineStore timeline, TimeProvider ti
         var report = await RequestBody.ReadAsync<DrillReport>(request, MaxBodyBytes, cancellationToken);
         var seen = string.Create(
             CultureInfo.InvariantCulture,
-            $"{report.Acknowledged} writes to {report.Channel} were acknowledged, with {report.LongestGapMs} ms between two at most");
+            $"{report.Acknowledged} writes to {report.Channel} were acknowledged, with a longest gap of {report.LongestGapMs} ms");
         var summary = report.Broken is { Count: > 0 } broken
             ? $"The drill of node {report.NodeId} failed: {string.Join(", ", broken)}; {seen}."
             : $"The drill of node {report.NodeId} passed: {seen}.";

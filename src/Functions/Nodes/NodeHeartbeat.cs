@@ -52,7 +52,7 @@ internal sealed class NodeHeartbeat(
         if (HasNull(beat.Channels) || beat.Channels.Any(c => HasNull(c.Cdc) || HasNull(c.Missing)))
         {
             throw new ApiException(
-                ApiErrorCode.InvalidArgument, "'channels', and 'cdc' and 'missing' in them, must hold objects, and no null.");
+                ApiErrorCode.InvalidArgument, "'channels', and the 'cdc' and 'missing' lists in it, must not contain null.");
         }
     }
 
@@ -82,7 +82,7 @@ internal sealed class NodeHeartbeat(
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
-            logger.LogError(e, "Node {NodeId} is not told how the cluster replicates: the replicate configuration cannot be read", nodeId);
+            logger.LogError(e, "Failed to read the replicate configuration; the heartbeat response to node {NodeId} omits it", nodeId);
             return null;
         }
     }

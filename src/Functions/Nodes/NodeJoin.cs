@@ -65,7 +65,7 @@ internal sealed class NodeJoin(
                 if (now is not null && now.Incarnation != before?.Incarnation && !Admission.IsSameProcess(now, join.Instance))
                 {
                     throw new ApiException(
-                        ApiErrorCode.Unavailable, $"Another process has joined as node '{nodeId}' in this very moment.");
+                        ApiErrorCode.Unavailable, $"Another process joined as node '{nodeId}' concurrently.");
                 }
 
                 var result = ClusterMembership.Join(s, nodeId, join.Endpoint, join.Zone, join.Capacity, join.Instance, placement.LeaderPolicy);
@@ -102,7 +102,7 @@ internal sealed class NodeJoin(
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
         {
             logger.LogWarning(
-                "Node {NodeId} has joined, and no reconciliation follows, since the queue takes nothing: {Reason}", nodeId, e.Message);
+                "Node {NodeId} joined, but no reconciliation was scheduled: the Service Bus send failed: {Reason}", nodeId, e.Message);
         }
     }
 
@@ -117,7 +117,8 @@ internal sealed class NodeJoin(
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"'endpoint' is {join.Endpoint}, which is no machine's address: set Node:Endpoint to where others reach this node.");
+                $"'endpoint' is {join.Endpoint}, which is a wildcard address: "
+                + "set Node:Endpoint to an address at which others can reach this node.");
         }
 
         if (join.Zone is not null && !Names.IsValidId(join.Zone))

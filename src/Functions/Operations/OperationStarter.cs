@@ -69,7 +69,7 @@ internal sealed class OperationStarter(OperationStore operations, LookChain look
         }
         catch (OrchestrationAlreadyExistsException)
         {
-            logger.LogInformation("Operation {OperationId}: attempt {Attempt} is at work already", head.Id, head.Attempt);
+            logger.LogInformation("Operation {OperationId}: attempt {Attempt} is already running", head.Id, head.Attempt);
         }
     }
 }

@@ -98,7 +98,12 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
         try
         {
             return await ReplaceHeadAsync(
-                head with { Attempt = head.Attempt + 1, AttemptAt = time.GetUtcNow(), Error = new ApiError(ApiErrorCode.Unavailable, $"Attempt {head.Attempt} was lost: {lost}.") },
+                head with
+                {
+                    Attempt = head.Attempt + 1,
+                    AttemptAt = time.GetUtcNow(),
+                    Error = new ApiError(ApiErrorCode.Unavailable, $"Attempt {head.Attempt} failed: {lost}."),
+                },
                 cancellationToken);
         }
         catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))

@@ -90,9 +90,9 @@ internal sealed class OperationSweep(
             {
                 OrchestrationRuntimeStatus.Failed => $"its orchestration failed: {instance.SerializedOutput ?? "no details"}",
                 OrchestrationRuntimeStatus.Terminated => "its orchestration was terminated",
-                OrchestrationRuntimeStatus.Completed => "its orchestration ended without ending it",
+                OrchestrationRuntimeStatus.Completed => "its orchestration completed without finishing the operation",
                 OrchestrationRuntimeStatus.Running or OrchestrationRuntimeStatus.Pending
-                    when time.GetUtcNow() - instance.LastUpdatedAt >= SilenceOf(head) => "its orchestration stood still",
+                    when time.GetUtcNow() - instance.LastUpdatedAt >= SilenceOf(head) => "its orchestration stalled",
                 _ => null,
             };
         if (lost is null)
@@ -119,7 +119,12 @@ internal sealed class OperationSweep(
 
         if (await operations.NextAttemptAsync(current, lost, cancellationToken) is { } next)
         {
-            logger.LogWarning("Operation {OperationId}: attempt {Attempt} is lost ({Reason}); starting attempt {NextAttempt}", head.Id, head.Attempt, lost, next.Attempt);
+            logger.LogWarning(
+                "Operation {OperationId}: attempt {Attempt} failed ({Reason}); starting attempt {NextAttempt}",
+                head.Id,
+                head.Attempt,
+                lost,
+                next.Attempt);
             await starter.StartAgainAsync(client, next, cancellationToken);
         }
     }
@@ -133,7 +138,9 @@ internal sealed class OperationSweep(
     private async Task GiveUpAsync(OperationHead head, string lost, CancellationToken cancellationToken)
     {
         var standing = givenUp.FirstOrDefault(g => g.Kind == head.Kind) is { } work ? await work.TakeBackAsync(head.Id, cancellationToken) : null;
-        var reason = $"Given up after {MaxAttempts} attempts; the last was lost because {lost}. {(standing is null ? string.Empty : $"{standing} ")}Ask for it again to go on.";
+        var reason =
+            $"Failed after {MaxAttempts} attempts; the last one failed because {lost}. "
+            + $"{(standing is null ? string.Empty : $"{standing} ")}Repeat the request to continue.";
         logger.LogError("Operation {OperationId}: {Reason}", head.Id, reason);
         await timeline.AddAsync(
             new TimelineEntry(

@@ -23,7 +23,7 @@ internal sealed class OperationsRead(ControlPlaneTables tables, OlderOperations 
         {
             "" => false,
             "running" => true,
-            _ => throw new ApiException(ApiErrorCode.InvalidArgument, "'status' must be running. Without it all are shown."),
+            _ => throw new ApiException(ApiErrorCode.InvalidArgument, "'status' must be running. Omit it to list all operations."),
         };
         await older.PlaceAllAsync(cancellationToken);
         IReadOnlyList<Operation> found = onlyRunning

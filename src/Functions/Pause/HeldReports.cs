@@ -45,10 +45,10 @@ internal sealed class HeldReports(ClusterStateStore states, TimelineStore timeli
     {
         var led = state.Channels.Count(c => c.Value.Leader == report.NodeId);
         var summary =
-            $"Node {report.NodeId} seems to be gone ({report.Reason}), and the {led} channels that it leads stay with it: "
+            $"Node {report.NodeId} appears to be down ({report.Reason}), but keeps the {led} channels that it leads: "
             + $"automatic failover is paused until {InWords.Time(state.Pause!.Until)}. "
             + $"`baton resume` lifts the pause; `baton failover {report.NodeId}` moves them at once.";
-        logger.LogWarning("A failover is held back: {Summary}", summary);
+        logger.LogWarning("Failover deferred: {Summary}", summary);
         FailoverMetrics.HeldBack.Add(1);
         await timeline.AddAsync(
             new TimelineEntry($"held-back-{report.NodeId}", TimelineKinds.HeldBack, report.ObservedAt, summary), cancellationToken);

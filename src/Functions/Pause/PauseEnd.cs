@@ -32,7 +32,7 @@ internal sealed class PauseEnd(
     /// <summary>Looks whether a pause is over.</summary>
     /// <returns>How long the present one lasts; null where there is none any more.</returns>
     public Task<TimeSpan?> RunAsync(CancellationToken cancellationToken) => ConditionalWrite.RunAsync<TimeSpan?>(
-        "the cluster's state",
+        "the cluster state",
         async ct =>
         {
             var read = await states.ReadAsync(ct);
@@ -77,12 +77,14 @@ internal sealed class PauseEnd(
 
     private static TimelineEntry EntryOf(FailoverPause pause, IReadOnlyList<string> gone)
     {
-        var end = pause.Lifted is null ? "The pause of automatic failover is over" : "The pause of automatic failover was lifted";
+        var end = pause.Lifted is null ? "The pause of automatic failover expired" : "The pause of automatic failover was lifted";
         return new TimelineEntry(
             string.Create(CultureInfo.InvariantCulture, $"resumed-{pause.Until.UtcTicks}"),
             TimelineKinds.Resumed,
             pause.Until,
-            gone.Count == 0 ? $"{end}; nothing was held back." : $"{end}. Still silent, and failed over now: {string.Join(", ", gone)}.")
+            gone.Count == 0
+                ? $"{end}; no failover was deferred."
+                : $"{end}. Failing over the nodes that still send no heartbeat: {string.Join(", ", gone)}.")
             .OrderedBy(pause.Lifted);
     }
 }

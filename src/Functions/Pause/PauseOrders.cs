@@ -57,8 +57,8 @@ internal sealed class PauseStart(ClusterStateStore states, TimelineStore timelin
                 ApiErrorCode.InvalidArgument,
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"'forMs' is {forMs}: a pause lasts from {FailoverPause.Shortest.TotalMilliseconds} (a minute) to "
-                    + $"{FailoverPause.Longest.TotalMilliseconds} (seven days), and may be ordered again before its end."));
+                    $"'forMs' is {forMs}: it must be from {FailoverPause.Shortest.TotalMilliseconds} (a minute) to "
+                    + $"{FailoverPause.Longest.TotalMilliseconds} (seven days). Repeat the request to extend a pause."));
 }
 
 /// <summary>

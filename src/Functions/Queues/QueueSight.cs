@@ -49,8 +49,8 @@ internal sealed class QueueSight(ServiceBusClient client, TimeProvider time)
             // Beside its own exceptions the client lets those of sockets and identities through.
             throw new ApiException(
                 ApiErrorCode.Unavailable,
-                $"Baton cannot look into its queues now: {(e as ServiceBusException)?.Reason.ToString() ?? e.GetType().Name}. "
-                    + $"Look whether the Service Bus of setting {QueueNames.Connection} runs, and what its log says.")
+                $"Failed to access the queues: {(e as ServiceBusException)?.Reason.ToString() ?? e.GetType().Name}. "
+                + $"Check that the Service Bus in setting {QueueNames.Connection} is running, and see its log.")
             {
                 RetryAfterSeconds = 1,
             };
@@ -64,7 +64,7 @@ internal sealed class QueueSight(ServiceBusClient client, TimeProvider time)
         var refused = PeekAsync(DeadLetterQueues[name], SubQueue.None, cancellationToken);
         var waiting = (await messages).ToLookup(m => m.State == ServiceBusMessageState.Scheduled);
         var letters = (await failed)
-            .Select(m => new DeadLetterView(m.EnqueuedTime, m.DeadLetterErrorDescription ?? m.DeadLetterReason ?? "nobody said why"))
+            .Select(m => new DeadLetterView(m.EnqueuedTime, m.DeadLetterErrorDescription ?? m.DeadLetterReason ?? "no reason given"))
             .Concat((await refused).Select(Refused));
         return new QueueView(
             name,
@@ -77,7 +77,7 @@ internal sealed class QueueSight(ServiceBusClient client, TimeProvider time)
     private static DeadLetterView Refused(ServiceBusReceivedMessage message)
     {
         var (letter, unreadable) = QueueBody.Read<DeadLetter>(message.Body.ToMemory());
-        return new DeadLetterView(message.EnqueuedTime, letter?.Reason ?? unreadable ?? "nobody said why");
+        return new DeadLetterView(message.EnqueuedTime, letter?.Reason ?? unreadable ?? "no reason given");
     }
 
     private async Task<IReadOnlyList<ServiceBusReceivedMessage>> PeekAsync(

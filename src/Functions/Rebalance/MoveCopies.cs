@@ -33,7 +33,7 @@ internal sealed class MoveCopies(OperationStore operations, ReplicaRepair repair
         var underWay = LeavingCopies.UnderWay(state);
         var left = underWay.Count + RebalancePlanner.Replicas(state).Count;
         var waiting = StepText.List(underWay);
-        var detail = left == 0 ? "all copies are where they belong" : $"{left} are not where they belong yet; under way: {waiting}";
+        var detail = left == 0 ? "all replicas are on their target nodes" : $"{left} replicas left to move; in progress: {waiting}";
         await operations.RecordStepAsync(input.OperationId, SwitchoverSteps.Copies, nameof(SwitchoverSteps.Copies), detail, cancellationToken);
         return new CopiesMoving(left, waiting);
     }

@@ -18,7 +18,11 @@ internal sealed class PlanRebalance(OperationStore operations, ClusterStateStore
         var plan = RebalancePlanner.Plan(state, placement.LeaderPolicy);
         var counts = await run.KeepCountsAsync(new RebalanceCounts(plan.Replicas.Count + LeavingCopies.UnderWay(state).Count, plan.Leaders.Count), cancellationToken);
         await operations.RecordStepAsync(
-            input.OperationId, SwitchoverSteps.Plan, nameof(SwitchoverSteps.Plan), $"{counts.Copies} copies and {counts.Leaders} leaderships are to move", cancellationToken);
+            input.OperationId,
+            SwitchoverSteps.Plan,
+            nameof(SwitchoverSteps.Plan),
+            $"{counts.Copies} replicas and {counts.Leaders} leaderships to move",
+            cancellationToken);
         return counts;
     }
 }

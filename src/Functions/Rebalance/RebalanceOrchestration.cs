@@ -93,7 +93,12 @@ internal static class RebalanceOrchestration
             }
             else if (input.Pass + 1 == MaxPasses)
             {
-                return (new ApiError(ApiErrorCode.Unavailable, $"After {MaxPasses} passes {moved.Left} moves are left, since the cluster went on changing, or nodes that are to lead are silent: ask again."), null);
+                return (
+                    new ApiError(
+                        ApiErrorCode.Unavailable,
+                        $"{moved.Left} moves remain after {MaxPasses} passes, because the cluster kept changing "
+                        + "or the target leaders send no heartbeats. Retry the rebalance."),
+                    null);
             }
             else
             {
@@ -133,12 +138,13 @@ internal static class RebalanceOrchestration
             {
                 return new ApiError(
                     ApiErrorCode.Unavailable,
-                    $"For {CopiesLimit.TotalMinutes:0} min no further copy has come in sync where it was to be ({copies.Waiting}). See GET /api/recovery/replicas for why, and ask again.");
+                    $"No replica caught up on its target node for {CopiesLimit.TotalMinutes:0} min ({copies.Waiting}). "
+                    + "See GET /api/recovery/replicas for the cause, then retry.");
             }
 
             await Backoff.Copies.WaitAsync(context, look);
         }
     }
 
-    private static ApiError Cancelled => ApiError.Conflict("The rebalance was cancelled: what has moved stays where it is.");
+    private static ApiError Cancelled => ApiError.Conflict("The rebalance was cancelled. Completed moves are kept.");
 }

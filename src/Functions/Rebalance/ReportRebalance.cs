@@ -26,7 +26,9 @@ internal sealed class ReportRebalance(OperationStore operations, ClusterStateSto
             : await states.UpdateAsync(LeavingCopies.TakeBack, cancellationToken);
         var left = RebalancePlanner.Plan(state, placement.LeaderPolicy);
         var counts = await run.KeepCountsAsync(new RebalanceCounts(0, 0), cancellationToken);
-        var summary = $"{counts.Copies} copies and {counts.Leaders} leaderships were to move; left are {left.Replicas.Count} and {left.Leaders.Count}{(report.Error is null ? "." : $", because: {report.Error.Detail}")}";
+        var summary =
+            $"Planned {counts.Copies} replica moves and {counts.Leaders} leader moves; "
+            + $"{left.Replicas.Count} and {left.Leaders.Count} remain{(report.Error is null ? "." : $", because: {report.Error.Detail}")}";
         await operations.RecordStepAsync(report.OperationId, SwitchoverSteps.Report, nameof(SwitchoverSteps.Report), summary, cancellationToken);
         var entry = new TimelineEntry(
             $"{report.OperationId}-{head.FirstAttempt}", TimelineKinds.Rebalanced, head.StartedAt, summary, report.OperationId);
@@ -46,6 +48,6 @@ internal sealed class RebalanceGivenUp(ClusterStateStore states) : IGivenUp
     public async Task<string?> TakeBackAsync(string operationId, CancellationToken cancellationToken)
     {
         await states.UpdateAsync(LeavingCopies.TakeBack, cancellationToken);
-        return "What has moved stays where it is.";
+        return "Completed moves are kept.";
     }
 }

@@ -67,12 +67,14 @@ internal sealed class NodeReconciler(NodeClient nodes, HeartbeatStore heartbeats
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             visit.Fail(time.GetUtcNow());
-            (outcome, problem) = (NodeOutcome.Unreachable, string.Create(CultureInfo.InvariantCulture, $"not done within {options.NodeTimeout.TotalMilliseconds:0} ms"));
+            (outcome, problem) = (
+                NodeOutcome.Unreachable,
+                string.Create(CultureInfo.InvariantCulture, $"timed out after {options.NodeTimeout.TotalMilliseconds:0} ms"));
         }
 
         if (problem is not null)
         {
-            logger.LogWarning("Node {NodeId} does not follow the state: {Problem}", nodeId, problem);
+            logger.LogWarning("Failed to reconcile node {NodeId}: {Problem}", nodeId, problem);
         }
 
         // Whoever answered has closed its circuit; failures count one by one, in the order in which they were seen.

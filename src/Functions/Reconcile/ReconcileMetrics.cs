@@ -7,9 +7,12 @@ namespace Baton.Functions.Reconcile;
 internal static class ReconcileMetrics
 {
     private static readonly Meter Meter = new("Baton.Reconcile");
-    private static readonly Histogram<double> Pass = Meter.CreateHistogram<double>("baton_reconcile_pass_seconds", "s", "From the plan of a pass to its report.");
-    private static readonly Counter<long> Nodes = Meter.CreateCounter<long>("baton_reconcile_nodes_total", description: "Nodes of passes, by what came of them.");
-    private static readonly Counter<long> Channels = Meter.CreateCounter<long>("baton_reconcile_channels_total", description: "Channels that passes put right.");
+    private static readonly Histogram<double> Pass =
+        Meter.CreateHistogram<double>("baton_reconcile_pass_seconds", "s", "Duration of a reconciliation pass, from plan to report.");
+    private static readonly Counter<long> Nodes =
+        Meter.CreateCounter<long>("baton_reconcile_nodes_total", description: "Nodes in reconciliation passes, by outcome.");
+    private static readonly Counter<long> Channels =
+        Meter.CreateCounter<long>("baton_reconcile_channels_total", description: "Channels that reconciliation passes fixed.");
     private static readonly Gauge<int> Circuits = Meter.CreateGauge<int>("baton_reconcile_open_circuits", description: "Nodes that the last pass did not call because calls to them had failed.");
 
     /// <summary>Records a pass.</summary>

@@ -19,7 +19,7 @@ internal sealed class ReportReconcile(OperationStore operations, TimelineStore t
         var now = time.GetUtcNow();
         var problems = pass.Nodes.Where(n => n.Problem is not null).Select(n => $"{n.NodeId}: {n.Problem}").ToList();
         var skipped = pass.Plan.Skipped.Select(s => $"{s.NodeId} ({Words(s.Reason)})")
-            .Concat(pass.Nodes.Where(n => n.Outcome == NodeOutcome.Skipped).Select(n => $"{n.NodeId} (being tried by another)"));
+            .Concat(pass.Nodes.Where(n => n.Outcome == NodeOutcome.Skipped).Select(n => $"{n.NodeId} (another caller is probing it)"));
         var summary = $"Reconciled: {pass.Nodes.Count(n => n.Outcome == NodeOutcome.Answered)} nodes, {pass.Nodes.Sum(n => n.Told)} channels to be opened, "
             + $"{pass.Repaired.Channels} channels with changed replicas, skipped: {Names([.. skipped])}, problems: {Names(problems)}.";
         await operations.RecordStepAsync(pass.OperationId, 4, "Report", summary, cancellationToken);
@@ -51,7 +51,7 @@ internal sealed class ReportReconcile(OperationStore operations, TimelineStore t
         SkipReason.Failed => "failed",
         SkipReason.Removed => "removed",
         SkipReason.Silent => "silent",
-        _ => "its circuit is open",
+        _ => "its circuit breaker is open",
     };
 
     private static string Names(List<string> names) => names.Count switch

@@ -95,7 +95,7 @@ internal sealed class RoutineReconcile(
 
     private async Task<RoutineReconcileOutputs> DeadLetterAsync(ReadOnlyMemory<byte> body, string? eventId, string reason, CancellationToken cancellationToken)
     {
-        logger.LogError("A message on {Queue} is dead-lettered: {Reason}", QueueNames.Routine, reason);
+        logger.LogError("Dead-lettering a message on {Queue}: {Reason}", QueueNames.Routine, reason);
         var letter = new DeadLetter(QueueNames.Routine, reason, time.GetUtcNow(), Convert.ToBase64String(body.Span));
         await timeline.AddAsync(letter.ToEntry(eventId), cancellationToken);
         return new RoutineReconcileOutputs(JsonSerializer.Serialize(letter, BatonJson.Options));

@@ -48,7 +48,7 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
         // From here on the caller's disconnect changes nothing.
         var result = await assignments.ApplyAsync(client, intent with { Budget = options.Budget }, CancellationToken.None);
         var targets = StepText.List([.. intent.RecoveryTargets.Keys]);
-        await orders.NoteAsync($"The recovery of channel {intent.Channel} was ordered for: {(targets.Length > 0 ? targets : "no node")}.");
+        await orders.NoteAsync($"Recovery of channel {intent.Channel} was requested for: {(targets.Length > 0 ? targets : "no node")}.");
         return Results.Json(result, BatonJson.Options);
     }
 
@@ -63,16 +63,19 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
 
         if (body.Epoch > channel.Term)
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"Channel {body.Channel} is at term {channel.Term}, not {body.Epoch}: an epoch that is still to come would refuse all that comes before it.");
+            throw new ApiException(
+                ApiErrorCode.Conflict,
+                $"Channel {body.Channel} is at term {channel.Term}, not {body.Epoch}. "
+                + "A future epoch would cause requests with earlier epochs to be rejected.");
         }
 
         // Left out is not the same as none: that would give all of them up.
-        Require(body.Replicas is not null, "'replicas' is missing: give all that the channel has.");
+        Require(body.Replicas is not null, "'replicas' is missing: list all of the channel's replicas.");
         var replicas = body.Replicas!.Select(r => Checked(r, body.Channel!, channel, state)).ToList();
         Require(replicas.Select(r => r.ReplicaId).Distinct(StringComparer.Ordinal).Count() == replicas.Count, "'replicas' names a node twice.");
         var targets = body.RecoveryTargets ?? new Dictionary<string, SessionKind>(StringComparer.Ordinal);
-        Require(targets.Count <= MaxTargets, $"'recoveryTargets' has {targets.Count} entries; {MaxTargets} is the most.");
-        Require(targets.Keys.All(Names.IsValidId), "'recoveryTargets' must be by node id.");
+        Require(targets.Count <= MaxTargets, $"'recoveryTargets' has {targets.Count} entries; the maximum is {MaxTargets}.");
+        Require(targets.Keys.All(Names.IsValidId), "'recoveryTargets' must be keyed by node id.");
         return new AssignmentIntent(body.Channel!, body.Epoch, replicas, targets);
     }
 
@@ -81,11 +84,15 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
         Require(Names.IsValidId(replica?.ReplicaId), "'replicaId' must name a node of the cluster.");
         if (!state.Nodes.TryGetValue(replica!.ReplicaId!, out var node) || channel.Replicas.All(r => r.NodeId != replica.ReplicaId))
         {
-            throw new ApiException(ApiErrorCode.InvalidArgument, $"Node '{replica.ReplicaId}' has no replica of channel {name}: give the ones that GET /api/topology shows.");
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                $"Node '{replica.ReplicaId}' has no replica of channel {name}: list the replicas that GET /api/topology shows.");
         }
 
         var known = RecoveryPlan.EndpointOf(node);
-        Require(replica.Endpoint is null || replica.Endpoint == known, $"Node {replica.ReplicaId} is at {known.ControlAddress}, version {known.Version}: leave 'endpoint' out, or give that.");
+        Require(
+            replica.Endpoint is null || replica.Endpoint == known,
+            $"Node {replica.ReplicaId} is at {known.ControlAddress}, version {known.Version}: omit 'endpoint', or give these values.");
         return new AssignedReplica(replica.ReplicaId!, known);
     }
 

@@ -20,7 +20,7 @@ internal sealed class RecoveryCancel(RecoveryAssignments assignments, OrderLog o
     {
         var replica = new ReplicaKey(request.RouteId("channel"), request.RouteId("nodeId"));
         var ended = await assignments.CancelAsync(client, replica, cancellationToken)
-            ?? throw new ApiException(ApiErrorCode.NotFound, $"Nothing is known of the recovery of {replica}.");
+            ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no recovery state for {replica}.");
         await orders.NoteAsync($"The recovery session of {replica} was ended.");
         return Results.Json(new { ended }, BatonJson.Options);
     }

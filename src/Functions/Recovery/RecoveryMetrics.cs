@@ -7,10 +7,14 @@ namespace Baton.Functions.Recovery;
 internal static class RecoveryMetrics
 {
     private static readonly Meter Meter = new("Baton.Recovery");
-    private static readonly Counter<long> Created = Meter.CreateCounter<long>("baton_recovery_sessions_created_total", description: "Sessions that were made.");
-    private static readonly Counter<long> Ended = Meter.CreateCounter<long>("baton_recovery_sessions_ended_total", description: "Sessions that ended, by what came of them.");
-    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>("baton_recovery_session_seconds", "s", "From the first step of a session to its own end.");
-    private static readonly Gauge<int> UnderWay = Meter.CreateGauge<int>("baton_recovery_sessions_under_way", description: "Sessions that the last sweep found under way.");
+    private static readonly Counter<long> Created =
+        Meter.CreateCounter<long>("baton_recovery_sessions_created_total", description: "Recovery sessions created.");
+    private static readonly Counter<long> Ended =
+        Meter.CreateCounter<long>("baton_recovery_sessions_ended_total", description: "Recovery sessions ended, by outcome.");
+    private static readonly Histogram<double> Duration = Meter.CreateHistogram<double>(
+        "baton_recovery_session_seconds", "s", "Duration of a recovery session, from its first step until it ends by itself.");
+    private static readonly Gauge<int> UnderWay =
+        Meter.CreateGauge<int>("baton_recovery_sessions_under_way", description: "Running recovery sessions that the last sweep found.");
 
     /// <summary>Counts the sessions that a change of a channel's row has made and ended.</summary>
     public static void Count(IEnumerable<ChannelReplicas> before, IEnumerable<ChannelReplicas> after)

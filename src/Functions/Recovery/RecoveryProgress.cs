@@ -34,7 +34,7 @@ internal sealed record RecoveryProgress(
             ? this with { Run = EndedBy(Run, answer.Outside) } // whoever ended it has written that down
             : With(Told(Run, answer, answer.Bytes - (answer.Bytes < Bytes ? 0 : Bytes), Tick(now)), now);
         after = after with { Silences = answer.Result == RecoveryResult.NoAnswer ? Silences + 1 : 0 };
-        return after.Silences == MaxSilences ? after.With(after.Run!.Refused("nobody answered", Tick(now)), now)
+        return after.Silences == MaxSilences ? after.With(after.Run!.Refused("no response", Tick(now)), now)
             : answer.Result != RecoveryResult.Done ? after
             : after with { Bytes = answer.Bytes, PinnedAt = renewed ? now : PinnedAt };
     }

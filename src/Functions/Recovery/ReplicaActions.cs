@@ -53,7 +53,10 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         }
         catch (NodeCallException e)
         {
-            logger.LogInformation("The replica {Replica} could not be let go of, and will notice by itself: {Reason}", run.Sender.Replica, e.Message);
+            logger.LogInformation(
+                "Failed to release replica {Replica} from its recovery session; it resumes following after a timeout: {Reason}",
+                run.Sender.Replica,
+                e.Message);
         }
     }
 
@@ -73,7 +76,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         var state = (await states.ReadAsync(ct)).State;
         if (state.Channels.GetValueOrDefault(replica.Channel) is not { Leader: { } id } channel || channel.Term != epoch || state.Nodes.GetValueOrDefault(id)?.Endpoint is not { } leader)
         {
-            return new RecoveryAnswer(RecoveryResult.NoAnswer, $"nobody leads channel {replica.Channel} at term {epoch}");
+            return new RecoveryAnswer(RecoveryResult.NoAnswer, $"channel {replica.Channel} has no leader at term {epoch}");
         }
 
         var orders = Orders(run);
@@ -109,7 +112,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         RecoveryActionKind.CatchUp => CatchUpAsync(run, orders, ct),
         RecoveryActionKind.Rebuild => RebuildAsync(run, orders, ct),
         RecoveryActionKind.Verify => VerifyAsync(run, orders, leader, ct),
-        var other => throw new InvalidOperationException($"{other} is nothing that a replica is asked for."),
+        var other => throw new InvalidOperationException($"{other} is not an action for a replica."),
     };
 
     private async Task<RecoveryAnswer> HandshakeAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
@@ -149,7 +152,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
     {
         var said = await orders.CatchUpAsync(run.Next.TargetLsn, options.StepWait, ct);
         return !said.Done && said.State is FollowState.Diverged or FollowState.NeedsRebuild
-            ? new RecoveryAnswer(RecoveryResult.Refused, $"the replica says that it is {RecoveryEvents.Text(said.State)}")
+            ? new RecoveryAnswer(RecoveryResult.Refused, $"the replica reports that it is {RecoveryEvents.Text(said.State)}")
             : new RecoveryAnswer(RecoveryResult.Done, Lsn: said.FlushedLsn, Bytes: said.Bytes);
     }
 
@@ -159,8 +162,8 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         var said = await orders.RebuildAsync(source, run.Next.TargetLsn, options.StepWait, ct);
         return said switch
         {
-            { Done: false, Phase: "aborted" } => new RecoveryAnswer(RecoveryResult.Refused, "the replica has given the rebuild up"),
-            { Phase: "source_select" } => new RecoveryAnswer(RecoveryResult.NoAnswer, "the old copy is still there"),
+            { Done: false, Phase: "aborted" } => new RecoveryAnswer(RecoveryResult.Refused, "the replica aborted the rebuild"),
+            { Phase: "source_select" } => new RecoveryAnswer(RecoveryResult.NoAnswer, "the replica has not deleted its old data yet"),
             _ => new RecoveryAnswer(RecoveryResult.Done, Lsn: said.TransferredLsn, Bytes: said.Bytes),
         };
     }

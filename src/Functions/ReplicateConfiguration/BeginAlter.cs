@@ -128,7 +128,8 @@ internal sealed class BeginAlter(
     private async Task<ApiError?> HandOverAsync(string operationId, string successor, bool hasSameTopics, CancellationToken ct) =>
         hasSameTopics
             ? await handover.DrainAsync(operationId, successor, ct)
-            : ApiError.InvalidArgument("topics cannot change in the update that turns the edges round: change one, and then the other");
+            : ApiError.InvalidArgument(
+                "topics cannot change in an update that reverses the replication direction: send two separate updates");
 
     // Without the lock, which it took a moment ago: a promotion must be able to overtake it.
     private async Task<AlterBegun> WaitAsync(AlterInput input, CancellationToken cancellationToken)

@@ -41,6 +41,6 @@ internal sealed class CheckArrival(ReplicateConfigurationStore configurations, O
 
     /// <summary>Why an update that was asked of a secondary comes to nothing once <paramref name="meta"/> has made the cluster primary.</summary>
     public static ApiError Overtaken(ReplicateConfigurationMeta meta) => ApiError.Conflict(meta.ForceUpdated
-        ? "A forced promotion overtook this update: the cluster is primary now, and nothing arrives from its former primary any more."
-        : $"Another configuration (version {meta.Version}) overtook this update: the cluster is no secondary any more.");
+        ? "A forced promotion superseded this update: the cluster is now a primary, and no longer replicates from its former primary."
+        : $"Another configuration (version {meta.Version}) superseded this update: the cluster is no longer a secondary.");
 }

@@ -39,12 +39,20 @@ internal sealed class ConfigurationCallback(
         var (refused, changed) = await ConditionalWrite.RunAsync("the replicate configuration", ct => PutInForceAsync(broadcast, change, ct), cancellationToken);
         if (refused is not null)
         {
-            logger.LogWarning("The configuration of broadcast {BroadcastId} is refused: {Reason}", task.BroadcastId, refused);
-            await AddEntryAsync(TimelineKinds.ConfigurationRefused, task, $"A configuration from cluster {broadcast.SourceClusterId} was refused: {refused}.", cancellationToken);
+            logger.LogWarning("Rejected the configuration of broadcast {BroadcastId}: {Reason}", task.BroadcastId, refused);
+            await AddEntryAsync(
+                TimelineKinds.ConfigurationRefused,
+                task,
+                $"A configuration from cluster {broadcast.SourceClusterId} was rejected: {refused}.",
+                cancellationToken);
         }
         else if (changed)
         {
-            await AddEntryAsync(TimelineKinds.ConfigurationApplied, task, $"The configuration of broadcast {task.BroadcastId} is in force.", cancellationToken);
+            await AddEntryAsync(
+                TimelineKinds.ConfigurationApplied,
+                task,
+                $"The configuration of broadcast {task.BroadcastId} was applied.",
+                cancellationToken);
         }
     }
 

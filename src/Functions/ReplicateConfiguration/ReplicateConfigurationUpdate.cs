@@ -95,7 +95,7 @@ internal sealed class ReplicateConfigurationUpdate(
         var decision = ForceUpdateCheck.Check(configuration, meta, cluster.Id, forceUpdate.Enabled);
         if (decision is ForceUpdateDecision.Refused(var error))
         {
-            logger.LogWarning("A force update is refused: {Reason} (forceUpdate=true)", error.Detail);
+            logger.LogWarning("Rejected a force update: {Reason} (forceUpdate=true)", error.Detail);
             PromotionMetrics.Count("refused");
             throw error.ToException();
         }
@@ -148,7 +148,7 @@ internal sealed class ReplicateConfigurationUpdate(
                 CancellationToken.None);
             if (head.Requests == 1)
             {
-                await orders.NoteAsync("Another replicate configuration was ordered.", id);
+                await orders.NoteAsync("A new replicate configuration was requested.", id);
             }
 
             return head;
@@ -165,7 +165,8 @@ internal sealed class ReplicateConfigurationUpdate(
             case OperationStatus.Succeeded:
                 return Results.Json(await answers.OfAsync(head.Id, wait, cancellationToken), BatonJson.Options);
             default:
-                throw (head.Error ?? new ApiError(ApiErrorCode.Conflict, $"Operation {head.Id} was ended by an operator.")).ToException();
+                throw (head.Error ?? new ApiError(ApiErrorCode.Conflict, $"Operation {head.Id} was terminated by an operator."))
+                    .ToException();
         }
     }
 }

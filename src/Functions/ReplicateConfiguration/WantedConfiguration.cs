@@ -30,7 +30,7 @@ internal static class WantedConfiguration
 
         var input = await operations.ReadInputAsync(operationId, cancellationToken);
         return (input.TryGetProperty(InputProperty, out var given) ? given.Deserialize<Configuration>(BatonJson.Options) : null)
-            ?? throw new InvalidOperationException($"Operation {operationId} has no configuration to put in force.");
+            ?? throw new InvalidOperationException($"Operation {operationId} has no configuration to apply.");
     }
 
     /// <summary>The stored input of an operation as an orchestration may have it.</summary>

@@ -34,6 +34,6 @@ internal static class Orders
         return text.Length <= most
             ? text.Length == 0 ? null : text
             : throw new ApiException(
-                ApiErrorCode.InvalidArgument, $"The header {header} may have {most} characters; this one has {text.Length}.");
+                ApiErrorCode.InvalidArgument, $"The header {header} may have at most {most} characters; this one has {text.Length}.");
     }
 }

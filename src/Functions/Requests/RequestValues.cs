@@ -87,7 +87,7 @@ internal static class RequestValues
         return inBody is null || inBody == inQuery
             ? inQuery
             : throw new ApiException(
-                ApiErrorCode.InvalidArgument, "'dryRun' says one thing in the query and another in the body: leave one out.");
+                ApiErrorCode.InvalidArgument, "'dryRun' differs between the query and the body: omit one of them.");
     }
 
     /// <summary>Whether the request has <paramref name="secret"/> as its bearer token.</summary>

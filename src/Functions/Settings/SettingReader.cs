@@ -20,7 +20,7 @@ internal static class SettingReader
     public static string RequiredSecret(this IConfiguration configuration, string name) =>
         configuration.OptionalSecret(name)
         ?? throw new InvalidSettingException(
-            name, null, $"set a random text of {SecretForm.MinLength} characters or more, the same on every node.");
+            name, null, $"set a random string of {SecretForm.MinLength} characters or more, the same on every node.");
 
     /// <summary>A secret that may be absent (null), but must not be guessable by its length.</summary>
     public static string? OptionalSecret(this IConfiguration configuration, string name) => configuration[name] switch
@@ -31,7 +31,9 @@ internal static class SettingReader
                 name, InvalidSettingException.Hidden, $"it has {value.Length} characters; use {SecretForm.MinLength} or more."),
         var secret when !SecretForm.IsSendable(secret) =>
             throw new InvalidSettingException(
-                name, InvalidSettingException.Hidden, "it has characters that no header takes; use ASCII letters, digits and signs."),
+                name,
+                InvalidSettingException.Hidden,
+                "it has characters that are not valid in an HTTP header; use ASCII letters, digits and punctuation."),
         var secret => secret,
     };
 

@@ -24,7 +24,9 @@ internal sealed class AwaitReplicas(OperationStore operations, ReplicaRepair rep
         var (_, state) = await repair.RunAsync(null, cancellationToken);
         var needed = LeavingCopies.NeededOn(state, drain.NodeId, plan.Moves.Select(m => m.Channel).ToHashSet(StringComparer.Ordinal));
         var waiting = StepText.List(needed);
-        var detail = needed.Count == 0 ? "no channel has fewer live copies without it than there are nodes for" : $"{needed.Count} channels are not in sync elsewhere yet: {waiting}";
+        var detail = needed.Count == 0
+            ? "every channel has enough live replicas without this node"
+            : $"{needed.Count} channels are not in sync elsewhere yet: {waiting}";
         await operations.RecordStepAsync(drain.OperationId, SwitchoverSteps.Replicas, nameof(SwitchoverSteps.Replicas), detail, cancellationToken);
         return new CopiesNeeded(needed.Count, waiting);
     }

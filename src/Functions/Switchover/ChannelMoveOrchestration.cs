@@ -47,7 +47,8 @@ internal static class ChannelMoveOrchestration
         var confirmation = await ConfirmOrchestration.WaitAsync(context, round);
         var error = confirmation switch
         {
-            { Superseded.Length: > 0 } => ApiError.Conflict($"A failover came in between: channel {confirmation.Superseded}. Ask again if it is still to move."),
+            { Superseded.Length: > 0 } => ApiError.Conflict(
+                $"A failover interrupted the move: channel {confirmation.Superseded}. Repeat the request if you still want to move it."),
             { Pending: > 0 } => ConfirmMoved.Unconfirmed(confirmation),
             _ => null,
         };

@@ -31,13 +31,15 @@ internal sealed class ConfirmMoved(OperationStore operations, ClusterStateStore 
         var confirmation = new Confirmation(
             pending.Count,
             StepText.List([.. pending.Select(m => $"{m.Channel} on {m.To} at term {m.Term}")]),
-            StepText.List([.. inForce[false].Select(m => $"{m.Channel} is led by {state.Channels.GetValueOrDefault(m.Channel)?.Leader ?? "nobody"} now")]));
+            StepText.List([.. inForce[false].Select(
+                m => $"{m.Channel} is now led by {state.Channels.GetValueOrDefault(m.Channel)?.Leader ?? "no node"}")]));
         var detail = pending.Count == 0 ? $"{inForce[true].Count()} of {plan.Moves.Count} channels" : $"waiting for {confirmation.Waiting}";
         await operations.RecordStepAsync(round.OperationId, SwitchoverSteps.Confirm, nameof(SwitchoverSteps.Confirm), detail, cancellationToken);
         return confirmation;
     }
 
     /// <summary>The error of one that waited in vain.</summary>
-    public static ApiError Unconfirmed(Confirmation confirmation) =>
-        new(ApiErrorCode.Unavailable, $"The state names the new leaders, but within {Limit.TotalSeconds:0} s they have not said that they lead: {confirmation.Waiting}.");
+    public static ApiError Unconfirmed(Confirmation confirmation) => new(
+        ApiErrorCode.Unavailable,
+        $"The new leaders are assigned, but did not confirm their leadership within {Limit.TotalSeconds:0} s: {confirmation.Waiting}.");
 }

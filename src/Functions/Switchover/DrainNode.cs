@@ -55,7 +55,7 @@ internal sealed class DrainNode(
         var moves = result.Changed ? result.Moves : await StillServedAsync(result.State, drain.NodeId, cancellationToken);
         await operations.KeepPlanAsync(round, new SwitchoverPlan(time.GetUtcNow(), moves), cancellationToken);
         await operations.RecordStepAsync(drain.OperationId, SwitchoverSteps.Drain, nameof(SwitchoverSteps.Drain), $"{moves.Count} channels have new leaders", cancellationToken);
-        logger.LogInformation("Node {NodeId} is drained of {Channels} channels ({OperationId})", drain.NodeId, moves.Count, drain.OperationId);
+        logger.LogInformation("Drained node {NodeId} of {Channels} channels ({OperationId})", drain.NodeId, moves.Count, drain.OperationId);
         return new Planned();
     }
 

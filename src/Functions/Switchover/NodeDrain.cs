@@ -53,7 +53,7 @@ internal sealed class NodeUndrain(ClusterStateStore states, OperationStore opera
             if (await operations.ReadHeadAsync(id, cancellationToken) is { Running: true })
             {
                 throw new ApiException(
-                    ApiErrorCode.Conflict, $"Node '{nodeId}' is being drained just now: wait for the end of operation {id}.");
+                    ApiErrorCode.Conflict, $"Node '{nodeId}' is being drained: wait for operation {id} to finish.");
             }
         }
 
@@ -73,7 +73,8 @@ internal sealed class NodeUndrain(ClusterStateStore states, OperationStore opera
         if (result.Changed)
         {
             var id = $"undrained-{result.State.Version}-{nodeId}";
-            var entry = new TimelineEntry(id, TimelineKinds.NodeDrained, time.GetUtcNow(), $"Node {nodeId} may lead again.");
+            var entry = new TimelineEntry(
+                id, TimelineKinds.NodeDrained, time.GetUtcNow(), $"Node {nodeId} is eligible for leadership again.");
             await timeline.AddAsync(entry.OrderedBy(Orders.Present), cancellationToken);
         }
 

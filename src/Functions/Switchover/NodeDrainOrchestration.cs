@@ -30,7 +30,7 @@ internal static class NodeDrainOrchestration
         var error = drained switch
         {
             { Refused: { } refused } => refused,
-            { AlreadyRemoved: true } => new ApiError(ApiErrorCode.NotFound, $"Node '{input.NodeId}' was removed meanwhile."),
+            { AlreadyRemoved: true } => new ApiError(ApiErrorCode.NotFound, $"Node '{input.NodeId}' was removed during the drain."),
             _ => await HandOverAsync(context, input, round),
         };
         await context.CallActivityAsync<bool>(
@@ -43,7 +43,7 @@ internal static class NodeDrainOrchestration
         var confirmation = await ConfirmOrchestration.WaitAsync(context, round);
         var error = confirmation.Pending > 0 ? ConfirmMoved.Unconfirmed(confirmation) : null;
         var end = error is null ? "." : $", but: {error.Detail}";
-        var summary = $"Node {input.NodeId} leads nothing until its draining is taken back{end}";
+        var summary = $"Node {input.NodeId} is drained, and leads no channels until the drain is undone{end}";
         await context.CallActivityAsync(
             nameof(ReportSwitchover), new SwitchoverToReport(input.OperationId, TimelineKinds.NodeDrained, summary), Backoff.Storage);
         return error;

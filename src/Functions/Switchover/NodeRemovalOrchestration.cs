@@ -106,7 +106,9 @@ internal static class NodeRemovalOrchestration
             {
                 return new ApiError(
                     ApiErrorCode.Unavailable,
-                    $"Without node '{input.NodeId}' {needed.Channels} channels would have fewer live copies: within {ReplicasLimit.TotalMinutes:0} min the others have not come in sync ({needed.Waiting}). See GET /api/recovery/replicas for why, and ask again.");
+                    $"Removing node '{input.NodeId}' would leave {needed.Channels} channels with fewer live replicas: "
+                    + $"the other replicas did not catch up within {ReplicasLimit.TotalMinutes:0} min ({needed.Waiting}). "
+                    + "See GET /api/recovery/replicas for the cause, then retry.");
             }
 
             await Backoff.Copies.WaitAsync(context, look);

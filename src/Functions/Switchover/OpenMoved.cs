@@ -21,7 +21,11 @@ internal sealed class OpenMoved(OperationStore operations, ClusterStateStore sta
         if (missed > 0)
         {
             await operations.RecordStepAsync(
-                round.OperationId, SwitchoverSteps.Open, nameof(SwitchoverSteps.Open), $"{missed} new leaders could not be told; they learn it from their heartbeat", cancellationToken);
+                round.OperationId,
+                SwitchoverSteps.Open,
+                nameof(SwitchoverSteps.Open),
+                $"failed to notify {missed} new leaders; they get the assignment with their next heartbeat",
+                cancellationToken);
         }
     }
 }

@@ -42,7 +42,12 @@ internal sealed class PlanMove(OperationStore operations, ClusterStateStore stat
 
         IReadOnlyList<LeaderMove> moves = result.Changed ? result.Moves : [new LeaderMove(move.Channel, move.To, move.To, result.State.Channels[move.Channel].Term)];
         await operations.KeepPlanAsync(round, new SwitchoverPlan(time.GetUtcNow(), moves), cancellationToken);
-        logger.LogInformation("Channel {Channel} is moved to node {NodeId} at term {Term} ({OperationId})", move.Channel, move.To, moves[0].Term, move.OperationId);
+        logger.LogInformation(
+            "Moved channel {Channel} to node {NodeId} at term {Term} ({OperationId})",
+            move.Channel,
+            move.To,
+            moves[0].Term,
+            move.OperationId);
         return new Planned();
     }
 }

@@ -17,6 +17,8 @@ internal sealed class RemovalGivenUp(OperationStore operations, ClusterStateStor
     {
         var removal = (await operations.ReadInputAsync(operationId, cancellationToken)).Deserialize<RemovalInput>(BatonJson.Options)!;
         var state = await states.UpdateAsync(s => Rules.Undrain(s, removal.NodeId).State, cancellationToken);
-        return state.Nodes.GetValueOrDefault(removal.NodeId) is { RemovedAt: null } ? $"Node {removal.NodeId} is a member as before; what has moved stays where it is." : null;
+        return state.Nodes.GetValueOrDefault(removal.NodeId) is { RemovedAt: null }
+            ? $"Node {removal.NodeId} remains a member. Completed moves are kept."
+            : null;
     }
 }

@@ -34,7 +34,7 @@ internal sealed class RemoveMember(OperationStore operations, ClusterStateStore 
             cancellationToken);
         if (result.Changed)
         {
-            logger.LogInformation("Node {NodeId} is removed ({OperationId})", member.NodeId, member.OperationId);
+            logger.LogInformation("Removed node {NodeId} ({OperationId})", member.NodeId, member.OperationId);
         }
 
         return new MemberRemoved(result.Error);

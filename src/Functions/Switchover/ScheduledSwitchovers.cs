@@ -45,13 +45,13 @@ internal sealed class SwitchoverOrder(SwitchoverSchedule schedule, LookChain loo
         {
             throw new ApiException(
                 ApiErrorCode.InvalidArgument,
-                $"'at' must lie ahead, by {Furthest.TotalDays:0} days at most; it is {InWords.Time(order.At)}.");
+                $"'at' must be in the future, by at most {Furthest.TotalDays:0} days; it is {InWords.Time(order.At)}.");
         }
 
         var roles = await schedule.CheckRolesAsync(order.To, cancellationToken);
         if (roles.FirstOrDefault(r => !r.Passed) is { } wrong)
         {
-            throw new ApiException(ApiErrorCode.Conflict, $"This is not so: {wrong.What} ({wrong.Detail}).");
+            throw new ApiException(ApiErrorCode.Conflict, $"Precondition failed: {wrong.What} ({wrong.Detail}).");
         }
 
         var kept = await schedule.KeepAsync(order.To, order.At, cancellationToken);
@@ -74,7 +74,7 @@ internal sealed class SwitchoverCancel(SwitchoverSchedule schedule)
         CancellationToken cancellationToken)
     {
         var cancelled = await schedule.CancelAsync(cancellationToken)
-            ?? throw new ApiException(ApiErrorCode.NotFound, "No switchover waits for its time.");
+            ?? throw new ApiException(ApiErrorCode.NotFound, "No switchover is scheduled.");
         return Results.Json(cancelled, BatonJson.Options);
     }
 }

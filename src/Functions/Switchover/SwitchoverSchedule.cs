@@ -98,7 +98,7 @@ internal sealed class SwitchoverSchedule(
         {
             return await ReadAsync(cancellationToken) is { } kept && (kept.To, kept.At) == (wanted.To, wanted.At)
                 ? kept
-                : throw new ApiException(ApiErrorCode.Conflict, "Another switchover waits for its time: cancel that first.");
+                : throw new ApiException(ApiErrorCode.Conflict, "Another switchover is already scheduled: cancel it first.");
         }
 
         await SayAsync(wanted, "scheduled", $"A switchover to {to} is scheduled for {InWords.Time(wanted.At)}.", null, cancellationToken);
@@ -169,7 +169,7 @@ internal sealed class SwitchoverSchedule(
         {
             var order = new UpdateReplicateConfigurationRequest(PlannedSwitchover.Turned(inForce.Configuration!, to));
             return await veto.AskAsync(order, inForce, dryRun, cancellationToken) is { } said
-                ? new Precondition(what, true, said.Reason ?? "it gives no reason")
+                ? new Precondition(what, true, said.Reason ?? "no reason given")
                 : null;
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.Conflict)
@@ -182,18 +182,18 @@ internal sealed class SwitchoverSchedule(
     {
         var to = row.Switchover.To;
         List<string> failed = late > Latest
-            ? [$"the control plane was away for {Latest.TotalMinutes:0} minutes after it"]
+            ? [$"the control plane was down for {Latest.TotalMinutes:0} minutes after the scheduled time"]
             :
             [
                 .. (await CheckAsync(to, asksHook: true, dryRun: false, cancellationToken))
                     .Where(p => !p.Passed)
-                    .Select(p => $"not so: {p.What} ({p.Detail})"),
+                    .Select(p => $"precondition failed: {p.What} ({p.Detail})"),
             ];
         if (failed.Count > 0)
         {
             var reasons = string.Join("; ", failed);
             var summary =
-                $"The switchover to {to} at {InWords.Time(row.Switchover.At)} did not begin, and nothing was changed: {reasons}.";
+                $"The switchover to {to} at {InWords.Time(row.Switchover.At)} did not start, and nothing was changed: {reasons}.";
             await SayAsync(row.Switchover, "skipped", summary, null, cancellationToken);
             await tables.Operations.DeleteEntityAsync(Partition, RowKey, row.ETag, cancellationToken);
             return null;
@@ -218,7 +218,7 @@ internal sealed class SwitchoverSchedule(
             new AlterInput(id),
             OperationStarter.UnlessSucceeded,
             cancellationToken);
-        var summary = $"The switchover to {row.Switchover.To} that was scheduled for {InWords.Time(row.Switchover.At)} has begun.";
+        var summary = $"The switchover to {row.Switchover.To} that was scheduled for {InWords.Time(row.Switchover.At)} has started.";
         await SayAsync(row.Switchover, "begun", summary, id, cancellationToken);
         await tables.Operations.DeleteEntityAsync(Partition, RowKey, row.ETag, cancellationToken);
     }

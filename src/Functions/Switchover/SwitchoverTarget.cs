@@ -18,7 +18,9 @@ internal sealed class SwitchoverTarget(HeartbeatStore heartbeats, FailoverOption
         return silence < options.HeartbeatTimeout
             ? null
             : ApiError.Conflict(lastHeard.ContainsKey(nodeId)
-                ? string.Create(CultureInfo.InvariantCulture, $"Node '{nodeId}' has sent no heartbeat for {(long)silence.TotalMilliseconds} ms: name another.")
-                : $"Node '{nodeId}' has sent no heartbeat: name another.");
+                ? string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"Node '{nodeId}' has sent no heartbeat for {(long)silence.TotalMilliseconds} ms: choose another node.")
+                : $"Node '{nodeId}' has sent no heartbeat: choose another node.");
     }
 }

@@ -33,7 +33,10 @@ internal static class ConditionalWrite
             }
         }
 
-        throw new ApiException(ApiErrorCode.Unavailable, $"Too many writers change {what} at once; try again.") { RetryAfterSeconds = 1 };
+        throw new ApiException(ApiErrorCode.Unavailable, $"Too many concurrent updates to {what}. Retry the request.")
+        {
+            RetryAfterSeconds = 1,
+        };
     }
 
     /// <summary>

@@ -72,7 +72,7 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
             }
             catch (Exception e) when (e is RequestFailedException or AggregateException && !stoppingToken.IsCancellationRequested)
             {
-                logger.LogError("The control plane's tables cannot be created yet: {Reason}", e.GetBaseException().Message);
+                logger.LogError("Failed to create the control plane's tables; retrying: {Reason}", e.GetBaseException().Message);
                 await Task.Delay(delay, stoppingToken);
             }
         }

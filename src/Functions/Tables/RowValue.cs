@@ -17,7 +17,9 @@ internal static class RowValue
         }
         catch (LargeValueTooLongException e)
         {
-            throw new ApiException(ApiErrorCode.PayloadTooLarge, $"What was sent takes {e.StoredBytes} bytes to keep, compressed; {LargeValue.MaxStoredBytes} is the limit.");
+            throw new ApiException(
+                ApiErrorCode.PayloadTooLarge,
+                $"The value takes {e.StoredBytes} bytes after compression; the limit is {LargeValue.MaxStoredBytes}.");
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed class OrderLog(TimelineStore timeline, TimeProvider time, ILogge
         }
         catch (Exception e) when (StorageFault.IsTransient(e))
         {
-            logger.LogWarning("{Done} That {By} ordered it is not on the timeline: {Reason}", done, order.By, e.Message);
+            logger.LogWarning("{Done} Failed to record on the timeline that {By} requested it: {Reason}", done, order.By, e.Message);
         }
     }
 }

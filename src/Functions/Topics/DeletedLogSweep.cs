@@ -33,7 +33,7 @@ internal sealed class DeletedLogSweep(
         var gone = await logs.DiscardAsync(WantedAsync, options.Retention, cancellationToken);
         if (gone.Count > 0)
         {
-            logger.LogInformation("The logs of {Count} deleted channels are gone: {Channels}", gone.Count, string.Join(", ", gone));
+            logger.LogInformation("Deleted the logs of {Count} deleted channels: {Channels}", gone.Count, string.Join(", ", gone));
         }
     }
 

@@ -35,14 +35,15 @@ internal static class TopicRequests
     /// <exception cref="ApiException">The request is refused.</exception>
     public static ClusterState StateOf(TopicChannelsResult result) => result.Error is { } error ? throw error.ToException() : result.State;
 
-    private static void CheckTerm(long metadataTerm) => Require(ExactNumbers.IsPosition(metadataTerm), "'metadataTerm' must be the term at which the asker leads the metadata: above 0 and below 2^53.");
+    private static void CheckTerm(long metadataTerm) => Require(
+        ExactNumbers.IsPosition(metadataTerm), "'metadataTerm' must be the caller's term as metadata leader: above 0 and below 2^53.");
 
     private static void CheckNames(IEnumerable<string?>? names)
     {
         var all = names?.ToList() ?? [];
         Require(all.Count is >= 1 and <= CreateTopicChannelsRequest.MaxChannels, $"'channels' must be 1 to {CreateTopicChannelsRequest.MaxChannels} objects.");
         Require(all.TrueForAll(VChannels.IsValidChannel), "'name' of each of 'channels' must be 1 to 63 of a-z, 0-9, '.', '_' and '-', beginning with a letter or digit, without \"_v\".");
-        Require(all.ToHashSet(StringComparer.Ordinal).Count == all.Count, "'channels' names one twice.");
+        Require(all.ToHashSet(StringComparer.Ordinal).Count == all.Count, "'channels' names a channel twice.");
     }
 
     private static void Require(bool holds, string otherwise)

@@ -49,7 +49,7 @@ internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOption
     public Task<ClusterState> UpdateAsync(
         Func<ClusterState, CancellationToken, Task<ClusterState?>> rule, CancellationToken cancellationToken) =>
         ConditionalWrite.RunAsync(
-            "the cluster's state",
+            "the cluster state",
             async ct =>
             {
                 var read = await ReadAsync(ct);
@@ -69,7 +69,9 @@ internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOption
         if (next.Version <= read.State.Version)
         {
             throw new ArgumentException(
-                string.Create(CultureInfo.InvariantCulture, $"The state's version must rise at every write; it is {next.Version} after {read.State.Version}."),
+                string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"The state version must increase with every write; it is {next.Version} after {read.State.Version}."),
                 nameof(next));
         }
 

@@ -66,7 +66,10 @@ internal sealed class ClusterStateWatcher
 
                     if (patient)
                     {
-                        throw new ApiException(ApiErrorCode.Unavailable, "The cluster's state cannot be read now; ask again.") { RetryAfterSeconds = 1 };
+                        throw new ApiException(ApiErrorCode.Unavailable, "The cluster state cannot be read now. Retry the request.")
+                        {
+                            RetryAfterSeconds = 1,
+                        };
                     }
 
                     patient = true;
@@ -130,7 +133,9 @@ internal sealed class ClusterStateWatcher
             {
                 if (failures++ == 0)
                 {
-                    _logger.LogWarning("The cluster's state cannot be read for those who wait for a change ({Reason}); they wait on", e.Message);
+                    _logger.LogWarning(
+                        "Failed to read the cluster state for long polls ({Reason}); they keep waiting while the read is retried",
+                        e.Message);
                 }
             }
 

@@ -65,7 +65,10 @@ internal sealed class ReplicationRouteRead(ClusterStateStore states, ClusterStat
     {
         if (!request.HasBearer(cluster.ReplicationSecret))
         {
-            throw new ApiException(ApiErrorCode.Unauthorized, "The replication secret of this cluster is needed as bearer token: the token of this cluster in the replicate configuration, and its setting Cluster:ReplicationSecret.");
+            throw new ApiException(
+                ApiErrorCode.Unauthorized,
+                "Send this cluster's replication secret as the bearer token. "
+                + "It is the cluster's token in the replicate configuration, and its setting Cluster:ReplicationSecret.");
         }
 
         return await StateWait.ReadAsync(request, states, watcher, cancellationToken) is { } state

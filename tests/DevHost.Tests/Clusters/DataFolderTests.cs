@@ -18,7 +18,7 @@ public sealed class DataFolderTests : IDisposable
         {
             var refused = await Assert.ThrowsAsync<DataFolderInUseException>(() => LocalMachine.StartAsync(_folder, ["a"], keepData: true, CancellationToken.None));
             Assert.Equal(
-                $"The data folder {_folder} is in use by another start of Baton. Stop that one, or choose another folder with --data.",
+                $"The data folder {_folder} is in use by another Baton process. Stop that one, or choose another folder with --data.",
                 refused.Message);
         }
 

@@ -56,7 +56,10 @@ public sealed class OptionTests
 
     [Theory]
     [InlineData("--nodes is \"x\": give a whole number from 1 to 16. See --help.", "--nodes", "x")]
-    [InlineData("--gateway-port is \"7071\": the control plane of cluster a has that port. Give each its own.", "--gateway-port", "7071")]
+    [InlineData(
+        "--gateway-port is \"7071\": the control plane of cluster a already uses that port. Choose a different one.",
+        "--gateway-port",
+        "7071")]
     public async Task It_ends_with_exit_code_2_and_one_line(string expected, params string[] arguments)
     {
         await using var devHost = DevHostProcess.Start(arguments);

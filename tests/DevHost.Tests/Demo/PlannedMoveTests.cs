@@ -16,7 +16,8 @@ namespace Baton.DevHost.Tests.Demo;
 /// <summary>The demo's move against a control plane that responds by a script, one outcome for each request.</summary>
 public sealed class PlannedMoveTests
 {
-    private static readonly Problem Late = Problem.From(ApiError.Conflict("Node 'n1' has sent no heartbeat for 3143 ms: name another."));
+    private static readonly Problem Late =
+        Problem.From(ApiError.Conflict("Node 'n1' has sent no heartbeat for 3143 ms: choose another node."));
     private static readonly Outcome Succeeds = new(Accepted: true, null);
 
     [Theory]

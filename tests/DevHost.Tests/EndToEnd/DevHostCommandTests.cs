@@ -89,7 +89,10 @@ public sealed class DevHostCommandTests : IDisposable
 
         Assert.Equal(1, devHost.ExitCode);
         var said = string.Join(' ', devHost.LastLines().Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));
-        Assert.Contains($"Port {port} (control plane of cluster a) is in use. Stop what listens there, or choose another with --port.", said, StringComparison.Ordinal);
+        Assert.Contains(
+            $"Port {port} (control plane of cluster a) is in use. Stop the process that listens on it, or choose another port with --port.",
+            said,
+            StringComparison.Ordinal);
         Assert.False(Directory.Exists(untouched));
     }
 

@@ -63,7 +63,8 @@ public sealed class StoppedNodeTests
         Assert.All(led, c => Assert.Equal((stays, c.Term + 1), (after.Channels.Single(a => a.Name == c.Name).Leader, after.Channels.Single(a => a.Name == c.Name).Term)));
         await ClusterClient.UntilAsync(
             "the timeline has it",
-            async () => (await cluster.Client.GetAsync<object>("api/timeline", CancellationToken.None)).Text.Contains($"Node {leaves} leaves (it is stopping): {led.Count} channels have new leaders", StringComparison.Ordinal),
+            async () => (await cluster.Client.GetAsync<object>("api/timeline", CancellationToken.None)).Text.Contains(
+                $"Node {leaves} is leaving (it is stopping): {led.Count} channels have new leaders", StringComparison.Ordinal),
             Patience,
             CancellationToken.None);
     }

@@ -25,7 +25,7 @@ public sealed class CallbackOrderTests(AzuriteFixture azurite) : IClassFixture<A
             await AckAsync(plane, 10, vchannel, tick: 9);
         }
 
-        await SaysAsync(plane, "broadcast-10", "broadcast 10 waits for the callback of broadcast 11");
+        await SaysAsync(plane, "broadcast-10", "broadcast 10 is waiting for the callback of broadcast 11");
         Assert.Equal(BroadcastState.Replicated, (await plane.BroadcastAsync(10)).State);
         await AckAsync(plane, 11, "ch2_v2", tick: 9);
 
@@ -56,7 +56,7 @@ public sealed class CallbackOrderTests(AzuriteFixture azurite) : IClassFixture<A
         await Until.TrueAsync(() => Task.FromResult(plane.Logs.Appended.Count == 2));
         await CreateAsync(plane, 22, "items");
 
-        await SaysAsync(plane, "broadcast-22", "broadcast 22 waits for the callback of broadcast 21");
+        await SaysAsync(plane, "broadcast-22", "broadcast 22 is waiting for the callback of broadcast 21");
         hold.SetResult();
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-21");
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-22");
@@ -199,7 +199,7 @@ public sealed class CallbackOrderTests(AzuriteFixture azurite) : IClassFixture<A
             await AckAsync(plane, 10, vchannel, tick: 9);
         }
 
-        await SaysAsync(plane, "broadcast-10", $"broadcast 10 waits for the callback of broadcast {id}");
+        await SaysAsync(plane, "broadcast-10", $"broadcast 10 is waiting for the callback of broadcast {id}");
         hold.SetResult();
         Assert.Equal(200, (await promotion).Status);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-10");

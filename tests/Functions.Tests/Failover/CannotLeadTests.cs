@@ -54,7 +54,8 @@ public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<Azur
         Assert.All(plane.Nodes.Skip(1), n => Assert.Equal(said.Length / 2, Assert.Single(n.Calls).Many!.Count));
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
         Assert.Equal(
-            "Node n1 cannot lead channel channel-00000 and 199 others (the storage refuses): 200 channels have new leaders, 0 are offline for want of a live node.",
+            "Node n1 cannot lead channel channel-00000 and 199 others (the storage refuses): "
+            + "200 channels have new leaders, 0 are offline because no live node is available.",
             UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Summary);
     }
 

@@ -49,7 +49,10 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
 
         Assert.Equal(2, Assert.Single(n3.Calls).Many!.Count);
         Assert.True(hole.WasCalled);
-        Assert.Contains("1 new leaders could not be told", UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open").Detail, StringComparison.Ordinal);
+        Assert.Contains(
+            "failed to notify 1 new leaders",
+            UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open").Detail,
+            StringComparison.Ordinal);
     }
 
     [Fact]

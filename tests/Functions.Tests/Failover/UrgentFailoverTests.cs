@@ -126,7 +126,7 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         var open = UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open");
-        Assert.Contains("could not be told", open.Detail, StringComparison.Ordinal);
+        Assert.Contains("failed to notify", open.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

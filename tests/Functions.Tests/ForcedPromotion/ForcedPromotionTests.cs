@@ -37,7 +37,8 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
         Assert.Equal(new LastReplicated("ch1", lastTick, TimeTicks.ToInstant(lastTick)), report.LastReplicated.Single(l => l.Channel == "ch1"));
         Assert.True(report.LastReplicated.Single(l => l.Channel == "ch2") is { TimeTick: 0, At: null, Problem: not null });
         Assert.Null(report.EstimatedLossWindowMs);
-        Assert.Contains(await plane.TimelineAsync(), e => e.Summary.Contains("nothing had arrived on ch2", StringComparison.Ordinal));
+        Assert.Contains(
+            await plane.TimelineAsync(), e => e.Summary.Contains("nothing had been replicated to ch2", StringComparison.Ordinal));
         Assert.Equal(["FenceIn", "Append", "Persist", "Supplement", "Report"], report.Steps.Select(s => s.Name), StringComparer.Ordinal);
 
         Assert.Equal(["ch1_vcontrol", "ch2"], plane.Logs.Appended.Select(a => a.VChannel).Order(StringComparer.Ordinal), StringComparer.Ordinal);

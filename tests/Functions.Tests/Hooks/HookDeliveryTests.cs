@@ -122,7 +122,10 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
             await plane.TurnAsync();
         }
 
-        Assert.Contains("answers HTTP 503. It is tried 8 more times", Assert.Single(await FailuresAsync(plane)), StringComparison.Ordinal);
+        Assert.Contains(
+            "returned HTTP 503. It will be retried up to 8 more times",
+            Assert.Single(await FailuresAsync(plane)),
+            StringComparison.Ordinal);
         for (var i = 0; i < 12; i++)
         {
             await plane.TurnAsync();
@@ -133,7 +136,7 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
         Assert.Equal(HookTries.Most, receiver.Received.Count);
         var failures = await FailuresAsync(plane);
         Assert.Equal(2, failures.Count);
-        Assert.Contains("was given up after 12 tries", failures[0], StringComparison.Ordinal);
+        Assert.Contains("was dropped after 12 attempts", failures[0], StringComparison.Ordinal);
     }
 
     [Fact]

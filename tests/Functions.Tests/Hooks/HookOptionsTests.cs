@@ -40,7 +40,7 @@ public sealed class HookOptionsTests
 
     [Fact]
     public void Options_show_neither_secret_nor_path() => Assert.Equal(
-        "events to hooks.example, promotions shown to nobody", $"{Read("https://hooks.example/secret-path", HookReceiver.Secret)}");
+        "events to hooks.example, veto requests to (none)", $"{Read("https://hooks.example/secret-path", HookReceiver.Secret)}");
 
     private static HookOptions Read(string? url, string? secret) => HookOptions.From(
         new ConfigurationBuilder().AddInMemoryCollection([new("Hooks:Url", url), new("Hooks:Secret", secret)]).Build());

@@ -44,7 +44,7 @@ public sealed class PromotionVetoTests(AzuriteFixture azurite) : IClassFixture<A
         var answer = await OrderAsync(plane);
 
         Assert.Equal((409, nameof(ApiErrorCode.Conflict)), (answer.Status, answer.Problem.Code));
-        Assert.Contains("refuses it: The sale ends at midnight. To go on without it", answer.Problem.Detail, StringComparison.Ordinal);
+        Assert.Contains("rejected it: The sale ends at midnight. To skip the hook", answer.Problem.Detail, StringComparison.Ordinal);
         Assert.Equal(before, plane.Engine.InstanceIds.Count);
         Assert.Contains("The sale ends at midnight.", Assert.Single(await VetoesAsync(plane)), StringComparison.Ordinal);
 
@@ -54,10 +54,10 @@ public sealed class PromotionVetoTests(AzuriteFixture azurite) : IClassFixture<A
     }
 
     [Theory]
-    [InlineData(null, "has not answered in 0.3 s")]
-    [InlineData("", "answers without \"allow\": true or false")]
-    [InlineData("fine", "answers without \"allow\": true or false")]
-    [InlineData("500", "answers HTTP 500")]
+    [InlineData(null, "did not respond within 0.3 s")]
+    [InlineData("", "responded without \"allow\": true or false")]
+    [InlineData("fine", "responded without \"allow\": true or false")]
+    [InlineData("500", "returned HTTP 500")]
     public async Task No_answer_is_a_refusal_that_names_the_setting_and_the_way_round(string? body, string why)
     {
         await using var hook = await HookReceiver.StartAsync();
@@ -93,7 +93,7 @@ public sealed class PromotionVetoTests(AzuriteFixture azurite) : IClassFixture<A
 
         Assert.Equal(200, answer.Status);
         Assert.Empty(hook.Received);
-        Assert.Contains("without asking the hook", Assert.Single(await VetoesAsync(plane)), StringComparison.Ordinal);
+        Assert.Contains("without calling the veto hook", Assert.Single(await VetoesAsync(plane)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class TopicHandoverTests(AzuriteFixture azurite) : IClassFixture<A
         var response = await plane.UpdateAsync(FromA, waitMs: 60_000);
 
         Assert.Equal(409, response.Status);
-        Assert.Contains("called off", response.Problem.Detail, StringComparison.Ordinal);
+        Assert.Contains("was aborted", response.Problem.Detail, StringComparison.Ordinal);
         Assert.Equal((null, null), await RoleAsync(plane));
         Assert.Empty(plane.Logs.Appended);
 

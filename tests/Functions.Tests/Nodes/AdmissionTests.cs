@@ -28,9 +28,9 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     }
 
     [Theory]
-    [InlineData("n2", ControlPlane.ClusterId, "node 'n2' of cluster 'b' answers")]
-    [InlineData("n1", "another", "node 'n1' of cluster 'another' answers")]
-    [InlineData("<b>not an id</b>", ControlPlane.ClusterId, "what answers is no node")]
+    [InlineData("n2", ControlPlane.ClusterId, "node 'n2' of cluster 'b' responded")]
+    [InlineData("n1", "another", "node 'n1' of cluster 'another' responded")]
+    [InlineData("<b>not an id</b>", ControlPlane.ClusterId, "the response is not from a Baton node")]
     public async Task So_is_the_address_of_another(string nodeId, string clusterId, string saw)
     {
         await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());

@@ -105,7 +105,7 @@ public sealed class LeavingTests(AzuriteFixture azurite) : IClassFixture<Azurite
         await plane.RunAsync<RoutineReconcile, RoutineReconcileOutputs>(f => f.RunAsync(JsonSerializer.SerializeToUtf8Bytes(reconcile, BatonJson.Options), plane.Engine, default));
 
         var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
-        Assert.Contains("Node n1 leaves", entry.Summary, StringComparison.Ordinal);
+        Assert.Contains("Node n1 is leaving", entry.Summary, StringComparison.Ordinal);
         Assert.Equal(["Read", "Plan", "Write", "Open"], entry.Steps!.Select(s => s.Name), StringComparer.Ordinal);
     }
 

@@ -46,7 +46,7 @@ public sealed class RebalanceTests(AzuriteFixture azurite) : IClassFixture<Azuri
         await AssertBalancedAsync(plane);
         Assert.NotEmpty(plane.Nodes[2].Of("open-many"));
         var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Rebalanced);
-        Assert.Equal("4 copies and 2 leaderships were to move; left are 0 and 0.", entry.Summary);
+        Assert.Equal("Planned 4 replica moves and 2 leader moves; 0 and 0 remain.", entry.Summary);
 
         // Another time there is nothing to do, and nothing is written.
         var version = (await plane.StateAsync()).Version;
@@ -218,7 +218,7 @@ public sealed class RebalanceTests(AzuriteFixture azurite) : IClassFixture<Azuri
         var operation = await RebalanceAsync(plane);
 
         Assert.Equal((OperationStatus.Failed, "Unavailable"), (operation.Status, operation.Error!.Code));
-        Assert.Contains("For 10 min no further copy", operation.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("No replica caught up on its target node for 10 min", operation.Error.Detail, StringComparison.Ordinal);
         var state = await plane.StateAsync();
         Assert.Equal(0, RebalancePlanner.Copies(state)["n3"]);
         Assert.Empty(LeavingCopies.UnderWay(state));

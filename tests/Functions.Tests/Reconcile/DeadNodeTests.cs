@@ -59,7 +59,11 @@ public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<Azurit
         }
 
         var second = await plane.PassAsync();
-        Assert.Contains("skipped: h1 (its circuit is open); h2 (its circuit is open); h3 (its circuit is open); h4 (its circuit is open)", second.Summary, StringComparison.Ordinal);
+        Assert.Contains(
+            "skipped: h1 (its circuit breaker is open); h2 (its circuit breaker is open); "
+            + "h3 (its circuit breaker is open); h4 (its circuit breaker is open)",
+            second.Summary,
+            StringComparison.Ordinal);
         Assert.All((BlackHole[])[silent1, silent2], h => Assert.True(h.Accepted <= 3));
     }
 

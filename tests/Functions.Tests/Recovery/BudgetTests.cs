@@ -109,7 +109,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
         await plane.RecoverAsync();
 
         Assert.Equal(ReplicaProgress.Disconnected, (await plane.SenderAsync())!.State);
-        Assert.Contains($"{ended} nobody answered", await plane.EventTextsAsync());
+        Assert.Contains($"{ended} no response", await plane.EventTextsAsync());
         Assert.Equal(60, plane.Node("n2").Of(verb).Count);
         await plane.AssertSoundAsync();
     }

@@ -25,7 +25,7 @@ public sealed class RecoveryProgressTests
 
         progress = progress.After(new RecoveryAnswer(RecoveryResult.NoAnswer), DateTime.UnixEpoch);
         Assert.True(progress.Run!.IsOver);
-        Assert.Equal((RecoveryEvents.ConnectFailed, "nobody answered"), (progress.Unwritten![^1].Event, progress.Unwritten[^1].Detail));
+        Assert.Equal((RecoveryEvents.ConnectFailed, "no response"), (progress.Unwritten![^1].Event, progress.Unwritten[^1].Detail));
 
         static RecoveryProgress HandedOn(RecoveryProgress p) => JsonSerializer.Deserialize<RecoveryProgress>(JsonSerializer.Serialize(p, BatonJson.Options), BatonJson.Options)!;
     }

@@ -204,8 +204,8 @@ public sealed class NodeRemovalTests(AzuriteFixture azurite) : IClassFixture<Azu
 
         var operation = (await plane.Operations.ReadAsync(id, default))!;
         Assert.Equal((OperationStatus.Failed, "Unavailable"), (operation.Status, operation.Error!.Code));
-        Assert.Contains("Too many writers change", operation.Error.Detail, StringComparison.Ordinal);
-        Assert.Contains("Node n1 is a member as before", operation.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("Too many concurrent updates to", operation.Error.Detail, StringComparison.Ordinal);
+        Assert.Contains("Node n1 remains a member", operation.Error.Detail, StringComparison.Ordinal);
         Assert.True((await plane.StateAsync()).Nodes["n1"].IsCandidate);
         plane.Engine.BeforeActivity = name => ConfirmAsync(plane, name);
         Assert.Equal(OperationStatus.Succeeded, (await RemoveAsync(plane)).Status);

@@ -33,7 +33,7 @@ public sealed class ScheduledSwitchoverTests(AzuriteFixture azurite) : IClassFix
 
     [Theory]
     [InlineData(CdcPhase.Connecting, 0, "a takes records")]
-    [InlineData(CdcPhase.Shipping, 16, "was away for 15 minutes")]
+    [InlineData(CdcPhase.Shipping, 16, "was down for 15 minutes")]
     public async Task Where_a_precondition_fails_or_its_time_has_passed_nothing_is_changed_and_the_timeline_says_why(
         CdcPhase phase, int minutesLate, string reason)
     {

@@ -30,9 +30,9 @@ public static class AcknowledgedCheck
 
     private static string? Check(RecordedMessage message, IReadOnlyList<(ReadMessage Message, int Place)> found) => (message.Written, found.Count) switch
     {
-        (Written.Surely, 0) => $"{message.Channel}: {message.Text}, acknowledged at LSN {message.Lsn}, is not there",
-        (_, > 1) => $"{message.Channel}: {message.Text} is there {found.Count} times",
-        (Written.Never, 1) => $"{message.Channel}: {message.Text} is there and must not be",
+        (Written.Surely, 0) => $"{message.Channel}: {message.Text}, acknowledged at LSN {message.Lsn}, is missing",
+        (_, > 1) => $"{message.Channel}: {message.Text} appears {found.Count} times",
+        (Written.Never, 1) => $"{message.Channel}: {message.Text} is in the log and must not be",
         (Written.Surely, 1) when found[0].Message.Lsn != message.Lsn => $"{message.Channel}: {message.Text}, acknowledged at LSN {message.Lsn}, is at LSN {found[0].Message.Lsn}",
         _ => null,
     };
@@ -42,7 +42,7 @@ public static class AcknowledgedCheck
         var name = $"{transaction.Channel}: transaction {transaction.TxnId}";
         if (found.Count == 0)
         {
-            return transaction.Written == Written.Surely ? $"{name}, whose commit was acknowledged, is not there" : null;
+            return transaction.Written == Written.Surely ? $"{name}, whose commit was acknowledged, is missing" : null;
         }
 
         if (transaction.Written == Written.Never)

@@ -30,7 +30,7 @@ public static class BroadcastCheck
         [
             .. expected.SelectMany(e => e.Value.Select(v => (Id: e.Key, VChannel: v, Count: copies[e.Key].Count(c => c.VChannel == v))))
                 .Where(c => c.Count != 1)
-                .Select(c => $"{VChannels.ChannelOf(c.VChannel)}: broadcast {c.Id} is {c.Count} times on {c.VChannel}"),
+                .Select(c => $"{VChannels.ChannelOf(c.VChannel)}: broadcast {c.Id} appears {c.Count} times on {c.VChannel}"),
         ];
     }
 }

@@ -51,7 +51,9 @@ public static class DeliveryCheck
         {
             if (i >= shipped.Count)
             {
-                findings.Add($"{channel.TargetChannel}: {Describe(taken[i])} has nothing that corresponds in {channel.SourceChannel}: it is there twice, or never was visible");
+                findings.Add(
+                    $"{channel.TargetChannel}: {Describe(taken[i])} has no counterpart in {channel.SourceChannel}: "
+                    + "it is a duplicate, or was never visible");
             }
             else if (taken[i].Source!.Lsn != shipped[i].Lsn)
             {
@@ -68,11 +70,15 @@ public static class DeliveryCheck
         {
             if (!mayEndEarly)
             {
-                findings.Add($"{channel.TargetChannel}: {taken.Count} of {shipped.Count} records are there; the first that is missing is {Describe(shipped[taken.Count])}");
+                findings.Add(
+                    $"{channel.TargetChannel}: {taken.Count} of {shipped.Count} records were replicated; "
+                    + $"the first missing one is {Describe(shipped[taken.Count])}");
             }
             else if (taken.Count > 0 && shipped[taken.Count].CommitLsn is { } commit && shipped[taken.Count - 1].CommitLsn == commit)
             {
-                findings.Add($"{channel.TargetChannel}: transaction {shipped[taken.Count].TxnId} is there in part, up to {Describe(taken[^1])}");
+                findings.Add(
+                    $"{channel.TargetChannel}: transaction {shipped[taken.Count].TxnId} was replicated only in part, "
+                    + $"up to {Describe(taken[^1])}");
             }
         }
 

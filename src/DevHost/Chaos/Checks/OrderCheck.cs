@@ -25,7 +25,7 @@ public static class OrderCheck
             var writer = text[..text.LastIndexOf(':')];
             if (before.TryGetValue(writer, out var previous) && sent[previous] >= sent[text])
             {
-                findings.Add($"{channel}: {text} is behind {previous} and was sent before it");
+                findings.Add($"{channel}: {text} comes after {previous} but was sent before it");
             }
 
             before[writer] = text;

@@ -39,13 +39,13 @@ public static class SalvageCheck
         var findings = new List<string>();
         if (salvage.Count != lacking.Count)
         {
-            findings.Add($"{channel.SourceChannel}: {salvage.Count} records are listed, {lacking.Count} are lacking");
+            findings.Add($"{channel.SourceChannel}: {salvage.Count} records are listed, {lacking.Count} are unreplicated");
         }
 
         var unlisted = lacking.Where(l => !salvage.Ranges.Any(r => r.FirstLsn <= l && l <= r.LastLsn)).ToList();
         if (unlisted.Count > 0)
         {
-            findings.Add($"{channel.SourceChannel}: {unlisted.Count} lacking records are in no range, the first at LSN {unlisted[0]}");
+            findings.Add($"{channel.SourceChannel}: {unlisted.Count} unreplicated records are in no range, the first at LSN {unlisted[0]}");
         }
 
         var drawnOut = salvage.Ranges.Count >= SalvageList.MaxRanges;
@@ -55,7 +55,9 @@ public static class SalvageCheck
             var others = visible.Count(l => l >= range.FirstLsn && l <= range.LastLsn) - inside;
             if (inside != range.Count || (others > 0 && !(drawnOut && index == salvage.Ranges.Count - 1)))
             {
-                findings.Add($"{channel.SourceChannel}: range {range.FirstLsn} to {range.LastLsn} says {range.Count} records, holds {inside} lacking ones and {others} that the other cluster has");
+                findings.Add(
+                    $"{channel.SourceChannel}: range {range.FirstLsn} to {range.LastLsn} claims {range.Count} records, "
+                    + $"but holds {inside} unreplicated ones and {others} that the other cluster has");
             }
         }
 

@@ -60,7 +60,11 @@ internal sealed class AnyNodeSender(LocalCluster cluster, SendCounts counts, str
                         break;
                     default:
                         // What this very client sent before stands in its own way: the repeat was not known as one.
-                        counts.AddError(Text(tries > 1 && answer.Status is 404 or 409 ? $"{problem}, to try {tries} of one stamp" : problem));
+                        counts.AddError(
+                            Text(
+                                tries > 1 && answer.Status is 404 or 409
+                                    ? $"{problem}, on attempt {tries} with the same producer id and sequence"
+                                    : problem));
                         return null;
                 }
             }
@@ -68,7 +72,7 @@ internal sealed class AnyNodeSender(LocalCluster cluster, SendCounts counts, str
             {
                 if (node is null || clock.Elapsed > Patience)
                 {
-                    counts.AddError(Text($"{e.Message} at try {tries}"));
+                    counts.AddError(Text($"{e.Message} on attempt {tries}"));
                     return null;
                 }
 
@@ -77,7 +81,7 @@ internal sealed class AnyNodeSender(LocalCluster cluster, SendCounts counts, str
             }
             catch (Exception e) when (!abort.IsCancellationRequested && e is OperationCanceledException or JsonException)
             {
-                counts.AddError(Text($"no answer that can be read: {e.Message}"));
+                counts.AddError(Text($"no readable response: {e.Message}"));
                 return null;
             }
 

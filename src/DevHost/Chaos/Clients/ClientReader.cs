@@ -26,7 +26,7 @@ internal sealed class ClientReader(GatewayClient gateway, Recorder recorder, str
                 // What was once read as durable is never taken back, whoever leads: a page begins where the one before ended, without a hole.
                 if (page.Messages.Where((m, i) => m.Lsn != from + i).FirstOrDefault() is { } wrong)
                 {
-                    recorder.AddError($"{id}: a read of {channel} from LSN {from} gave LSN {wrong.Lsn} out of its place");
+                    recorder.AddError($"{id}: a read of {channel} from LSN {from} returned LSN {wrong.Lsn} out of sequence");
                 }
 
                 from = page.NextLsn;

@@ -33,7 +33,10 @@ internal sealed class ClientsUnderWay(CancellationToken cancellationToken) : IAs
         {
             var now = acknowledgements.Counts;
             var stuck = _clients.Where(c => now.GetValueOrDefault(c.Id) < before.GetValueOrDefault(c.Id) + requests).Select(c => c.Id);
-            throw new TimeoutException($"{e.Message} Not so {string.Join(", ", stuck)}. {counts.Errors.Count} client errors, the first: {counts.Errors.FirstOrDefault() ?? "none"}", e);
+            throw new TimeoutException(
+                $"{e.Message} Stuck clients: {string.Join(", ", stuck)}. "
+                + $"{counts.Errors.Count} client errors, the first: {counts.Errors.FirstOrDefault() ?? "none"}",
+                e);
         }
     }
 

@@ -64,7 +64,7 @@ public sealed class Catalogue(LocalCluster cluster)
         try
         {
             await ClusterClient.UntilAsync(
-                "all copies are of one LSN",
+                "all metadata replicas are at the same LSN",
                 async () =>
                 {
                     last = await StatusesAsync(hash: true, cancellationToken);
@@ -77,7 +77,7 @@ public sealed class Catalogue(LocalCluster cluster)
         }
         catch (TimeoutException)
         {
-            return $"the copies have not become alike in {timeout.TotalSeconds:0} s: {Text(last)}";
+            return $"the metadata replicas did not converge within {timeout.TotalSeconds:0} s: {Text(last)}";
         }
     }
 
@@ -134,7 +134,7 @@ public sealed class Catalogue(LocalCluster cluster)
             var (hash, nodeId) = _hashes.GetOrAdd(status.Lsn, _ => (status.Hash!, status.NodeId));
             if (hash != status.Hash)
             {
-                return $"at LSN {status.Lsn} the copies differ: {nodeId} has {hash}, {status.NodeId} has {status.Hash}";
+                return $"the metadata replicas differ at LSN {status.Lsn}: {nodeId} has {hash}, {status.NodeId} has {status.Hash}";
             }
         }
 

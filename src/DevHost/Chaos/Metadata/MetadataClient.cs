@@ -82,7 +82,9 @@ internal sealed class MetadataClient(AnyNodeSender sender, Action<RecordedComman
             _topics.Add((name, answer.FirstLsn, partitions));
             if (answer.Topics is not [var view] || view.Name != name || view.TopicId != answer.FirstLsn || view.Partitions.Count != partitions || view.Partitions.Any(p => p.Leader is null))
             {
-                counts.AddError($"{id}: {name}, created at LSN {answer.FirstLsn} with {partitions} partitions, was answered without the topic as it was asked for, or without a leader of each partition");
+                counts.AddError(
+                    $"{id}: the response for {name}, created at LSN {answer.FirstLsn} with {partitions} partitions, "
+                    + "lacks the requested topic or a leader for some partition");
             }
         },
         abort);

@@ -18,7 +18,10 @@ public sealed class MetadataKills(LocalCluster cluster, Catalogue catalogue, Met
         await load.MoreAsync(1, patience, cancellationToken);
         var lsn = (await catalogue.LeaderAsync(patience, cancellationToken)).Status.Lsn;
         await ClusterClient.UntilAsync(
-            $"{cluster.NodeId(node)} has its copy again", async () => await catalogue.StatusAsync(node, hash: false, cancellationToken) is { Problem: null } now && now.Lsn >= lsn, patience, cancellationToken);
+            $"{cluster.NodeId(node)} has recovered its metadata replica",
+            async () => await catalogue.StatusAsync(node, hash: false, cancellationToken) is { Problem: null } now && now.Lsn >= lsn,
+            patience,
+            cancellationToken);
         await cluster.Client.WaitForNodesAsync(cluster.RunningNodes.Count, patience, cancellationToken);
         return (first.At - killed, await catalogue.CompareAsync(cancellationToken));
     }

@@ -65,7 +65,8 @@ public static class MetadataLogCheck
             {
                 if (!found[i].At.Contains(first + i))
                 {
-                    yield return $"'{found[i].Mark}' is not behind '{found[0].Mark}', with which it was sent: a part of the request is in the log";
+                    yield return $"'{found[i].Mark}' does not follow '{found[0].Mark}', with which it was sent: "
+                        + "only part of the request is in the log";
                 }
             }
         }

@@ -37,12 +37,12 @@ public static class MetadataStateCheck
             {
                 if (found.Count > 0)
                 {
-                    yield return $"topic {name}, whose deletion was acknowledged, is there with id {found[0].TopicId}";
+                    yield return $"topic {name}, whose deletion was acknowledged, still exists with id {found[0].TopicId}";
                 }
             }
             else if (found is not [var one])
             {
-                yield return $"topic {name}, acknowledged as id {topic.TopicId}, is there {found.Count} times";
+                yield return $"topic {name}, acknowledged as id {topic.TopicId}, appears {found.Count} times";
             }
             else if (one.TopicId != topic.TopicId || one.Partitions.Count != topic.Partitions || one.Config.GetValueOrDefault(CommandMarks.Setting) != topic.By)
             {
@@ -65,19 +65,20 @@ public static class MetadataStateCheck
             {
                 if (found.Count > 0)
                 {
-                    yield return $"group {id}, whose deletion was acknowledged, is there";
+                    yield return $"group {id}, whose deletion was acknowledged, still exists";
                 }
             }
             else if (found is not [var one])
             {
-                yield return $"group {id}, whose creation was acknowledged, is there {found.Count} times";
+                yield return $"group {id}, whose creation was acknowledged, appears {found.Count} times";
             }
             else
             {
                 var notes = one.Offsets?.ToDictionary(o => o.Topic, o => o.Note, StringComparer.Ordinal) ?? [];
                 foreach (var (topic, note) in offsets.Where(o => !known.Doubtful.Contains(o.Key) && notes.GetValueOrDefault(o.Key) != o.Value))
                 {
-                    yield return $"group {id}: the last offset of {topic} was acknowledged with note {note}, and is there with {notes.GetValueOrDefault(topic) ?? "none"}";
+                    yield return $"group {id}: the last offset of {topic} was acknowledged with note {note}, "
+                        + $"but is stored with {notes.GetValueOrDefault(topic) ?? "none"}";
                 }
             }
         }
@@ -141,7 +142,7 @@ public static class MetadataStateCheck
             CreateConsumerGroup c => c.GroupId,
             DeleteConsumerGroup c => c.GroupId,
             CommitOffset c => c.GroupId,
-            _ => throw new ArgumentException($"{command} is no command of a load", nameof(command)),
+            _ => throw new ArgumentException($"{command} is not a load command", nameof(command)),
         };
     }
 }

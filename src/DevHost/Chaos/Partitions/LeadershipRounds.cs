@@ -81,9 +81,9 @@ public sealed class LeadershipRounds(LocalCluster cluster, IReadOnlyList<string>
     [
         (string.Create(CultureInfo.InvariantCulture, $"partitions whose leader could not be elected, of {Elections}"), FailedElections),
         ("leaderships that a node was given and could not take", await CannotLeadAsync(cancellationToken)),
-        ("answers to clients that a node is not the leader", load.Counts.NotLeader),
-        ("answers to clients that there is no leader in time", load.Counts.Unavailable),
-        ("other answers to clients that were no success", load.Counts.Others),
+        ("not-leader responses to clients", load.Counts.NotLeader),
+        ("leader-unavailable responses to clients", load.Counts.Unavailable),
+        ("other error responses to clients", load.Counts.Others),
     ];
 
     private async Task<int> LoggedAsync(CancellationToken cancellationToken)

@@ -32,7 +32,7 @@ public static class Topics
     {
         ArgumentNullException.ThrowIfNull(cluster);
         return ClusterClient.UntilAsync(
-            $"each partition has {copies} copies in sync beside its leader",
+            $"each partition has {copies} in-sync replicas besides its leader",
             async () =>
             {
                 var topology = await cluster.Client.TopologyAsync(cancellationToken);

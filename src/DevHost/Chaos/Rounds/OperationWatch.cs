@@ -57,7 +57,7 @@ public sealed class OperationWatch : IAsyncDisposable
                 }
                 else if (answer.Status == 404 && Last is not null)
                 {
-                    _findings.Enqueue($"operation {operationId} was {Last.Status} and is not there any more");
+                    _findings.Enqueue($"operation {operationId} was {Last.Status} and has disappeared");
                 }
             }
             catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException)
@@ -76,7 +76,7 @@ public sealed class OperationWatch : IAsyncDisposable
 
         if (operation.Status == OperationStatus.Running && Last is { Status: not OperationStatus.Running })
         {
-            _findings.Enqueue($"operation {operation.Id} was {Last.Status} and runs again");
+            _findings.Enqueue($"operation {operation.Id} was {Last.Status} and is running again");
         }
 
         Last = operation;

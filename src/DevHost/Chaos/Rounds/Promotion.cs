@@ -52,7 +52,7 @@ public static class Promotion
         var again = await TwoClusters.AppliedAsync(cluster, request, cancellationToken);
         if (again.Outcome != UpdateOutcome.Unchanged)
         {
-            findings.Add($"the same force update once more was {again.Outcome}");
+            findings.Add($"repeating the force update returned {again.Outcome}");
         }
 
         return new PromotionOutcome(elapsed, firstWrite, (await call)?.Promotion ?? again.Promotion, findings);

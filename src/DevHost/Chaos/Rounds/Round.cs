@@ -58,7 +58,7 @@ public sealed class Round
         catch (Exception e) when (e is TimeoutException or ApiAnswerException or InvalidOperationException or HttpRequestException or IOException
             || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
         {
-            round._findings.Add($"the round did not come to its end: {e.Message}");
+            round._findings.Add($"the round did not finish: {e.Message}");
         }
 
         return new RoundResult(plan, round._promotions, round._findings);
@@ -86,7 +86,11 @@ public sealed class Round
         CheckOwnLog("normal operation", load.Recorder, pairs.ToDictionary(p => p.SourceChannel, p => p.Source, StringComparer.Ordinal));
         Find("normal operation", BroadcastCheck.Check(pairs.ToDictionary(p => p.SourceChannel, p => p.Source, StringComparer.Ordinal), load.Recorder.Broadcasts));
         Find("normal operation", BroadcastCheck.Check(pairs.ToDictionary(p => p.TargetChannel, p => p.Target, StringComparer.Ordinal), []));
-        _say(string.Create(CultureInfo.InvariantCulture, $"{secondary.ClusterId} has all that {primary.ClusterId} has: {pairs.Sum(p => DeliveryCheck.Shipped(p.Source, p.StartLsn).Count())} records"));
+        _say(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{secondary.ClusterId} has caught up with {primary.ClusterId}: "
+                + $"{pairs.Sum(p => DeliveryCheck.Shipped(p.Source, p.StartLsn).Count())} records"));
     }
 
     /// <summary>2. Load again, kills under it, the primary lost at its moment, the secondary promoted.</summary>
@@ -96,7 +100,8 @@ public sealed class Round
         await using var lag = await LagWatch.StartAsync(secondary, load.Recorder, _cancellation);
         await load.WaitForAsync(_plan.MessagesFirst, TwoClusters.Patience, _cancellation);
         await KillNodesAsync(primary, secondary);
-        await ClusterClient.UntilAsync("the secondary takes over what is written", () => Task.FromResult(lag.Count > 0), TwoClusters.Patience, _cancellation);
+        await ClusterClient.UntilAsync(
+            "the secondary replicates new writes", () => Task.FromResult(lag.Count > 0), TwoClusters.Patience, _cancellation);
         await Task.Delay(_plan.PrimaryDiesAfter, _cancellation);
         if (!_plan.PrimaryLives)
         {
@@ -113,7 +118,11 @@ public sealed class Round
         var promotion = await Promotion.RunAsync(secondary, _plan, $"{name}.probe", _cancellation);
         Find("promotion", promotion.Findings);
         var (p50, max) = lag.Lag();
-        _say(string.Create(CultureInfo.InvariantCulture, $"{secondary.ClusterId} is promoted: {promotion.Elapsed.TotalMilliseconds:0} ms, first writes everywhere after {promotion.FirstWrite.TotalMilliseconds:0} ms"));
+        _say(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"{secondary.ClusterId} is promoted in {promotion.Elapsed.TotalMilliseconds:0} ms; "
+                + $"every channel accepted a write after {promotion.FirstWrite.TotalMilliseconds:0} ms"));
         await StartLostNodesAsync(secondary);
         await CheckPromotedAsync(clusters, secondary);
         if (_plan.PrimaryLives)
@@ -235,7 +244,7 @@ public sealed class Round
         }
         catch (TimeoutException)
         {
-            _findings.Add("return: the former primary, which lives, still takes writes");
+            _findings.Add("return: the former primary is running and still accepts writes");
         }
 
         await load.AbortAsync();
@@ -247,7 +256,7 @@ public sealed class Round
         foreach (var channel in former.Channels)
         {
             await ClusterClient.UntilAsync(
-                $"{channel} refuses a write",
+                $"{channel} rejects a write",
                 async () => (await former.Client.AppendAsync(channel, new([new MessageBody(Encoding.UTF8.GetBytes("too late"))]), _cancellation)).Problem is { Code: nameof(ApiErrorCode.ReplicateViolation) },
                 TwoClusters.Patience,
                 _cancellation);
@@ -268,7 +277,7 @@ public sealed class Round
         try
         {
             await ClusterClient.UntilAsync(
-                "the salvage list is whole",
+                "the salvage list is complete",
                 async () =>
                 {
                     salvage = await former.Client.SalvageAsync(_cancellation);

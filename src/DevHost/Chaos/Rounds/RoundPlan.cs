@@ -70,7 +70,10 @@ public sealed record RoundPlan(int Seed)
             what.Add($"node {s + 1} of the secondary dies");
         }
 
-        what.Add(PrimaryLives ? "the primary lives on" : string.Create(CultureInfo.InvariantCulture, $"the primary dies {PrimaryDiesAfter.TotalMilliseconds:0} ms into the load"));
+        what.Add(
+            PrimaryLives
+                ? "the primary stays up"
+                : string.Create(CultureInfo.InvariantCulture, $"the primary dies {PrimaryDiesAfter.TotalMilliseconds:0} ms into the load"));
         if (ControlPlaneDiesAt is { } crash)
         {
             what.Add($"the control plane dies {(crash.After ? "after" : "before")} {crash.Function}");
@@ -81,6 +84,6 @@ public sealed record RoundPlan(int Seed)
             what.Add($"node {n + 1} dies during the promotion");
         }
 
-        return string.Join(", ", what) + (Generations > 1 ? ", and all of it again with the clusters in each other's place" : string.Empty);
+        return string.Join(", ", what) + (Generations > 1 ? ", then all of it again with the roles swapped" : string.Empty);
     }
 }

@@ -107,13 +107,14 @@ internal sealed class HttpTriggers(
             await (context.Response.StatusCode switch
             {
                 StatusCodes.Status408RequestTimeout =>
-                    ProblemAnswers.WriteAsync(context, ApiErrorCode.RequestTimeout, "The body came too slowly. Send it again."),
+                    ProblemAnswers.WriteAsync(
+                        context, ApiErrorCode.RequestTimeout, "Timed out reading the request body. Retry the request."),
                 StatusCodes.Status413PayloadTooLarge => AnswerTooLargeAsync(context),
-                _ => ProblemAnswers.WriteAsync(context, ApiErrorCode.InvalidArgument, "The request could not be read to its end."),
+                _ => ProblemAnswers.WriteAsync(context, ApiErrorCode.InvalidArgument, "The request could not be read completely."),
             });
         }
     }
 
     private Task AnswerTooLargeAsync(HttpContext context) =>
-        ProblemAnswers.WriteAsync(context, ApiErrorCode.PayloadTooLarge, $"A request body holds at most {bodyLimitBytes} bytes.");
+        ProblemAnswers.WriteAsync(context, ApiErrorCode.PayloadTooLarge, $"The request body exceeds the limit of {bodyLimitBytes} bytes.");
 }

@@ -58,7 +58,7 @@ internal sealed class OutputSender(string? serviceBus) : IAsyncDisposable
             { ValueKind: JsonValueKind.Array } list => [.. list.EnumerateArray().Select(Json)],
             var value => [Json(value)],
         },
-        var other => throw new NotSupportedException($"A queue output of the kind {other} is not sent by this host."),
+        var other => throw new NotSupportedException($"This host does not support queue outputs of kind {other}."),
     };
 
     private static BinaryData Body(ByteString bytes) => BinaryData.FromBytes(bytes.Memory);

@@ -74,7 +74,7 @@ internal sealed class QueuePump(WorkerFunction function, string queue, HostManif
     {
         if (error.ErrorSource != ServiceBusErrorSource.ProcessMessageCallback)
         {
-            logger.LogWarning("{Step} from {Queue} failed ({Reason}); again", error.ErrorSource, queue, error.Exception.Message);
+            logger.LogWarning("{Step} from {Queue} failed ({Reason}); retrying", error.ErrorSource, queue, error.Exception.Message);
         }
 
         return Task.CompletedTask;

@@ -52,7 +52,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
             if (first == worker.Ended)
             {
                 throw new InvalidFunctionAppException(
-                    $"The function app {app} ended at its start. Its last output:\n{worker._process.LastLines()}");
+                    $"The function app {app} exited during startup. Its last output:\n{worker._process.LastLines()}");
             }
 
             await prepared;
@@ -146,7 +146,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
         if (loaded.FirstOrDefault(l => l.FunctionLoadResponse.Result.Status != Outcome.Types.Status.Success) is { } failed)
         {
             throw new InvalidFunctionAppException(
-                $"A function of {app} does not load: {failed.FunctionLoadResponse.Result.Exception?.Message}");
+                $"A function of {app} failed to load: {failed.FunctionLoadResponse.Result.Exception?.Message}");
         }
 
         await ListensAsync(new Uri(HttpAddress), cancellationToken);

@@ -70,7 +70,7 @@ internal sealed class WorkerStream(Action<Log> onLog)
         }
     }
 
-    private static WorkerProcessExitException Gone() => new("The worker has ended.");
+    private static WorkerProcessExitException Gone() => new("The worker has exited.");
 
     private void Take(StreamingMessage message)
     {

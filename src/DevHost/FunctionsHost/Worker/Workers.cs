@@ -67,7 +67,7 @@ internal sealed class Workers : IAsyncDisposable
             catch (InvalidFunctionAppException e)
                 when (tried < PortsTried && e.Message.Contains(nameof(AddressInUseException), StringComparison.Ordinal))
             {
-                logger.LogWarning("The port that the function app had chosen was taken: it is started again");
+                logger.LogWarning("The function app's port was already in use; restarting the app");
             }
         }
     }
@@ -88,12 +88,12 @@ internal sealed class Workers : IAsyncDisposable
 
                 if (ends.Count == EndsThatStopTheHost)
                 {
-                    Stop($"The function app ended (exit code {exitCode}) for the third time within {ForgetAfter.TotalMinutes} minutes.");
+                    Stop($"The function app exited (exit code {exitCode}) for the third time within {ForgetAfter.TotalMinutes} minutes.");
                     return;
                 }
 
                 _logger.LogWarning(
-                    "The function app {ProcessId} ended with exit code {ExitCode}: another is started", Current.Id, exitCode);
+                    "The function app {ProcessId} exited with code {ExitCode}; restarting it", Current.Id, exitCode);
                 await ReplaceAsync();
             }
         }
@@ -103,7 +103,7 @@ internal sealed class Workers : IAsyncDisposable
         }
         catch (InvalidFunctionAppException e)
         {
-            Stop($"The function app cannot be started again: {e.Message}");
+            Stop($"The function app cannot be restarted: {e.Message}");
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class Workers : IAsyncDisposable
 
     private void Stop(string reason)
     {
-        _logger.LogError("{Reason} The host stops.", reason);
+        _logger.LogError("{Reason} The host is stopping.", reason);
         _ready.TrySetCanceled();
         Current.IsReplaced();
         _hostMustStop.TrySetResult(reason);
