@@ -58,7 +58,8 @@ internal sealed class NodeFailover(
                 if (retry.AttemptNumber == 0)
                 {
                     var e = retry.Outcome.Exception!;
-                    logger.LogWarning("The failover of node {NodeId} waits for the storage: {Reason}", evidence.NodeId, e.Message);
+                    logger.LogWarning(
+                        "The failover of node {NodeId} hit a storage error and is retrying: {Reason}", evidence.NodeId, e.Message);
                 }
 
                 FailoverMetrics.StorageRetries.Add(1);

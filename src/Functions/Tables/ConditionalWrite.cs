@@ -36,7 +36,7 @@ internal static class ConditionalWrite
         }
         catch (RequestFailedException e) when (IsLostRace(e))
         {
-            throw new ApiException(ApiErrorCode.Unavailable, $"Too many writers change {what} at once; try again.")
+            throw new ApiException(ApiErrorCode.Unavailable, $"Too many concurrent updates to {what}. Retry the request.")
             {
                 RetryAfterSeconds = 1,
             };

@@ -69,7 +69,7 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
             TimeProvider.System,
             attempt => attempt.Outcome.Exception is RequestFailedException or AggregateException,
             retry => logger.LogError(
-                "The control plane's tables cannot be created yet: {Reason}", retry.Outcome.Exception!.GetBaseException().Message));
+                "Failed to create the control plane's tables; retrying: {Reason}", retry.Outcome.Exception!.GetBaseException().Message));
         await pipeline.ExecuteAsync(async token => await Task.WhenAll(tables.Select(t => t.CreateIfNotExistsAsync(token))), stoppingToken);
     }
 }
