@@ -190,10 +190,10 @@ public sealed class LocalCluster : IAsyncDisposable
     public ChildProcess StartFurtherGateway(int number) => ChildProcess.Start(GatewayStart(
         string.Create(CultureInfo.InvariantCulture, $"{ClusterId}-gateway{number}"), port: 0, _options.KafkaPort is null ? null : 0));
 
-    /// <summary>Where Kafka's clients come in at one of its gateways, when they can.</summary>
+    /// <summary>Waits for a gateway's Kafka listener, and returns its address.</summary>
     public async Task<IPEndPoint> KafkaOfAsync(ChildProcess gateway, CancellationToken cancellationToken)
     {
-        const string kafka = "Kafka's clients come in at ";
+        const string kafka = "Kafka listener on ";
         ArgumentNullException.ThrowIfNull(gateway);
         var line = await gateway.WaitForLineAsync(
             l => l.Contains(kafka, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);

@@ -102,6 +102,6 @@ internal static partial class KafkaDoor
         listen.UseConnectionHandler<KafkaConnections>();
     }
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Kafka's clients come in at {Address}, and are told {Host}:{Port}")]
+    [LoggerMessage(Level = LogLevel.Information, Message = "Kafka listener on {Address}, advertised as {Host}:{Port}")]
     private static partial void LogListening(ILogger log, EndPoint address, string host, int port);
 }

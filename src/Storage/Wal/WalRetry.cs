@@ -47,7 +47,7 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time)
             var elapsedMs = time.GetElapsedTime(began).TotalMilliseconds;
             throw new WalFaultedException(
                 string.Create(
-                    CultureInfo.InvariantCulture, $"The storage did not answer in {attempts} attempts and {elapsedMs:0} ms to {what}."),
+                    CultureInfo.InvariantCulture, $"Failed to {what}: no storage response in {attempts} attempts and {elapsedMs:0} ms."),
                 failure);
         }
         finally
