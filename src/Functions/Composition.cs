@@ -17,6 +17,7 @@ using Baton.Functions.Rebalance;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Recovery;
 using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Retention;
 using Baton.Functions.Settings;
 using Baton.Functions.Switchover;
 using Baton.Functions.Tables;
@@ -50,6 +51,7 @@ internal static class Composition
         services.AddSingleton(LongPollOptions.From(configuration));
         services.AddSingleton(TombstoneOptions.From(configuration));
         services.AddSingleton(DeletedLogOptions.From(configuration));
+        services.AddSingleton(RetentionOptions.From(configuration));
 
         services.AddMetricsExport(configuration);
         services.AddHooks(configuration);
@@ -93,6 +95,12 @@ internal static class Composition
         services.AddSingleton<TombstoneSweep>();
         services.AddSingleton<RecoverySweep>();
         services.AddSingleton<DeletedLogSweep>();
+        services.AddSingleton<RetentionSweep>();
+        services.AddSingleton<ExpiryReader>();
+        services.AddSingleton<ExpiredOrchestrations>();
+        services.AddSingleton<ExpiredOperations>();
+        services.AddSingleton<ExpiredEntries>();
+        services.AddSingleton<ExpiredCdcTasks>();
         services.AddSingleton<OperationStarter>();
         services.AddSingleton<OperationWait>();
         services.AddSingleton<IGivenUp, RemovalGivenUp>();

@@ -2,6 +2,7 @@ using Baton.Functions.Broadcasts;
 using Baton.Functions.Hooks;
 using Baton.Functions.Mirror;
 using Baton.Functions.Operations;
+using Baton.Functions.Retention;
 using Baton.Functions.Topics;
 
 namespace Baton.Functions.Looks;
@@ -17,6 +18,7 @@ internal sealed class Backstop(
     TombstoneSweep tombstones,
     DeletedLogSweep logs,
     HookDelivery hooks,
+    RetentionSweep retention,
     TimeProvider time)
 {
     /// <summary>One run.</summary>
@@ -34,6 +36,7 @@ internal sealed class Backstop(
             () => tombstones.RunAsync(cancellationToken),
             () => isFullHour ? logs.RunAsync(cancellationToken) : Task.CompletedTask,
             () => hooks.RunAsync(cancellationToken),
+            () => retention.RunAsync(client, cancellationToken),
         ];
         var failures = new List<Exception>();
         foreach (var part in parts)

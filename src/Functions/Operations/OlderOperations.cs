@@ -58,9 +58,8 @@ internal sealed class OlderOperations(ControlPlaneTables tables)
 
     private async Task<bool> PlaceOneAsync(string id, CancellationToken cancellationToken)
     {
-        var row = await tables.Operations.GetEntityAsync<TableEntity>(OperationRow.Heads, id, cancellationToken: cancellationToken);
-        var head = OperationRows.ToHead(row.Value);
-        if (head.Place is not null)
+        var row = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(OperationRow.Heads, id, cancellationToken: cancellationToken);
+        if (!row.HasValue || OperationRows.ToHead(row.Value!) is not { Place: null } head)
         {
             return false;
         }

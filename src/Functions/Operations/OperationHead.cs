@@ -38,6 +38,9 @@ internal sealed record OperationHead(
     /// <summary>Who asked for this run, and why, if somebody said so.</summary>
     public OrderNote? Order { get; init; }
 
+    /// <summary>Its deletion has begun, and its other rows may be gone: <see cref="Retention.OperationDeletion"/>.</summary>
+    public bool Expired { get; init; }
+
     /// <summary>The orchestration instance of the present attempt.</summary>
     public string InstanceId => $"{Id}-{Attempt}";
 

@@ -3,11 +3,12 @@ using Baton.Core.Operations;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
+using Baton.Functions.Retention;
 
 namespace Baton.Functions.Operations;
 
 /// <summary><c>GET /api/operations/{id}</c>.</summary>
-internal sealed class OperationRead(OperationStore operations, UpdateAnswers answers)
+internal sealed class OperationRead(OperationStore operations, UpdateAnswers answers, RetentionOptions retention)
 {
     /// <summary>Answers how an operation stands.</summary>
     [Function("OperationRead")]
@@ -16,8 +17,11 @@ internal sealed class OperationRead(OperationStore operations, UpdateAnswers ans
         CancellationToken cancellationToken)
     {
         var id = request.RouteId("id");
+        var expiry = retention.KeepsForever
+            ? string.Empty
+            : $" An operation is deleted {retention.Days} days after it ends ({RetentionOptions.Setting}).";
         var operation = await operations.ReadAsync(id, cancellationToken)
-            ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no operation '{id}'.");
+            ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no operation '{id}'.{expiry}");
         var isUpdate = operation.Kind is ForcedPromotionOrchestration.Name or AlterReplicateConfigurationOrchestration.Name;
         return Results.Json(
             isUpdate && operation.Status == OperationStatus.Succeeded

@@ -42,6 +42,11 @@ internal static class OperationRows
             row["Place"] = place;
         }
 
+        if (head.Expired)
+        {
+            row[OperationRow.ExpiredColumn] = true;
+        }
+
         return row;
     }
 
@@ -61,5 +66,6 @@ internal static class OperationRows
         row.ETag)
     {
         Order = OperationRow.OrderOf(row),
+        Expired = row.ContainsKey(OperationRow.ExpiredColumn),
     };
 }

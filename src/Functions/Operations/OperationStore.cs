@@ -6,6 +6,7 @@ using Azure.Data.Tables.Models;
 using Baton.Core.Api;
 using Baton.Core.Operations;
 using Baton.Functions.Requests;
+using Baton.Functions.Retention;
 using Baton.Functions.Tables;
 using Baton.Storage.Status;
 using Operation = Baton.Core.Operations.Operation;
@@ -75,6 +76,12 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
             async ct =>
             {
                 var head = await ReadHeadAsync(id, ct);
+                if (head is { Expired: true })
+                {
+                    await OperationDeletion.RunAsync(tables.Operations, head, ct);
+                    head = null;
+                }
+
                 if (head is null)
                 {
                     await AddRowAsync(id, InputRow, input, ct);

@@ -28,7 +28,8 @@ internal sealed class RecoveryLogStore(ControlPlaneTables tables)
     /// <summary>The most entries an answer holds.</summary>
     public const int MaxEntries = 1_000;
 
-    private const string Partition = "recovery";
+    /// <summary>The partition.</summary>
+    public const string Partition = "recovery";
 
     /// <summary>Writes entries; the same again changes nothing.</summary>
     public async Task WriteAsync(IReadOnlyList<RecoveryEntry> entries, CancellationToken cancellationToken)

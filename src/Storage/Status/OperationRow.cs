@@ -17,12 +17,15 @@ public static class OperationRow
     /// <summary>The partition of the heads.</summary>
     public const string Heads = "operation";
 
+    /// <summary>The column that marks a head whose deletion has begun. Readers treat such an operation as gone.</summary>
+    public const string ExpiredColumn = "Expired";
+
     /// <summary>An operation with its steps so far; null where there is none.</summary>
     public static async Task<Operation?> ReadAsync(TableClient table, string id, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(table);
         var found = await table.GetEntityIfExistsAsync<TableEntity>(Heads, id, cancellationToken: cancellationToken).ConfigureAwait(false);
-        if (found is not { HasValue: true, Value: { } head })
+        if (found is not { HasValue: true, Value: { } head } || head.ContainsKey(ExpiredColumn))
         {
             return null;
         }

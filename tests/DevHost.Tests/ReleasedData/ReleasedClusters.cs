@@ -65,6 +65,13 @@ public sealed class ReleasedClusters : IAsyncLifetime
     /// <summary>Asks again whatever was asked about one promise, and holds the answers against those of that time.</summary>
     public Task AssertKeptAsync(string promise) => ReleasedArchive.AssertResponsesAsync(Manifest, promise, A, B);
 
+    // The data gets older every day, and the tests read its history.
     private Task<LocalCluster> StartAsync(string clusterId, Func<LocalClusterOptions, LocalClusterOptions> configure) =>
-        _machine!.StartClusterAsync(clusterId, configure, CancellationToken.None);
+        _machine!.StartClusterAsync(
+            clusterId,
+            o => configure(o) with
+            {
+                AppSettings = new Dictionary<string, string>(o.AppSettings, StringComparer.Ordinal) { ["History__RetentionDays"] = "0" },
+            },
+            CancellationToken.None);
 }

@@ -22,6 +22,8 @@ internal sealed class EngineInstance(string id, string name, string? input)
 
     public string? Output { get; private set; }
 
+    public DateTimeOffset CreatedAt { get; init; }
+
     /// <summary>When the orchestrator last ran, by the test's clock.</summary>
     public DateTimeOffset LastTurnAt { get; set; }
 

@@ -69,6 +69,12 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
     /// <summary>Runs before each activity.</summary>
     public Func<string, Task>? BeforeActivity { get; set; }
 
+    /// <summary>Runs before each purge, with the instance's id.</summary>
+    public Action<string>? BeforePurge { get; set; }
+
+    /// <summary>How often instances were queried.</summary>
+    public int Queries { get; private set; }
+
     /// <summary>How often each activity was run to its end.</summary>
     public int Runs(string activity) => _runs.GetValueOrDefault(activity);
 
@@ -94,6 +100,7 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
         var id = options?.InstanceId ?? Guid.NewGuid().ToString("N");
         var instance = new EngineInstance(id, orchestratorName.Name, Json.Serialize(input))
         {
+            CreatedAt = services.GetRequiredService<TimeProvider>().GetUtcNow(),
             LastTurnAt = services.GetRequiredService<TimeProvider>().GetUtcNow(),
         };
         var kept = _instances.AddOrUpdate(id, instance, (_, old) => old.Status is OrchestrationRuntimeStatus.Running ? old : instance);
@@ -128,8 +135,11 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
 
     /// <summary>Forgets an instance, as a task hub that was lost.</summary>
     public override Task<PurgeResult> PurgeInstanceAsync(
-        string instanceId, PurgeInstanceOptions? options = null, CancellationToken cancellation = default) =>
-        Task.FromResult(new PurgeResult(_instances.TryRemove(instanceId, out _) ? 1 : 0));
+        string instanceId, PurgeInstanceOptions? options = null, CancellationToken cancellation = default)
+    {
+        BeforePurge?.Invoke(instanceId);
+        return Task.FromResult(new PurgeResult(_instances.TryRemove(instanceId, out _) ? 1 : 0));
+    }
 
     /// <summary>One to an instance that has ended, or that there is not, goes nowhere.</summary>
     public override Task RaiseEventAsync(string instanceId, string eventName, object? eventPayload = null, CancellationToken cancellation = default)
@@ -156,8 +166,15 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
     public override Task ResumeInstanceAsync(string instanceId, string? reason = null, CancellationToken cancellation = default) =>
         throw new NotSupportedException();
 
-    public override AsyncPageable<OrchestrationMetadata> GetAllInstancesAsync(OrchestrationQuery? filter = null) =>
-        throw new NotSupportedException();
+    public override AsyncPageable<OrchestrationMetadata> GetAllInstancesAsync(OrchestrationQuery? filter = null)
+    {
+        Queries++;
+        var found = _instances.Values
+            .Where(i => i.CreatedAt <= (filter?.CreatedTo ?? DateTimeOffset.MaxValue) && filter?.Statuses?.Contains(i.Status) != false)
+            .OrderBy(i => i.Id, StringComparer.Ordinal)
+            .Select(i => new OrchestrationMetadata(i.Name, i.Id) { RuntimeStatus = i.Status, LastUpdatedAt = i.LastTurnAt });
+        return Pageable.Create((string? _, CancellationToken _) => Task.FromResult(new Page<OrchestrationMetadata>([.. found])));
+    }
 
     public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
 

@@ -57,7 +57,7 @@ public sealed class OperationListTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task Operations_of_an_earlier_version_are_listed_and_looked_after_also_one_that_it_begins_beside_this_one()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("History:RetentionDays", "0"));
         await AddHeadAsync(plane, "old-end", OperationStatus.Failed, daysAgo: 300);
         await AddHeadAsync(plane, "old-run", OperationStatus.Running, daysAgo: 1);
         Assert.Equal(["old-run"], (await plane.Operations.ListRunningAsync(default)).Select(h => h.Id));
