@@ -27,11 +27,13 @@ internal static class FailoverBench
         var only = new Option<string?>("--only")
         {
             Description = $"{FailoverRun.OnlyPartitions}: SIGKILL and SIGSTOP under a Kafka client, beside etcd. "
+                + $"{FailoverRun.OnlyFirst}: each SIGKILL in a new cluster, which no other run includes. "
                 + $"{FailoverRun.OnlyKills}: SIGKILL under HTTP clients, step by step. "
                 + $"{FailoverRun.OnlyLeaders}: that, and leaders that hang, hand over and are removed. "
                 + $"{FailoverRun.OnlyStandIns}: what is measured with made-up nodes.",
         };
-        only.AcceptOnlyFromAmong(FailoverRun.OnlyPartitions, FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
+        only.AcceptOnlyFromAmong(
+            FailoverRun.OnlyPartitions, FailoverRun.OnlyFirst, FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
         var command = new Command("failover", "Failovers: every budget, median and worst, and etcd beside them.")
         {
             kills, partitions, seed, seconds, routine, pause, delay, only, etcd,
@@ -69,6 +71,11 @@ internal static class FailoverBench
             if (run.Only is null or FailoverRun.OnlyPartitions)
             {
                 await new PartitionsPart(machine, run, budgets, cancellationToken).RunAsync();
+            }
+
+            if (run.Only is FailoverRun.OnlyFirst)
+            {
+                await new FirstFailoverPart(run, budgets, cancellationToken).RunAsync();
             }
 
             if (run.Only is null or FailoverRun.OnlyKills or FailoverRun.OnlyLeaders)

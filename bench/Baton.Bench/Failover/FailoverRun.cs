@@ -6,6 +6,9 @@ internal sealed record FailoverRun
     /// <summary>Leaders of a topic's partitions killed and frozen under a Kafka client, beside etcd.</summary>
     public const string OnlyPartitions = "partitions";
 
+    /// <summary>One leader killed in each of several new clusters. No other run includes it.</summary>
+    public const string OnlyFirst = "first";
+
     /// <summary>Leaders killed, and nothing else.</summary>
     public const string OnlyKills = "kills";
 

@@ -1,0 +1,31 @@
+using System.Diagnostics;
+using Baton.Bench.Kafka;
+using Baton.DevHost.Clusters;
+
+namespace Baton.Bench.Failover;
+
+/// <summary>The first failover of a cluster whose processes have just started, and have not run that code yet.</summary>
+internal sealed class FirstFailoverPart(FailoverRun run, Budgets budgets, CancellationToken ct)
+{
+    public async Task RunAsync()
+    {
+        var outages = new Samples();
+        await run.RepeatAsync("SIGKILL of a leader in a new cluster", run.Kills, async () =>
+        {
+            await using var machine = await LocalMachine.StartAsync(Path.Combine(run.Folder, "first"), ["a"], keepData: false, ct);
+            var topic = await ReplicatedTopic.StartAsync(machine, "a", run.Partitions, ct);
+            using var producer = new PacedProducer(topic, idempotent: true, messageBytes: 256);
+            await producer.WriteToAllAsync(ct);
+            var leader = (await topic.InSyncAsync(ct))[outages.Count % run.Partitions].Leader!;
+
+            // What the start has left running would otherwise count as failover time.
+            await Task.Delay(TimeSpan.FromSeconds(2), ct);
+            var began = Stopwatch.GetTimestamp();
+            await topic.Cluster.KillNodeAsync(topic.Cluster.NodeIndex(leader));
+            outages.Add(Stopwatch.GetElapsedTime(began, await producer.WriteToAllAsync(ct)).TotalMilliseconds);
+            run.Say($"SIGKILL to {leader}: {Samples.Ms(outages.Last)}");
+            await topic.Cluster.KillEverythingAsync();
+        });
+        budgets.Add($"first SIGKILL of a new cluster → all {run.Partitions} partitions have accepted a write", outages);
+    }
+}
