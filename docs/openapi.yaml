@@ -4,30 +4,30 @@ info:
   version: 0.1.0
   license: {name: MIT, identifier: MIT}
   description: |
-    Every path of the control plane, the nodes and the gateway. [HTTP API](http-api.md) says in words what they do.
+    Every path of the control plane, the nodes and the gateway. [HTTP API](http-api.md) explains them.
 
-    - Paths below `/api` are the control plane's. The others are a node's, a gateway's or both, as their `servers` say.
+    - Paths below `/api` belong to the control plane. The others belong to a node, a gateway or both, as their `servers` say.
       Clients use the gateway.
-    - LSNs, terms, time ticks and broadcast ids are whole numbers from 1 on and below 2^53.
-    - Members that are not `required` may be left out of a request. In an answer, one without a value is left out.
-    - A query's names that a path does not know are refused with 400 where the request changes something. Elsewhere
-      `X-Baton-Ignored-Query` names them.
+    - LSNs, terms, time ticks and broadcast ids are integers of at least 1 and below 2^53.
+    - Fields that are not `required` may be omitted from a request. A response omits fields without a value.
+    - A write rejects unknown query parameters with 400. A read ignores them, and the response header
+      `X-Baton-Ignored-Query` lists them.
     - A JSON body may have the type `application/json`, `text/json` or any that ends with `+json`.
-    - Bodies, lists and numbers have the limits that stand at them. [Limits](http-api.md#limits) has those of a whole
-      program, such as bodies under way.
+    - Each body, list and number states its own limits. [Limits](http-api.md#limits) has the limits of a whole
+      process, such as bodies in flight.
 servers:
   - {url: 'http://127.0.0.1:7071', description: control plane}
 security: []
 tags:
-  - {name: clusters, description: 'The cluster, its channels, and how it replicates.'}
-  - {name: nodes, description: What nodes ask of the control plane.}
-  - {name: replication, description: What goes to other clusters.}
+  - {name: clusters, description: 'The cluster, its channels and its replication.'}
+  - {name: nodes, description: Requests from nodes to the control plane.}
+  - {name: replication, description: Replication to other clusters.}
   - {name: broadcasts, description: One message to many vchannels.}
-  - {name: recovery, description: How copies come in sync.}
+  - {name: recovery, description: Replica recovery.}
   - {name: messages, description: Writing to channels and reading them.}
   - {name: catalogue, description: 'Topics, nodes and consumer groups.'}
   - {name: status, description: 'Health, metrics and the status page.'}
-  - {name: between nodes, description: 'What the control plane and other nodes ask of a node. Not for clients.'}
+  - {name: between nodes, description: Requests to a node from the control plane and other nodes. Not for clients.}
 
 paths:
   # The control plane: clusters and channels.
@@ -35,20 +35,20 @@ paths:
   /api/replicate-configuration:
     get:
       operationId: readReplicateConfiguration
-      summary: How this cluster replicates. Tokens are never shown.
+      summary: Returns the replicate configuration. Tokens are never shown.
       tags: [clusters]
       security: [functionKey: []]
       responses:
         '200':
-          description: The configuration in force.
+          description: The current configuration.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicateConfigurationView'}}}
         default: {$ref: '#/components/responses/Problem'}
     put:
       operationId: updateReplicateConfiguration
-      summary: Changes how clusters replicate, or promotes this secondary.
+      summary: Changes the replicate configuration, or promotes this secondary.
       description: >-
-        With `forceUpdate`, and only this cluster's own entry as the configuration, a secondary is promoted at once and
-        nothing waits for its primary. The change goes on when the caller hangs up.
+        With `forceUpdate`, and only this cluster's own entry as the configuration, a secondary is promoted at once
+        without waiting for its primary. The change continues if the caller disconnects.
       tags: [clusters]
       security: [adminKey: []]
       parameters:
@@ -59,7 +59,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/UpdateReplicateConfigurationRequest'}}}
       responses:
         '200':
-          description: 'It is in force, or would be.'
+          description: The configuration is in effect, or the dry run passed.
           content: {application/json: {schema: {$ref: '#/components/schemas/UpdateReplicateConfigurationResponse'}}}
         '202': {$ref: '#/components/responses/Accepted'}
         default: {$ref: '#/components/responses/Problem'}
@@ -67,7 +67,7 @@ paths:
   /api/operations/{id}:
     get:
       operationId: readOperation
-      summary: How an operation stands.
+      summary: Returns the status of an operation.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -81,22 +81,22 @@ paths:
   /api/operations:
     get:
       operationId: readOperations
-      summary: The newest operations.
+      summary: Lists the newest operations.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
-        - {name: status, in: query, description: Only those that run., schema: {type: string, enum: [running]}}
-        - {name: last, in: query, description: How many., schema: {type: integer, minimum: 1, maximum: 100, default: 20}}
+        - {name: status, in: query, description: Only running operations., schema: {type: string, enum: [running]}}
+        - {name: last, in: query, description: How many to return., schema: {type: integer, minimum: 1, maximum: 100, default: 20}}
       responses:
         '200':
-          description: 'With their steps, the newest first.'
+          description: The operations with their steps, newest first.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/Operation'}}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/topology:
     get:
       operationId: readTopology
-      summary: 'The whole cluster: nodes, channels, leaders, copies.'
+      summary: Returns the cluster's nodes, channels, leaders and replicas.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -106,13 +106,13 @@ paths:
         '200':
           description: The cluster's state.
           content: {application/json: {schema: {$ref: '#/components/schemas/TopologyView'}}}
-        '304': {description: No version above `since` came in that time.}
+        '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/route:
     get:
       operationId: readRoute
-      summary: 'Who leads what, in the small form that gateways follow.'
+      summary: Returns the leader of each channel, in the compact form that gateways poll.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -122,13 +122,13 @@ paths:
         '200':
           description: The route.
           content: {application/json: {schema: {$ref: '#/components/schemas/RouteView'}}}
-        '304': {description: No version above `since` came in that time.}
+        '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/replication/route:
     get:
       operationId: readRouteOfTarget
-      summary: The same for a cluster that replicates to this one.
+      summary: Returns the route to a cluster that replicates to this one.
       tags: [replication]
       security: [replicationSecret: []]
       parameters:
@@ -138,14 +138,14 @@ paths:
         '200':
           description: The route.
           content: {application/json: {schema: {$ref: '#/components/schemas/RouteView'}}}
-        '304': {description: No version above `since` came in that time.}
+        '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/channels/{name}:
     put:
       operationId: createChannel
-      summary: Creates a channel and gives it its first leader.
-      description: The same again changes nothing. 409 for a name that a topic's partition has.
+      summary: Creates a channel and assigns its first leader.
+      description: Idempotent. 409 for a name that a topic's partition has.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -156,18 +156,19 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/CreateChannelRequest'}}}
       responses:
         '200':
-          description: It was there.
+          description: The channel already existed.
           content: {application/json: {schema: {$ref: '#/components/schemas/ChannelView'}}}
         '201':
-          description: It was created.
+          description: The channel was created.
           content: {application/json: {schema: {$ref: '#/components/schemas/ChannelView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/channels/{name}/move:
     post:
       operationId: moveChannel
-      summary: Has another node lead a channel.
-      description: 404 for an unknown channel or node. 409 for a node that has failed, is silent or is being drained.
+      summary: Moves a channel's leadership to another node.
+      description: >-
+        404 for an unknown channel or node. 409 for a node that has failed, has missed its heartbeats or is draining.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -183,8 +184,8 @@ paths:
   /api/rebalance:
     post:
       operationId: rebalance
-      summary: 'Evens out copies and leaderships, or says what would move.'
-      description: There is one at a time. Asked for while it runs, it is the same.
+      summary: Rebalances replicas and leaderships, or reports what would move.
+      description: Only one rebalance runs at a time. A request while one is running returns that one.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -200,8 +201,8 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: cancelRebalance
-      summary: 'Cancels the rebalance that runs. What has moved stays.'
-      description: 404 where none runs.
+      summary: Cancels the running rebalance. Completed moves are not undone.
+      description: 404 if no rebalance is running.
       tags: [clusters]
       security: [functionKey: []]
       responses:
@@ -211,14 +212,14 @@ paths:
   /api/switchover:
     get:
       operationId: readSwitchover
-      summary: 'What waits for its time, and whether a secondary could be the primary now.'
+      summary: Returns the scheduled switchover, and whether a secondary could become the primary now.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
         - {name: to, in: query, description: The secondary., schema: {$ref: '#/components/schemas/Id'}}
         - name: ignoreVeto
           in: query
-          description: Does not ask the hook that may refuse it.
+          description: Skips the hook that may veto the switchover.
           schema: {type: boolean, default: false}
       responses:
         '200':
@@ -227,8 +228,8 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     put:
       operationId: scheduleSwitchover
-      summary: A secondary is to be the primary at a set time.
-      description: 409 where another waits.
+      summary: Schedules a switchover to a secondary.
+      description: 409 if another switchover is scheduled.
       tags: [clusters]
       security: [adminKey: []]
       requestBody:
@@ -237,26 +238,26 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ScheduleSwitchoverRequest'}}}
       responses:
         '200':
-          description: It waits for its time.
+          description: The switchover is scheduled.
           content: {application/json: {schema: {$ref: '#/components/schemas/ScheduledSwitchover'}}}
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: cancelSwitchover
-      summary: Cancels the one that waits.
-      description: 404 where none waits.
+      summary: Cancels the scheduled switchover.
+      description: 404 if none is scheduled.
       tags: [clusters]
       security: [adminKey: []]
       responses:
         '200':
-          description: What it was.
+          description: The cancelled switchover.
           content: {application/json: {schema: {$ref: '#/components/schemas/ScheduledSwitchover'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/pause:
     put:
       operationId: pauseFailover
-      summary: No automatic failover for a while.
-      description: A second order takes the place of the first.
+      summary: Pauses automatic failover for a given time.
+      description: A second request replaces the first.
       tags: [clusters]
       security: [adminKey: []]
       requestBody:
@@ -265,7 +266,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/PauseRequest'}}}
       responses:
         '200':
-          description: It is in force.
+          description: The pause is in effect.
           content: {application/json: {schema: {$ref: '#/components/schemas/PauseView'}}}
         default: {$ref: '#/components/responses/Problem'}
     delete:
@@ -275,16 +276,17 @@ paths:
       security: [adminKey: []]
       responses:
         '200':
-          description: The pause as it was.
+          description: The pause that ended.
           content: {application/json: {schema: {$ref: '#/components/schemas/PauseView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/topics/channels:
     post:
       operationId: createTopicChannels
-      summary: 'The metadata leader asks for the channels of partitions.'
+      summary: Creates the channels of partitions. For the metadata leader.
       description: >-
-        All are created in one write, or none. 409 at another term than the state's, or for a name of another owner.
+        One atomic write creates all channels. 409 for a term other than that in the cluster state, or a name that has
+        another owner.
       tags: [nodes]
       security: [functionKey: []]
       requestBody:
@@ -293,13 +295,13 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/CreateTopicChannelsRequest'}}}
       responses:
         '200':
-          description: 'All of them, whoever created them.'
+          description: All requested channels, including those that already existed.
           content: {application/json: {schema: {$ref: '#/components/schemas/TopicChannelsResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: deleteTopicChannels
-      summary: The metadata leader gives up the channels of deleted topics.
-      description: Channels that the replicate configuration names are left alone.
+      summary: Deletes the channels of deleted topics. For the metadata leader.
+      description: Channels named in the replicate configuration are not deleted.
       tags: [nodes]
       security: [functionKey: []]
       requestBody:
@@ -308,14 +310,14 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DeleteTopicChannelsRequest'}}}
       responses:
         '200':
-          description: Those that went.
+          description: The deleted channels.
           content: {application/json: {schema: {$ref: '#/components/schemas/DeletedTopicChannels'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/timeline:
     get:
       operationId: readTimeline
-      summary: 'What happened, newest first.'
+      summary: Lists the cluster's events, newest first.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -329,26 +331,26 @@ paths:
   /api/queues:
     get:
       operationId: readQueues
-      summary: What waits for the control plane.
+      summary: Returns the backlog of the control plane's queues.
       tags: [status]
       security: [functionKey: []]
       responses:
         '200':
-          description: 'Both queues. Counts end at 100.'
+          description: Both queues. Counts are capped at 100.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/QueueView'}}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/queues/{name}/dead-letters:
     delete:
       operationId: forgetDeadLetters
-      summary: Deletes messages that nobody could act on.
+      summary: Deletes dead-lettered messages.
       tags: [status]
       security: [functionKey: []]
       parameters:
         - {name: name, in: path, required: true, schema: {type: string, enum: [urgent-failover, routine-reconcile]}}
       responses:
         '200':
-          description: How many there were.
+          description: The number of deleted messages.
           content: {application/json: {schema: {$ref: '#/components/schemas/DeadLettersDeleted'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -364,7 +366,7 @@ paths:
   /api/status/files/{name}:
     get:
       operationId: readStatusFileOfControlPlane
-      summary: What belongs to the status page.
+      summary: A static file of the status page.
       tags: [status]
       parameters:
         - {$ref: '#/components/parameters/file'}
@@ -375,58 +377,58 @@ paths:
   /api/status/cluster:
     get:
       operationId: readStatusAtControlPlane
-      summary: What the status page shows. A gateway has the same without waking the function app.
+      summary: Returns the status page's data. A gateway serves the same without waking the function app.
       tags: [status]
       security: [functionKey: []]
       responses:
         '200':
-          description: The cluster for people.
+          description: The cluster overview.
           content: {application/json: {schema: {$ref: '#/components/schemas/StatusView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/health:
     get:
       operationId: readHealth
-      summary: Whether the control plane and its storage answer.
-      description: 503 where the storage does not answer in 2 s.
+      summary: Checks that the control plane and its storage respond.
+      description: 503 if storage does not respond within 2 s.
       tags: [status]
       responses:
-        '200': {description: They do., content: {application/json: {schema: {$ref: '#/components/schemas/HealthView'}}}}
+        '200': {description: Healthy., content: {application/json: {schema: {$ref: '#/components/schemas/HealthView'}}}}
         default: {$ref: '#/components/responses/Problem'}
     head:
       operationId: probeHealth
-      summary: The same without the body.
+      summary: As GET, without the body.
       tags: [status]
       responses:
-        '200': {description: They do.}
-        default: {description: They do not.}
+        '200': {description: Healthy.}
+        default: {description: Unhealthy.}
 
   /api/health/primary:
     get:
       operationId: readPrimaryHealth
-      summary: 'Whether this cluster takes writes, for load balancers.'
-      description: 503 where it is a secondary.
+      summary: Checks whether this cluster accepts writes, for load balancers.
+      description: 503 on a secondary.
       tags: [status]
       responses:
-        '200': {description: It does., content: {application/json: {schema: {$ref: '#/components/schemas/HealthView'}}}}
+        '200': {description: The cluster accepts writes., content: {application/json: {schema: {$ref: '#/components/schemas/HealthView'}}}}
         default: {$ref: '#/components/responses/Problem'}
     head:
       operationId: probePrimaryHealth
-      summary: The same without the body.
+      summary: As GET, without the body.
       tags: [status]
       responses:
-        '200': {description: It does.}
-        default: {description: It does not.}
+        '200': {description: The cluster accepts writes.}
+        default: {description: The cluster does not accept writes.}
 
   # The control plane: nodes of the cluster.
 
   /api/nodes/{nodeId}:
     put:
       operationId: joinNode
-      summary: A node joins.
+      summary: Joins a node to the cluster.
       description: >-
-        503 where the process is not reached at `endpoint`. 409 with `heldBy` where another live process has the id, and
-        409 for a process that was removed.
+        503 if the process is unreachable at `endpoint`. 409 with `heldBy` if another live process has the id, and 409
+        for a process that was removed.
       tags: [nodes]
       security: [functionKey: []]
       parameters:
@@ -437,12 +439,12 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/JoinNodeRequest'}}}
       responses:
         '200':
-          description: What the node is to do.
+          description: The node's assignments.
           content: {application/json: {schema: {$ref: '#/components/schemas/JoinNodeResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: removeNode
-      summary: Moves everything off a node and takes it out of the cluster.
+      summary: Moves everything off a node and removes it from the cluster.
       tags: [clusters]
       security: [adminKey: []]
       parameters:
@@ -454,7 +456,7 @@ paths:
   /api/nodes/{nodeId}/heartbeat:
     post:
       operationId: beat
-      summary: 'A node of the first release says that it lives, and any node that it leaves.'
+      summary: A heartbeat from a node of the first release, or a notice from any node that it is leaving.
       tags: [nodes]
       security: [functionKey: []]
       parameters:
@@ -465,14 +467,14 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/HeartbeatRequest'}}}
       responses:
         '200':
-          description: What the node is to do.
+          description: The node's assignments.
           content: {application/json: {schema: {$ref: '#/components/schemas/HeartbeatResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/nodes/{nodeId}/failed:
     post:
       operationId: reportNode
-      summary: 'Reports that a node is gone, or that it cannot lead some channels.'
+      summary: Reports that a node is down, or that it cannot lead some channels.
       tags: [nodes]
       security: [functionKey: []]
       parameters:
@@ -483,7 +485,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedRequest'}}}
       responses:
         '202':
-          description: The report is in its queue.
+          description: The report is queued.
           content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedAccepted'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -494,7 +496,7 @@ paths:
       - {$ref: '#/components/parameters/nodeId'}
     post:
       operationId: drainNode
-      summary: 'Others lead what a node leads, and it stays a member.'
+      summary: Moves a node's leaderships to other nodes. The node stays a member.
       tags: [clusters]
       security: [functionKey: []]
       responses:
@@ -502,20 +504,20 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     delete:
       operationId: undrainNode
-      summary: The node may lead again.
+      summary: Lets a drained node lead again.
       tags: [clusters]
       security: [functionKey: []]
       responses:
         '200':
-          description: Whether it was drained.
+          description: Whether the node was drained.
           content: {application/json: {schema: {$ref: '#/components/schemas/NodeUndrained'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/nodes/{nodeId}/drill:
     post:
       operationId: drillNode
-      summary: A leader fails on purpose.
-      description: 409 where the cluster could not bear it.
+      summary: Starts a drill, in which a leader fails on purpose.
+      description: 409 if the cluster could not tolerate the failure.
       tags: [clusters]
       security: [adminKey: []]
       parameters:
@@ -526,17 +528,17 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DrillRequest'}}}
       responses:
         '200':
-          description: What must hold for it.
+          description: The drill's preconditions.
           content: {application/json: {schema: {$ref: '#/components/schemas/DrillView'}}}
         '202':
-          description: It has begun.
+          description: The drill has started.
           content: {application/json: {schema: {$ref: '#/components/schemas/DrillView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/drills/{drillId}:
     put:
       operationId: reportDrill
-      summary: What clients saw of a drill.
+      summary: Records what clients saw during a drill.
       tags: [clusters]
       security: [functionKey: []]
       parameters:
@@ -547,15 +549,15 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DrillReport'}}}
       responses:
         '200':
-          description: It is on the timeline.
+          description: The result is on the timeline.
           content: {application/json: {schema: {$ref: '#/components/schemas/DrillReport'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/cdc-tasks:
     get:
       operationId: readCdcTasks
-      summary: 'What is sent to other clusters, by channel.'
-      description: Tokens are shown to a caller whose bearer token is the cluster's control secret.
+      summary: Lists the tasks that replicate channels to other clusters.
+      description: Tokens are included only if the caller's bearer token is the cluster's control secret.
       tags: [replication]
       security: [functionKey: []]
       parameters:
@@ -569,7 +571,7 @@ paths:
   /api/cdc-tasks/{channel}/{targetCluster}/report:
     post:
       operationId: reportCdcTask
-      summary: A node says what became of a target.
+      summary: Reports the outcome of a task at its target. For nodes.
       description: 409 for another task's `broadcastId`.
       tags: [replication]
       security: [functionKey: []]
@@ -589,8 +591,8 @@ paths:
   /api/cdc-tasks/{targetCluster}:
     delete:
       operationId: giveUpTarget
-      summary: Stops keeping the log for a cluster that will never answer.
-      description: 409 while the configuration in force has it.
+      summary: Stops retaining the log for a cluster that will never respond.
+      description: 409 while the current configuration names the target.
       tags: [replication]
       security: [adminKey: []]
       parameters:
@@ -604,14 +606,14 @@ paths:
   /api/mirror:
     get:
       operationId: readMirror
-      summary: How far the topics are mirrored.
+      summary: Returns the progress of topic mirroring.
       tags: [replication]
       security: [functionKey: []]
       parameters:
         - {name: partitions, in: query, description: Lists every partition., schema: {type: boolean, default: false}}
       responses:
         '200':
-          description: The status. It is healthy only where `problems` is empty.
+          description: The status. Mirroring is healthy only if `problems` is empty.
           content: {application/json: {schema: {$ref: '#/components/schemas/MirrorStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -630,7 +632,7 @@ paths:
   /api/broadcasts:
     get:
       operationId: listBroadcasts
-      summary: 'Broadcasts by their ids, 1,000 at most.'
+      summary: Lists up to 1,000 broadcasts, by id.
       tags: [broadcasts]
       security: [functionKey: []]
       parameters:
@@ -642,8 +644,8 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: createBroadcast
-      summary: 'Sends one message to many vchannels: all of them, or all in the end.'
-      description: The same `broadcastId` again is the same broadcast. 503 while the control plane stops.
+      summary: Sends one message to many vchannels. All of them eventually receive it.
+      description: Idempotent by `broadcastId`. 503 while the control plane stops.
       tags: [broadcasts]
       security: [functionKey: []]
       requestBody:
@@ -652,17 +654,17 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/CreateBroadcastRequest'}}}
       responses:
         '200':
-          description: It is over.
+          description: The broadcast has finished.
           content: {application/json: {schema: {$ref: '#/components/schemas/BroadcastView'}}}
         '202':
-          description: It is under way.
+          description: The broadcast is in flight.
           content: {application/json: {schema: {$ref: '#/components/schemas/BroadcastView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/broadcasts/{id}:
     get:
       operationId: readBroadcast
-      summary: How a broadcast stands.
+      summary: Returns the status of a broadcast.
       tags: [broadcasts]
       security: [functionKey: []]
       parameters:
@@ -676,7 +678,7 @@ paths:
   /api/broadcasts/{id}/acks:
     post:
       operationId: acknowledgeBroadcast
-      summary: A node says that a replicated broadcast's record is durable.
+      summary: Acknowledges that a replicated broadcast's record is durable. For nodes.
       tags: [broadcasts]
       security: [functionKey: []]
       parameters:
@@ -694,7 +696,7 @@ paths:
   /api/recovery/assignments:
     post:
       operationId: assignRecovery
-      summary: Says which copies of a channel are to be recovered.
+      summary: Assigns the replicas of a channel that are to be recovered.
       description: 409 for an `epoch` above the channel's term.
       tags: [recovery]
       security: [functionKey: []]
@@ -704,33 +706,33 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/AssignmentsRequest'}}}
       responses:
         '200':
-          description: What it changed.
+          description: What the request changed.
           content: {application/json: {schema: {$ref: '#/components/schemas/AssignmentResult'}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/recovery/replicas:
     get:
       operationId: readRecoveries
-      summary: How the recovery of each copy stands.
+      summary: Returns the recovery status of each replica.
       tags: [recovery]
       security: [functionKey: []]
       parameters:
         - {name: channel, in: query, schema: {$ref: '#/components/schemas/Id'}}
       responses:
         '200':
-          description: The copies.
+          description: The replicas.
           content: {application/json: {schema: {type: array, items: {$ref: '#/components/schemas/RecoveryView'}}}}
         default: {$ref: '#/components/responses/Problem'}
 
   /api/recovery/log:
     get:
       operationId: readRecoveryLog
-      summary: 'What happened to copies, newest first.'
+      summary: Lists recovery events, newest first.
       tags: [recovery]
       security: [functionKey: []]
       parameters:
         - {name: channel, in: query, schema: {$ref: '#/components/schemas/Id'}}
-        - {name: replica, in: query, description: Its node., schema: {$ref: '#/components/schemas/Id'}}
+        - {name: replica, in: query, description: The replica's node id., schema: {$ref: '#/components/schemas/Id'}}
         - {$ref: '#/components/parameters/last'}
       responses:
         '200':
@@ -749,7 +751,7 @@ paths:
         - {$ref: '#/components/parameters/nodeId'}
       responses:
         '200':
-          description: Whether there was one.
+          description: Whether there was a session to end.
           content: {application/json: {schema: {type: object, required: [ended], properties: {ended: {type: boolean}}}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -770,25 +772,25 @@ paths:
         - {name: max, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
         - name: waitMs
           in: query
-          description: How long to wait for something to show.
+          description: How long to long-poll for messages.
           schema: {type: integer, minimum: 0, maximum: 60000, default: 0}
         - name: isolation
           in: query
-          description: '`all` shows every record as it stands in the log.'
+          description: '`all` returns every record as it is stored in the log.'
           schema: {type: string, enum: [committed, all], default: committed}
-        - {name: local, in: query, description: 'Reads this node''s own copy.', schema: {type: boolean, default: false}}
+        - {name: local, in: query, description: Reads this node's own replica., schema: {type: boolean, default: false}}
         - {name: salvage, in: query, description: Also shows void records and retired partitions., schema: {type: boolean, default: false}}
       responses:
         '200':
-          description: 'Messages, and where to read on.'
+          description: The messages, and the next LSN to read.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReadResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
     post:
       operationId: appendMessages
-      summary: Appends messages. The answer comes when they are durable.
+      summary: Appends messages. Responds when they are durable.
       description: >-
-        The same producer and sequence again appends nothing and gets the same answer. After 421 the write is not in the
-        log and never will be; after 503 it may be.
+        A retry with the same producer id and sequence appends nothing and gets the same response. After 421 the write
+        is not in the log and never will be; after 503 it may be.
       tags: [messages]
       security: [clientSecret: []]
       parameters:
@@ -796,7 +798,7 @@ paths:
       requestBody: {$ref: '#/components/requestBodies/Messages'}
       responses:
         '200':
-          description: They are durable.
+          description: The messages are durable.
           content: {application/json: {schema: {$ref: '#/components/schemas/AppendResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -807,7 +809,7 @@ paths:
     post:
       operationId: beginTransaction
       summary: Begins a transaction.
-      description: 429 above 256 open ones of a channel.
+      description: 429 above 256 open transactions per channel.
       tags: [messages]
       security: [clientSecret: []]
       requestBody:
@@ -815,7 +817,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/BeginTransactionRequest'}}}
       responses:
         '201':
-          description: It is open.
+          description: The transaction is open.
           content: {application/json: {schema: {$ref: '#/components/schemas/BeginTransactionResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -826,8 +828,8 @@ paths:
       - {$ref: '#/components/parameters/txnId'}
     post:
       operationId: appendToTransaction
-      summary: Appends messages that appear with the commit.
-      description: 409 with the reason after the transaction's end. 413 above 16 MiB in all.
+      summary: Appends messages that become visible on commit.
+      description: 409 with the reason if the transaction has ended. 413 above 16 MiB in total.
       tags: [messages]
       security: [clientSecret: []]
       parameters:
@@ -835,7 +837,7 @@ paths:
       requestBody: {$ref: '#/components/requestBodies/Messages'}
       responses:
         '200':
-          description: They are durable.
+          description: The messages are durable.
           content: {application/json: {schema: {$ref: '#/components/schemas/AppendResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -846,12 +848,12 @@ paths:
       - {$ref: '#/components/parameters/txnId'}
     post:
       operationId: commitTransaction
-      summary: Shows the transaction's messages.
+      summary: Commits the transaction, which makes its messages visible.
       tags: [messages]
       security: [clientSecret: []]
       responses:
         '200':
-          description: It is committed.
+          description: The transaction is committed.
           content: {application/json: {schema: {$ref: '#/components/schemas/AppendResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -862,25 +864,24 @@ paths:
       - {$ref: '#/components/parameters/txnId'}
     post:
       operationId: rollBackTransaction
-      summary: Gives the transaction's messages up.
+      summary: Rolls the transaction back, which discards its messages.
       tags: [messages]
       security: [clientSecret: []]
       responses:
         '200':
-          description: It is rolled back.
+          description: The transaction is rolled back.
           content: {application/json: {schema: {$ref: '#/components/schemas/AppendResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
-  # Nodes and the gateway: the catalogue.
+  # Nodes and the gateway: metadata.
 
   /metadata/commands:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: writeCatalogue
-      summary: 'Changes the catalogue: 1 to 1,000 commands, all or none.'
+      summary: Changes the metadata with 1 to 1,000 commands, atomically.
       description: >-
-        404 or 409 where one is refused, 400 where one is malformed. Commands of the cluster itself take its control
-        secret.
+        404 or 409 if a command is rejected, 400 if one is malformed. Internal commands require the control secret.
       tags: [catalogue]
       security: [clientSecret: []]
       parameters:
@@ -891,7 +892,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/MetadataCommandsRequest'}}}
       responses:
         '200':
-          description: They are durable.
+          description: The messages are durable.
           content: {application/json: {schema: {$ref: '#/components/schemas/MetadataCommandsResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -961,7 +962,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: listGroups
-      summary: Consumer groups by id. Offsets come with one group only.
+      summary: Consumer groups by id. Offsets are returned only for a single group.
       tags: [catalogue]
       security: [clientSecret: []]
       parameters:
@@ -992,14 +993,14 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readCatalogueStatus
-      summary: How far a node's copy of the catalogue is.
+      summary: Returns the status of a node's metadata replica.
       tags: [catalogue]
       security: [clientSecret: []]
       parameters:
-        - {name: hash, in: query, description: Adds the copy's hash., schema: {type: boolean, default: false}}
+        - {name: hash, in: query, description: Adds the replica's hash., schema: {type: boolean, default: false}}
       responses:
         '200':
-          description: The copy.
+          description: The replica's status.
           content: {application/json: {schema: {$ref: '#/components/schemas/MetadataStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1007,7 +1008,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readRole
-      summary: The primary and the Kafka addresses of the others.
+      summary: Returns the primary and the Kafka addresses of the other clusters.
       tags: [catalogue]
       security: [clientSecret: []]
       responses:
@@ -1021,7 +1022,7 @@ paths:
     post:
       operationId: wantTopic
       summary: Asks a secondary to have its primary create a topic.
-      description: 409 on a cluster that is no secondary.
+      description: 409 on a cluster that is not a secondary.
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
@@ -1033,7 +1034,7 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/WantedTopicRequest'}}}
         default: {$ref: '#/components/responses/Problem'}
 
-  # Nodes and the gateway: looking at them.
+  # Nodes and the gateway: status and health.
 
   /status:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}]
@@ -1049,7 +1050,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}]
     get:
       operationId: readStatusFile
-      summary: What belongs to the status page.
+      summary: A static file of the status page.
       tags: [status]
       parameters:
         - {$ref: '#/components/parameters/file'}
@@ -1061,7 +1062,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readStatus
-      summary: 'The cluster for people: what the status page shows.'
+      summary: Returns the cluster overview that the status page shows.
       description: 503 while the cluster's tables cannot be read.
       tags: [status]
       security: [clientSecret: []]
@@ -1075,12 +1076,12 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readHealthOfProcess
-      summary: Whether a gateway or a node serves.
-      description: A gateway answers 503 while it knows no route.
+      summary: Checks the health of a gateway or a node.
+      description: A gateway returns 503 while it has no route.
       tags: [status]
       responses:
         '200':
-          description: It does.
+          description: The cluster accepts writes.
           content:
             application/json:
               schema: {oneOf: [{$ref: '#/components/schemas/GatewayHealth'}, {$ref: '#/components/schemas/NodeHealth'}]}
@@ -1090,18 +1091,18 @@ paths:
         default: {$ref: '#/components/responses/Problem'}
     head:
       operationId: probeHealthOfProcess
-      summary: The same without the body.
+      summary: As GET, without the body.
       tags: [status]
       responses:
-        '200': {description: It does.}
-        default: {description: It does not.}
+        '200': {description: The cluster accepts writes.}
+        default: {description: The cluster does not accept writes.}
 
   /metrics:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readMetrics
-      summary: Metrics in the text format of Prometheus.
-      description: A node asks for the client secret, a gateway for none.
+      summary: Metrics in Prometheus' text format.
+      description: A node requires the client secret. A gateway requires no secret.
       tags: [status]
       security: [clientSecret: [], {}]
       responses:
@@ -1113,7 +1114,7 @@ paths:
     get:
       operationId: readChannelChecksum
       summary: A checksum of one chunk of a channel, for `baton verify`.
-      description: 'A chunk ends at 8 MiB or 100,000 records: go on behind `throughLsn`. `through=0` reads no record.'
+      description: A chunk ends at 8 MiB or 100,000 records; continue after `throughLsn`. `through=0` reads no record.
       tags: [messages]
       security: [clientSecret: []]
       parameters:
@@ -1130,7 +1131,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readChannelStatus
-      summary: How a channel stands on a node.
+      summary: Returns the status of a channel on a node.
       tags: [status]
       security: [clientSecret: []]
       parameters:
@@ -1145,29 +1146,29 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readRouteAtNode
-      summary: 'Who leads what, for gateways.'
-      description: 503 while the node cannot say.
+      summary: Returns the leader of each channel, for gateways.
+      description: 503 while the node cannot determine the route.
       tags: [between nodes]
       security: [clientSecret: []]
       parameters:
         - {$ref: '#/components/parameters/since'}
         - {$ref: '#/components/parameters/waitMs'}
-        - {name: look, in: query, description: 'Looks into the storage for up to 5 s.', schema: {type: boolean, default: false}}
+        - {name: look, in: query, description: Polls storage for up to 5 s., schema: {type: boolean, default: false}}
       responses:
         '200':
           description: The route.
           content: {application/json: {schema: {$ref: '#/components/schemas/RouteView'}}}
-        '304': {description: No version above `since` came in that time.}
+        '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
-  # Nodes: what the control plane, other nodes and other clusters ask.
+  # Nodes: requests from the control plane, other nodes and other clusters.
 
   /channels/open:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: openChannels
-      summary: 'Orders a node to lead channels: up to 20,000.'
-      description: Answered at once; the channels are opened behind the answer.
+      summary: Tells a node to lead up to 20,000 channels.
+      description: Responds at once and opens the channels in the background.
       tags: [between nodes]
       security: [controlSecret: []]
       requestBody:
@@ -1175,7 +1176,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/OpenChannelsRequest'}}}
       responses:
         '202':
-          description: The order is taken.
+          description: The request is accepted.
           content: {application/json: {schema: {$ref: '#/components/schemas/OpenChannelsResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1183,7 +1184,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: openChannel
-      summary: Orders a node to lead a channel.
+      summary: Tells a node to lead a channel.
       description: 409 for an equal or older term.
       tags: [between nodes]
       security: [controlSecret: []]
@@ -1194,7 +1195,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/OpenChannelRequest'}}}
       responses:
         '200':
-          description: It leads.
+          description: The node leads the channel.
           content: {application/json: {schema: {$ref: '#/components/schemas/ChannelStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1202,7 +1203,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: closeChannel
-      summary: Orders a node to let go of a channel.
+      summary: Tells a node to stop leading a channel.
       description: 409 for an older term.
       tags: [between nodes]
       security: [controlSecret: []]
@@ -1213,7 +1214,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/CloseChannelRequest'}}}
       responses:
         '200':
-          description: It does not lead.
+          description: The node does not lead the channel.
           content: {application/json: {schema: {$ref: '#/components/schemas/ChannelStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1221,7 +1222,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: appendControl
-      summary: Appends one vchannel's copy of a broadcast.
+      summary: Appends a broadcast's record to one vchannel.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1231,7 +1232,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ControlRequest'}}}
       responses:
         '200':
-          description: It is durable.
+          description: The record is durable.
           content: {application/json: {schema: {$ref: '#/components/schemas/ControlResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1239,8 +1240,10 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: replicate
-      summary: Takes records of another cluster's channel.
-      description: 'Without records it only says what the channel has. 409 with `departure` to a source that was left by force.'
+      summary: Appends records replicated from another cluster's channel.
+      description: >-
+        A request without records only returns what the channel has. A former source gets 409 with `departure` after a
+        forced promotion.
       tags: [between nodes]
       security: [replicationSecret: []]
       parameters:
@@ -1250,7 +1253,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicateRequest'}}}
       responses:
         '200':
-          description: All are durable or were there.
+          description: All records are durable or were duplicates.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicateResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1258,14 +1261,14 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: follow
-      summary: 'What a leader pushes to a replica: a stream that does not end by itself.'
-      description: 409 for another term. 429 where 16 replicas are served already.
+      summary: Streams records from a leader to a replica. The stream does not end by itself.
+      description: 409 for another term. 429 if the leader already serves 16 replicas.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
         - {name: term, in: query, required: true, schema: {type: integer, format: int64, minimum: 1}}
-        - {name: replica, in: query, required: true, description: Its node., schema: {$ref: '#/components/schemas/Id'}}
+        - {name: replica, in: query, required: true, description: The replica's node id., schema: {$ref: '#/components/schemas/Id'}}
         - {name: mode, in: query, required: true, schema: {type: string, enum: [sync, async]}}
       responses:
         '200': {description: The stream., content: {application/x-baton-feed: {}}}
@@ -1275,7 +1278,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: reportProgress
-      summary: A replica tells its leader how far it is.
+      summary: Reports a replica's progress to its leader.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1285,19 +1288,19 @@ paths:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaProgressRequest'}}}
       responses:
-        '204': {description: The leader knows.}
+        '204': {description: The leader has recorded it.}
         default: {$ref: '#/components/responses/Problem'}
 
   /channels/{channel}/history:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: readHistory
-      summary: What a leader's log still has.
+      summary: Returns the range that a leader's log retains.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
-        - {name: lsn, in: query, description: Adds the record there., schema: {type: integer, format: int64, minimum: 1}}
+        - {name: lsn, in: query, description: Adds the record at this LSN., schema: {type: integer, format: int64, minimum: 1}}
         - {name: verifySnapshot, in: query, schema: {type: boolean, default: false}}
       responses:
         '200':
@@ -1320,7 +1323,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaConnectRequest'}}}
       responses:
         '200':
-          description: The replica as it stands.
+          description: The replica's status.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaConnectResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1328,7 +1331,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: shakeHands
-      summary: What a replica has on its disk.
+      summary: Returns what a replica has on disk.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1338,7 +1341,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaSessionRequest'}}}
       responses:
         '200':
-          description: Its last record.
+          description: The replica's last record.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaHandshakeResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1347,7 +1350,7 @@ paths:
     post:
       operationId: readPosition
       summary: One record that a replica holds.
-      description: 404 where it has none there.
+      description: 404 if the replica has no record at that LSN.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1365,7 +1368,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: catchUp
-      summary: Has a replica fetch what it lacks.
+      summary: Tells a replica to fetch the records that it lacks.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1375,7 +1378,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaCatchUpRequest'}}}
       responses:
         '200':
-          description: How far it is.
+          description: The replica's progress.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaCatchUpResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1383,8 +1386,8 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: truncateReplica
-      summary: Has a replica drop its last records.
-      description: 409 outside what is held.
+      summary: Truncates a replica's log.
+      description: 409 outside the range that the replica holds.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1394,7 +1397,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaTruncateRequest'}}}
       responses:
         '200':
-          description: Its last record.
+          description: The replica's last record.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaHandshakeResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1402,8 +1405,8 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: rebuildReplica
-      summary: Has a replica drop its copy and fetch a new one.
-      description: 409 where no snapshot verifies.
+      summary: Tells a replica to discard its log and rebuild it.
+      description: 409 if no snapshot passes verification.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1413,7 +1416,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaRebuildRequest'}}}
       responses:
         '200':
-          description: How far it is.
+          description: The replica's progress.
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaRebuildResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1421,7 +1424,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: releaseReplica
-      summary: Ends a session. The replica follows again.
+      summary: Ends a session. The replica resumes following.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1435,13 +1438,13 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/ChannelStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
-  # What gateways ask of nodes for Kafka's clients.
+  # Nodes: requests from gateways for Kafka clients.
 
   /channels/fetch:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: fetch
-      summary: Record batches of several channels.
+      summary: Fetches record batches from several channels.
       tags: [messages]
       security: [clientSecret: []]
       requestBody:
@@ -1450,7 +1453,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/FetchRequest'}}}
       responses:
         '200':
-          description: 'A length in four bytes, as much JSON, and the batches behind it.'
+          description: A four-byte length, that many bytes of JSON, then the batches.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1458,8 +1461,8 @@ paths:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: findOffsets
-      summary: Where several channels begin and end, or what they had at a time.
-      description: A gateway sends it to the leader of the first channel.
+      summary: Returns the start or end of several channels, or their LSNs at a timestamp.
+      description: A gateway forwards the request to the leader of the first channel.
       tags: [messages]
       security: [clientSecret: []]
       requestBody:
@@ -1468,7 +1471,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/OffsetsRequest'}}}
       responses:
         '200':
-          description: One for each channel.
+          description: One result per channel.
           content: {application/json: {schema: {$ref: '#/components/schemas/OffsetsAnswer'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1476,8 +1479,8 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: deleteMessages
-      summary: Has a partition of a topic begin later for its readers.
-      description: 404 for a channel that is no topic's, 416 behind its end.
+      summary: Advances the start of a topic's partition for readers.
+      description: 404 for a channel without a topic, 416 past its end.
       tags: [messages]
       security: [clientSecret: []]
       parameters:
@@ -1487,7 +1490,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/DeleteMessagesRequest'}}}
       responses:
         '200':
-          description: Where it begins now.
+          description: The partition's new start.
           content: {application/json: {schema: {$ref: '#/components/schemas/DeletedMessages'}}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1495,20 +1498,20 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: joinGroup
-      summary: 'Joins a group, and waits for the others.'
+      summary: Joins a group and waits for the other members (JoinGroup).
       tags: [catalogue]
       security: [clientSecret: []]
       parameters:
-        - {name: clientId, in: query, description: What the client calls itself., schema: {type: string}}
-        - {name: clientHost, in: query, description: Its address., schema: {type: string}}
-        - {name: version, in: query, description: The version that it asked in., schema: {type: integer, minimum: 0}}
+        - {name: clientId, in: query, description: The Kafka client id., schema: {type: string}}
+        - {name: clientHost, in: query, description: The client's address., schema: {type: string}}
+        - {name: version, in: query, description: The API version of the client's request., schema: {type: integer, minimum: 0}}
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1516,16 +1519,16 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: syncGroup
-      summary: 'Asks for one''s share.'
+      summary: Returns a member's assignment (SyncGroup).
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1533,16 +1536,16 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: heartbeatGroup
-      summary: Says that a member lives.
+      summary: Sends a member's heartbeat.
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1554,12 +1557,12 @@ paths:
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1567,18 +1570,18 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: commitGroup
-      summary: Keeps how far a group has read.
+      summary: Commits a group's offsets.
       tags: [catalogue]
       security: [clientSecret: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1586,16 +1589,16 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: offsetsGroup
-      summary: How far a group has read.
+      summary: Returns a group's committed offsets.
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1603,16 +1606,16 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: describeGroup
-      summary: The members of groups.
+      summary: Describes groups and their members.
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1620,16 +1623,16 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: listGroupsForKafka
-      summary: All groups.
+      summary: Lists all groups.
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1643,12 +1646,12 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1662,12 +1665,12 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody:
-        description: Kafka's request in its highest version here.
+        description: Kafka's request, in the highest version served.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's answer in its highest version here.
+          description: Kafka's response, in the highest version served.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1675,8 +1678,8 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: mirrorFetch
-      summary: A node of a secondary fetches all partitions that this node leads.
-      description: 503 where this cluster is not that secondary's primary in that epoch.
+      summary: Fetches all partitions that this node leads. For a node of a secondary.
+      description: 503 if this cluster is not that secondary's primary in that epoch.
       tags: [replication]
       security: [replicationSecret: []]
       requestBody:
@@ -1684,7 +1687,7 @@ paths:
         content: {application/json: {schema: {$ref: '#/components/schemas/MirrorFetchRequest'}}}
       responses:
         '200':
-          description: 'A length in four bytes, as much JSON, and batches in the format of the log.'
+          description: A four-byte length, that many bytes of JSON, then batches in the log's format.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -1692,7 +1695,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: mirrorCompare
-      summary: How far the logs of another cluster are the same as these.
+      summary: Finds up to which LSN another cluster's logs match this cluster's.
       tags: [replication]
       security: [replicationSecret: []]
       requestBody:
@@ -1708,7 +1711,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: mirrorMetadata
-      summary: A secondary fetches topics and groups from the metadata leader.
+      summary: Fetches topics and groups from the metadata leader. For a secondary.
       tags: [replication]
       security: [replicationSecret: []]
       requestBody:
@@ -1760,7 +1763,7 @@ paths:
       tags: [replication]
       security: [replicationSecret: []]
       parameters:
-        - {name: look, in: query, description: Reads the cluster's state anew., schema: {type: boolean, default: false}}
+        - {name: look, in: query, description: Reloads the cluster state., schema: {type: boolean, default: false}}
       responses:
         '200':
           description: The route.
@@ -1800,7 +1803,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: mirrorNodeStatus
-      summary: How far the channels that this node leads are mirrored.
+      summary: Returns the mirroring progress of the channels that this node leads.
       tags: [between nodes]
       security: [controlSecret: []]
       parameters:
@@ -1815,7 +1818,7 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
       operationId: mirrorSalvage
-      summary: What only this cluster has of the partitions that this node leads.
+      summary: Lists the records that only this cluster has, in the partitions that this node leads.
       tags: [between nodes]
       security: [controlSecret: []]
       responses:
@@ -1828,15 +1831,15 @@ paths:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
       operationId: beginOutage
-      summary: A node is as if gone for a while.
+      summary: Simulates an outage of the node.
       tags: [between nodes]
       security: [controlSecret: []]
       requestBody:
-        description: For how long.
+        description: The duration.
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/OutageRequest'}}}
       responses:
-        '202': {description: It begins.}
+        '202': {description: The outage is starting.}
         default: {$ref: '#/components/responses/Problem'}
 
 components:
@@ -1846,13 +1849,13 @@ components:
       type: apiKey
       in: header
       name: x-functions-key
-      description: The function app's admin key. It opens all that a function key opens.
+      description: The function app's admin key. It is also valid wherever a function key is.
     clientSecret: {type: http, scheme: bearer, description: '`Cluster:ClientSecret`.'}
     replicationSecret:
       type: http
       scheme: bearer
       description: '`Cluster:ReplicationSecret`: the cluster''s `token` in a replicate configuration.'
-    controlSecret: {type: http, scheme: bearer, description: '`Cluster:Secret`. At a node it opens every path.'}
+    controlSecret: {type: http, scheme: bearer, description: '`Cluster:Secret`. It is valid on every route of a node.'}
 
   parameters:
     channel: {name: channel, in: path, required: true, schema: {$ref: '#/components/schemas/Channel'}}
@@ -1865,28 +1868,30 @@ components:
     since:
       name: since
       in: query
-      description: 'A version: the answer waits for a higher one.'
+      description: A version. The request waits for a higher one.
       schema: {type: integer, format: int64, minimum: 0}
-    waitMs: {name: waitMs, in: query, description: For how long., schema: {type: integer, minimum: 0, maximum: 60000, default: 0}}
-    last: {name: last, in: query, description: How many., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
-    dryRun: {name: dryRun, in: query, description: 'Only checks. The body may say it instead.', schema: {type: boolean, default: false}}
-    after: {name: after, in: query, description: '`next` of the page before.', schema: {type: string}}
-    max: {name: max, in: query, description: Rows of a page., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
-    local: {name: local, in: query, description: 'The asked node answers, whatever it has.', schema: {type: boolean, default: false}}
+    waitMs: {name: waitMs, in: query, description: The duration., schema: {type: integer, minimum: 0, maximum: 60000, default: 0}}
+    last: {name: last, in: query, description: How many to return., schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+    dryRun: {name: dryRun, in: query, description: 'Validates only. May be given in the body
+        instead.', schema: {type: boolean, default: false}}
+    after: {name: after, in: query, description: '`next` of the previous page.', schema: {type: string}}
+    max: {name: max, in: query, description: The page size., schema: {type: integer, minimum: 1, maximum: 1000, default: 1000}}
+    local: {name: local, in: query, description: 'The node that gets the request responds from
+        its own replica, even if that is stale.', schema: {type: boolean, default: false}}
     minLsn:
       name: minLsn
       in: query
-      description: The `lastLsn` of one's own write. The answer has it.
+      description: The `lastLsn` of the caller's own write. The response includes that write.
       schema: {type: integer, format: int64, minimum: 0}
     producer:
       name: X-Baton-Producer
       in: header
-      description: 'The stamp `id;sequence`, by which a repeat is recognised.'
+      description: The producer id and sequence, as `id;sequence`. Retries are deduplicated by it.
       schema: {type: string}
 
   requestBodies:
     Messages:
-      description: 'Up to 8 MiB and 1,000 messages. [Frames](http-api.md#binary-frames) say the same in binary.'
+      description: Up to 8 MiB and 1,000 messages. [Frames](http-api.md#binary-frames) are the binary equivalent.
       required: true
       content:
         application/json: {schema: {$ref: '#/components/schemas/AppendRequest'}}
@@ -1894,15 +1899,15 @@ components:
 
   responses:
     Problem:
-      description: An error. `code` says which, and has one HTTP status.
+      description: An error. `code` identifies it, and each code has one HTTP status.
       headers:
         Retry-After: {description: 'With 429 and 503: seconds.', schema: {type: integer}}
       content: {application/problem+json: {schema: {$ref: '#/components/schemas/Problem'}}}
     Accepted:
-      description: It goes on behind the answer.
+      description: The operation continues in the background.
       content: {application/json: {schema: {$ref: '#/components/schemas/OperationAccepted'}}}
     Catalogue:
-      description: 'What was asked for, and whose copy answered.'
+      description: The requested metadata, and the node whose replica served it.
       content: {application/json: {schema: {$ref: '#/components/schemas/MetadataAnswer'}}}
 
   schemas:
@@ -1915,9 +1920,9 @@ components:
       required: [configuration]
       properties:
         configuration: {$ref: '#/components/schemas/ReplicateConfiguration'}
-        forced: {type: boolean, description: 'By force update: sessions are rolled back where it is appended.'}
-        ignored: {type: boolean, description: 'Superseded before it was everywhere: appended for the record, changes
-          nothing.'}
+        forced: {type: boolean, description: From a force update. Sessions are rolled back where it is appended.}
+        ignored: {type: boolean, description: 'Superseded before it reached every channel. It is appended for the record and changes
+            nothing.'}
     AppendRequest:
       type: object
       required: [messages]
@@ -1927,7 +1932,7 @@ components:
           description: 'One or more messages, appended together, in order.'}
         producer: {$ref: '#/components/schemas/ProducerStamp', description: Makes the write idempotent.}
     AppendResponse:
-      description: A write that is durable.
+      description: A durable write.
       type: object
       required: [firstLsn, lastLsn, timeTick, term]
       properties:
@@ -1939,7 +1944,7 @@ components:
         appendTimeMs: {type: integer, format: int64, description: 'For a Kafka batch in a topic with LogAppendTime: the
           timestamp of its records, in Unix milliseconds.'}
     AssignPartition:
-      description: 'Where a partition is: its first place, and every later change of its replica set.'
+      description: Sets a partition's placement, at first and at every later change of its replica set.
       type: object
       required: [type, topic, partition, channel, replicas, term]
       additionalProperties: false
@@ -1948,18 +1953,18 @@ components:
         topic: {type: string}
         partition: {type: integer, format: int32, description: 'The partition, from 0.'}
         channel: {type: string}
-        replicas: {type: array, items: {type: string}, description: 'The nodes that keep a copy, the leader included.'}
+        replicas: {type: array, items: {type: string}, description: 'The nodes that keep a replica, including the leader.'}
         leader: {type: string, description: 'Its leader; absent while it is offline.'}
         term: {type: integer, format: int64, description: The term of that leadership.}
-        topicId: {type: integer, format: int64, description: 'Only if this is the topic''s id.'}
+        topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
     AssignedReplicaRequest:
-      description: A replica of an intent.
+      description: A replica in a recovery assignment.
       type: object
       additionalProperties: false
       properties:
         replicaId: {type: string, description: The id of its node.}
-        endpoint: {$ref: '#/components/schemas/ReplicaEndpoint', description: 'Where it is; left out, where its node
-          has joined. No other address is taken, since the cluster''s secret would be sent there.'}
+        endpoint: {$ref: '#/components/schemas/ReplicaEndpoint', description: 'The replica''s address; by default, the address that its
+            node joined with. Any other address is rejected, because the cluster''s secret would be sent there.'}
     Assignment:
       description: One channel a node should own.
       type: object
@@ -1968,18 +1973,17 @@ components:
         channel: {type: string}
         role: {type: string}
         term: {type: integer, format: int64}
-        leaderEndpoint: {type: string, format: uri, description: Where its leader is.}
+        leaderEndpoint: {type: string, format: uri, description: The leader's address.}
         mode: {type: string, enum: [sync, async], description: How a replica follows.}
     AssignmentResult:
-      description: 'What an intent changed: replica ids, each list in their order.'
+      description: What a recovery assignment changed, as lists of replica ids, each in order.
       type: object
       required: [added, removed, sessionsCreated, sessionsSuperseded, sessionsFailed]
       properties:
-        added: {type: array, items: {type: string}, description: Replicas that are new.}
-        removed: {type: array, items: {type: string}, description: Replicas that were given up.}
-        sessionsCreated: {type: array, items: {type: string}, description: Those with a new session.}
-        sessionsSuperseded: {type: array, items: {type: string}, description: Those whose session gave way to a new
-          one.}
+        added: {type: array, items: {type: string}, description: New replicas.}
+        removed: {type: array, items: {type: string}, description: Removed replicas.}
+        sessionsCreated: {type: array, items: {type: string}, description: Replicas with a new session.}
+        sessionsSuperseded: {type: array, items: {type: string}, description: Replicas whose session was superseded by a new one.}
         sessionsFailed: {type: array, items: {type: string}, description: Targets that got no session.}
     AssignmentsRequest:
       type: object
@@ -1987,12 +1991,12 @@ components:
       additionalProperties: false
       properties:
         channel: {type: string}
-        epoch: {type: integer, format: int64, minimum: 1, description: Its term. A lower one than is known has no effect
-          at all.}
-        replicas: {type: array, items: {$ref: '#/components/schemas/AssignedReplicaRequest'}, description: 'All its
-          replicas; the recoveries of others are given up.'}
+        epoch: {type: integer, format: int64, minimum: 1, description: 'The channel''s term. A request with a term below the known one
+            has no effect.'}
+        replicas: {type: array, items: {$ref: '#/components/schemas/AssignedReplicaRequest'}, description: 'All replicas of the
+            channel. Recovery of any other replica is abandoned.'}
         recoveryTargets: {type: object, additionalProperties: {type: string, enum: [bootstrap, catchup, rebuild,
-          reassign]}, maxProperties: 16, description: 'Node ids, and what for: those that are to have a session.'}
+          reassign]}, maxProperties: 16, description: 'The replicas that should get a session, as node id and kind of recovery.'}
     BeforeAndAfter:
       description: A number before and after.
       type: object
@@ -2013,22 +2017,22 @@ components:
         txnId: {type: integer, format: int64}
         expiresAt: {type: string, format: date-time}
     BroadcastAck:
-      description: 'Where a broadcast''s record stands on one vchannel.'
+      description: The position of a broadcast's record on one vchannel.
       type: object
       required: [lsn, lastConfirmedLsn, timeTick]
       properties:
         lsn: {type: integer, format: int64, description: LSN in the channel.}
         lastConfirmedLsn: {type: integer, format: int64, description: Everything up to here was durable and no open
           transaction began before it.}
-        timeTick: {type: integer, format: int64, description: 'The record''s time tick; 0 is no ack.'}
+        timeTick: {type: integer, format: int64, description: The record's time tick; 0 means not acknowledged.}
     BroadcastAckRequest:
       type: object
       required: [vchannel, ack, message]
       properties:
         vchannel: {type: string, description: 'The vchannel, in this cluster''s names.'}
         ack: {$ref: '#/components/schemas/BroadcastAck'}
-        message: {$ref: '#/components/schemas/BroadcastMessage', description: 'The message, in this cluster''s names,
-          from which an unknown task is made.'}
+        message: {$ref: '#/components/schemas/BroadcastMessage', description: 'The message, in this cluster''s names. The task is
+            created from it if it is unknown.'}
         source: {$ref: '#/components/schemas/SourcePosition', description: 'Where it was replicated from, if it was.'}
     BroadcastAckView:
       description: One ack of a broadcast.
@@ -2039,19 +2043,18 @@ components:
         lsn: {type: integer, format: int64}
         timeTick: {type: integer, format: int64}
     BroadcastMessage:
-      description: 'The message of a broadcast: what every record of it carries.'
+      description: The message that every record of a broadcast carries.
       type: object
       required: [kind, vchannels, resourceKeys]
       properties:
-        kind: {type: string, description: 'What it does: `alterReplicateConfig`, or any name the users of the log agree
-          on.'}
+        kind: {type: string, description: '`alterReplicateConfig`, or any name that the users of the log agree on.'}
         vchannels: {type: array, items: {type: string}, description: 'All its vchannels, in this cluster''s names.'}
         resourceKeys: {type: array, items: {$ref: '#/components/schemas/ResourceKey'}, description: The locks it
           needs.}
         payload: {type: string, contentEncoding: base64, description: 'Its content, opaque to Baton unless the kind is
           Baton''s own.'}
-        alterReplicateConfig: {$ref: '#/components/schemas/AlterReplicateConfig', description: 'The content where the
-          kind is `alterReplicateConfig`.'}
+        alterReplicateConfig: {$ref: '#/components/schemas/AlterReplicateConfig', description: 'The content if the kind is
+            `alterReplicateConfig`.'}
     BroadcastView:
       description: A broadcast task as the API shows it.
       type: object
@@ -2064,16 +2067,16 @@ components:
         acked: {type: array, items: {$ref: '#/components/schemas/BroadcastAckView'}}
         createdAt: {type: string, format: date-time}
     BudgetUse:
-      description: What a session has taken so far.
+      description: What a session has used so far.
       type: object
       required: [startTick, lastProgressTick]
       properties:
-        startTick: {type: integer, format: int64, description: When it began to transfer.}
-        lastProgressTick: {type: integer, format: int64, description: When it last got further.}
+        startTick: {type: integer, format: int64, description: When the transfer began.}
+        lastProgressTick: {type: integer, format: int64, description: When the session last made progress.}
         entries: {type: integer, format: int64}
         bytes: {type: integer, format: int64}
     CdcProgress:
-      description: How far a CDC task is.
+      description: The progress of a CDC task.
       type: object
       required: [targetCluster, phase, ackedLsn, lagMs]
       properties:
@@ -2081,70 +2084,64 @@ components:
         phase: {type: string, enum: [connecting, shipping, refused, historyGone, superseded]}
         ackedLsn: {type: integer, format: int64, description: Everything to be sent up to this LSN of the source is
           durable in the target.}
-        lagMs: {type: integer, format: int64, description: 'Age of the oldest record that is not; 0 where there is none,
-          and never while the target lacks any that was deleted here (milliseconds).'}
-        reason: {type: string, description: Why it does not ship.}
-        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'Stretches of the
-          source''s log that the target never got, because they had been deleted before they could be sent; absent where
-          there are none.'}
-        broadcastId: {type: integer, format: int64, description: 'The task''s own; absent from nodes of earlier
-          versions.'}
+        lagMs: {type: integer, format: int64, description: 'Age of the oldest record that is not durable in the target, in
+            milliseconds. 0 if there is none, but never 0 while the target lacks a record that was deleted here.'}
+        reason: {type: string, description: Why the task is not shipping.}
+        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'Ranges of the source''s log that were
+            deleted before they could be sent to the target; absent if there are none.'}
+        broadcastId: {type: integer, format: int64, description: The task's broadcast id; absent from nodes of earlier versions.}
     CdcReport:
       type: object
       required: [broadcastId]
       properties:
-        broadcastId: {type: integer, format: int64, description: 'The task''s own: a report about an earlier task is
-          refused with Conflict.'}
+        broadcastId: {type: integer, format: int64, description: 'The task''s broadcast id. A report about an earlier task is rejected
+            with Conflict.'}
         ended: {type: boolean, description: The target has confirmed a configuration without this direction.}
         departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'The target was promoted in this
           cluster''s place.'}
-        salvage: {$ref: '#/components/schemas/SalvageList', description: 'With departure: what only this cluster has,
-          as far as it has been looked through.'}
+        salvage: {$ref: '#/components/schemas/SalvageList', description: 'With departure: the records that only this cluster has, as
+            far as the log has been scanned.'}
     CdcTaskView:
-      description: 'One channel''s records on their way to one other cluster.'
+      description: The replication of one channel to one other cluster.
       type: object
       required: [channel, targetCluster, targetChannel, uri, broadcastId, startLsn, configLsn, state, createdAt]
       properties:
         channel: {type: string, description: 'The source channel, of this cluster.'}
-        targetCluster: {type: string, description: The cluster that they go to.}
-        targetChannel: {type: string, description: The channel there that corresponds.}
+        targetCluster: {type: string, description: The target cluster.}
+        targetChannel: {type: string, description: The corresponding channel in the target.}
         uri: {type: string, description: 'Address of the target: an absolute URI, or host:port for https.'}
-        token: {type: string, description: 'Bearer for the target; absent where it is not shown to the caller.'}
-        broadcastId: {type: integer, format: int64, description: 'The configuration that created the task. A later
-          configuration that creates it again makes another task, and reports of this one are late.'}
-        startLsn: {type: integer, format: int64, description: The first record to send where the target cannot tell what
-          it has.}
-        configLsn: {type: integer, format: int64, description: LSN of the configuration that created the task. Changes
-          of configuration before it are history and are not sent.}
-        state: {type: string, enum: [running, superseded, ended], description: Where the task is in its life.}
-        createdAt: {type: string, format: date-time, description: When it was made (UTC).}
-        departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With superseded: how far the target
-          had taken this channel over.'}
-        salvage: {$ref: '#/components/schemas/SalvageList', description: 'With superseded: what only this cluster
-          has.'}
-        progress: {$ref: '#/components/schemas/CdcProgress', description: 'How far the channel''s leader is, by its
-          last heartbeat.'}
+        token: {type: string, description: Bearer token for the target; absent if the caller may not see it.}
+        broadcastId: {type: integer, format: int64, description: 'The configuration that created the task. If a later configuration
+            creates it again, that is a new task, and reports about this one are stale.'}
+        startLsn: {type: integer, format: int64, description: The first record to send if the target cannot report what it has.}
+        configLsn: {type: integer, format: int64, description: 'LSN of the configuration that created the task. Earlier configuration
+            changes are not sent.'}
+        state: {type: string, enum: [running, superseded, ended], description: The task's lifecycle state.}
+        createdAt: {type: string, format: date-time, description: When the task was created (UTC).}
+        departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With superseded: how far the target had replicated
+            this channel.'}
+        salvage: {$ref: '#/components/schemas/SalvageList', description: 'With superseded: the records that only this cluster has.'}
+        progress: {$ref: '#/components/schemas/CdcProgress', description: The progress in the last heartbeat of the channel's leader.}
     CdcTasksGivenUp:
       type: object
       required: [ended]
       properties:
-        ended: {type: integer, format: int32, description: How many tasks this has ended.}
+        ended: {type: integer, format: int32, description: How many tasks the request ended.}
     CdcTasksView:
       type: object
       required: [version, tasks]
       properties:
         version: {type: integer, format: int64, description: Version of the configuration that they belong to.}
-        tasks: {type: array, items: {$ref: '#/components/schemas/CdcTaskView'}, description: In the order of channel
-          and target cluster.}
+        tasks: {type: array, items: {$ref: '#/components/schemas/CdcTaskView'}, description: Ordered by channel and target cluster.}
     ChannelAtTerm:
-      description: 'A channel at a term: to be led there, or that cannot be.'
+      description: A channel and a term at which a node should lead it, or cannot lead it.
       type: object
       required: [channel, term]
       properties:
         channel: {type: string}
         term: {type: integer, format: int64}
     ChannelChecksum:
-      description: A record counts where its last LSN lies. Gaps and void tails do not count.
+      description: A record is counted at its last LSN. Gaps and void tails are not counted.
       type: object
       required: [startLsn, lastLsn, throughLsn, records, checksum]
       properties:
@@ -2154,21 +2151,21 @@ components:
         records: {type: integer, format: int32, description: How many records are covered. A Kafka batch is one.}
         checksum: {type: string, description: 'SHA-256 of those records and their LSNs, in hex.'}
         firstLsn: {type: integer, format: int64, description: 'The first LSN of the first record; absent without one.'}
-        compactedLsn: {type: integer, format: int64, description: 'The last LSN that is compacted. Each cluster compacts by
-          itself, so checksums are equal only behind it. Absent where nothing is compacted.'}
+        compactedLsn: {type: integer, format: int64, description: 'The last compacted LSN; absent if nothing is compacted. Each cluster
+            compacts independently, so checksums match only after this LSN.'}
     ChannelHistoryResponse:
       type: object
       required: [term, firstLsn, headLsn, committedLsn, snapshotLsn, snapshotVerified]
       properties:
-        term: {type: integer, format: int64, description: The term at which it leads.}
+        term: {type: integer, format: int64, description: The leader's term.}
         firstLsn: {type: integer, format: int64, description: The first record that can be read.}
         headLsn: {type: integer, format: int64, description: The last record that was given an LSN.}
-        committedLsn: {type: integer, format: int64, description: The last record that is in the storage.}
-        snapshotLsn: {type: integer, format: int64, description: 'What the newest snapshot covers, the newest that
-          verifies where that was asked for; 0 without one.'}
-        snapshotVerified: {type: boolean, description: That snapshot was read and is whole.}
-        record: {$ref: '#/components/schemas/ReplicaPositionResponse', description: 'The record that was asked for;
-          absent where the log does not have it, or not any more.'}
+        committedLsn: {type: integer, format: int64, description: The last record in storage.}
+        snapshotLsn: {type: integer, format: int64, description: 'The last LSN covered by the newest snapshot, or by the newest valid
+            one if verification was requested; 0 without one.'}
+        snapshotVerified: {type: boolean, description: That snapshot was read and is intact.}
+        record: {$ref: '#/components/schemas/ReplicaPositionResponse', description: 'The requested record; absent if the log does not
+            have it, or no longer has it.'}
     ChannelLink:
       type: object
       required: [clusterId, isEqual, lagMs]
@@ -2197,16 +2194,15 @@ components:
         name: {type: string}
         topicId: {type: integer, format: int64}
     ChannelSalvage:
-      description: What only this cluster has of a channel.
+      description: The records of a channel that only this cluster has.
       type: object
       required: [channel, targetCluster]
       properties:
         channel: {type: string}
-        targetCluster: {type: string, description: The cluster that lacks it.}
-        takenLsn: {type: integer, format: int64, description: 'LSN of the last record that the target had taken; absent
-          while its answer is outstanding.'}
-        salvage: {$ref: '#/components/schemas/SalvageList', description: 'The records; absent while nobody has
-          looked.'}
+        targetCluster: {type: string, description: The cluster that lacks them.}
+        takenLsn: {type: integer, format: int64, description: 'LSN of the last record that the target received; absent until the target
+            responds.'}
+        salvage: {$ref: '#/components/schemas/SalvageList', description: The records; absent until the log has been scanned.}
         topic: {type: string}
     ChannelStatus:
       description: A channel on a node.
@@ -2215,21 +2211,20 @@ components:
       properties:
         channel: {type: string}
         role: {type: string, description: 'leader, replica or none.'}
-        term: {type: integer, format: int64, description: The term it is open at here.}
+        term: {type: integer, format: int64, description: The term at which the channel is open on this node.}
         lastLsn: {type: integer, format: int64}
-        lastTimeTick: {type: integer, format: int64, description: 'Time tick of the last record, which may still be on
-          its way to the storage.'}
-        replicateRole: {type: string, enum: [standalone, primary, secondary], description: 'What the channel''s own log
-          says the cluster is.'}
+        lastTimeTick: {type: integer, format: int64, description: 'Time tick of the last record, which may still be in flight to storage.'}
+        replicateRole: {type: string, enum: [standalone, primary, secondary], description: 'The cluster''s replication role according
+            to the channel''s own log.'}
         checkpoint: {$ref: '#/components/schemas/ReplicateCheckpoint', description: The replicate checkpoint of a
           secondary.}
         openTransactions: {type: array, items: {type: integer, format: int64}, description: Ids of open transactions.}
         lastConfirmedLsn: {type: integer, format: int64, description: Everything up to here is durable and no open
           transaction began before it.}
-        replicas: {type: array, items: {$ref: '#/components/schemas/ReplicaStatus'}, description: 'Of a leader: the
-          nodes that follow it now.'}
-        following: {type: string, enum: [disconnected, catchingUp, following, diverged, needsRebuild], description: 'Of
-          a replica: how it follows.'}
+        replicas: {type: array, items: {$ref: '#/components/schemas/ReplicaStatus'}, description: 'On a leader: the nodes that follow
+            it now.'}
+        following: {type: string, enum: [disconnected, catchingUp, following, diverged, needsRebuild], description: 'On a replica: how it
+            follows.'}
     ChannelTime:
       type: object
       required: [channel, timestamp]
@@ -2257,17 +2252,16 @@ components:
         term: {type: integer, format: int64, description: The term of that leadership.}
         replicas: {type: array, items: {$ref: '#/components/schemas/ReplicaView'}}
         status: {type: string, enum: [online, offline], description: Whether it has a leader.}
-        topicId: {type: integer, format: int64, description: 'The topic whose partition it is; absent where it is no
-          topic''s.'}
-        missing: {type: array, items: {$ref: '#/components/schemas/MissingRecords'}, description: 'What this cluster
-          lacks of those that it followed, and others of it, for good; absent where nobody lacks anything.'}
+        topicId: {type: integer, format: int64, description: The topic of this partition; absent for a channel without a topic.}
+        missing: {type: array, items: {$ref: '#/components/schemas/MissingRecords'}, description: 'Records permanently missing from
+            this cluster or from its targets; absent if there are none.'}
     CloseChannelRequest:
       type: object
       required: [term]
       properties:
         term: {type: integer, format: int64}
     CommitOffset:
-      description: Where a group goes on reading a partition. It may go back.
+      description: Commits a group's offset in a partition. The offset may move backwards.
       type: object
       required: [type, groupId, topic, partition, offset]
       additionalProperties: false
@@ -2278,30 +2272,31 @@ components:
         partition: {type: integer, format: int32, description: 'The partition, from 0; it need not be assigned yet.'}
         offset: {type: integer, format: int64, description: 'The next LSN to read, or 0.'}
         note: {type: string, description: Free text of the consumer.}
-        topicId: {type: integer, format: int64, description: 'Only if this is the topic''s id.'}
+        topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
     ControlRequest:
       type: object
       required: [broadcastId, vchannel, message]
       properties:
         broadcastId: {type: integer, format: int64}
-        vchannel: {type: string, description: 'The vchannel to append to; for a change of configuration the channel
-          itself, or the control vchannel on the first.'}
+        vchannel: {type: string, description: 'The vchannel to append to. For a configuration change it is the channel itself, or the
+            control vchannel on the first channel.'}
         message: {$ref: '#/components/schemas/BroadcastMessage'}
     ControlResponse:
-      description: 'A control message that is durable. When it answers a change of configuration, every broadcast record
-        before it in this channel has been acked to the control plane.'
+      description: >-
+        A durable control message. For a configuration change, every earlier broadcast record in this channel has been
+        acked to the control plane.
       type: object
       required: [ack, term, duplicate, rolledBackTxnIds]
       properties:
         ack: {$ref: '#/components/schemas/BroadcastAck'}
         term: {type: integer, format: int64}
-        duplicate: {type: boolean, description: 'It had been appended before; the answer is the first one''s.'}
+        duplicate: {type: boolean, description: The message had already been appended; this is the original response.}
         rolledBackTxnIds: {type: array, items: {type: integer, format: int64}, description: Transactions that a forced
           configuration ended.}
-        lastReplicated: {$ref: '#/components/schemas/ReplicateCheckpoint', description: The replicate checkpoint just
-          before a change of configuration.}
-        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'With lastReplicated: what
-          that source had deleted before it could be sent; absent where nothing was.'}
+        lastReplicated: {$ref: '#/components/schemas/ReplicateCheckpoint', description: 'The replicate checkpoint just before a
+            configuration change.'}
+        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'With lastReplicated: records that the
+            source deleted before they could be sent; absent if there are none.'}
     CreateBroadcastRequest:
       type: object
       required: [kind, vchannels]
@@ -2311,14 +2306,13 @@ components:
         vchannels: {type: array, items: {type: string}, minItems: 1, maxItems: 1000}
         payload: {type: string, contentEncoding: base64, description: Up to 512 KiB.}
         resourceKeys: {type: array, items: {$ref: '#/components/schemas/ResourceKey'}, maxItems: 100}
-        broadcastId: {type: integer, format: int64, description: 'The id, to repeat a request safely; given out when
-          absent.'}
+        broadcastId: {type: integer, format: int64, description: 'The id, which makes a retry safe; generated if absent.'}
     CreateChannelRequest:
       type: object
       additionalProperties: false
       properties:
-        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7, default: 1, description: 'Copies, the
-          leader''s counted.'}
+        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7, default: 1, description: 'The number of replicas,
+            including the leader.'}
     CreateConsumerGroup:
       description: 'A new consumer group, with no members.'
       type: object
@@ -2327,7 +2321,7 @@ components:
       properties:
         type: {const: CreateConsumerGroup}
         groupId: {type: string}
-        protocol: {type: string, description: 'How its members share partitions, in their words.'}
+        protocol: {type: string, description: 'The assignment protocol, as the members name it.'}
     CreateTopic:
       description: A new topic. Its id is the LSN of this command.
       type: object
@@ -2336,18 +2330,17 @@ components:
       properties:
         type: {const: CreateTopic}
         name: {type: string, minLength: 1, maxLength: 48}
-        partitions: {type: integer, format: int32, minimum: 1, maximum: 1000, description: 'How many; 1 when not
-          given.'}
-        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7, description: 'Copies of each
-          partition, the leader''s included; 3 when not given.'}
+        partitions: {type: integer, format: int32, minimum: 1, maximum: 1000, description: The number of partitions; 1 by default.}
+        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7, description: 'Replicas per partition, including the
+            leader; 3 by default.'}
         config: {type: object, additionalProperties: {type: string}, maxProperties: 64}
     CreateTopicChannelsRequest:
       type: object
       required: [metadataTerm, channels]
       additionalProperties: false
       properties:
-        metadataTerm: {type: integer, format: int64, description: 'The term at which the asker leads the metadata. At
-          another than the state''s, nothing happens.'}
+        metadataTerm: {type: integer, format: int64, description: 'The term at which the caller leads the metadata. If the cluster
+            state has another term, nothing changes.'}
         channels: {type: array, items: {$ref: '#/components/schemas/TopicChannel'}, minItems: 1, maxItems: 1000}
     DeadLetterView:
       type: object
@@ -2361,7 +2354,7 @@ components:
       properties:
         deleted: {type: integer, format: int32}
     DeleteConsumerGroup:
-      description: 'Ends a consumer group that has no members, with its offsets.'
+      description: Deletes a consumer group that has no members, with its offsets.
       type: object
       required: [type, groupId]
       additionalProperties: false
@@ -2373,16 +2366,16 @@ components:
       required: [beforeLsn]
       additionalProperties: false
       properties:
-        beforeLsn: {type: integer, format: int64, description: 'The first LSN that stays, or -1 for none.'}
+        beforeLsn: {type: integer, format: int64, description: 'The first LSN to keep, or -1 to delete all messages.'}
     DeleteTopic:
-      description: 'Ends a topic, with its partitions'' places and the groups'' offsets on it.'
+      description: Deletes a topic, with its partitions' placements and the groups' offsets on it.
       type: object
       required: [type, name]
       additionalProperties: false
       properties:
         type: {const: DeleteTopic}
         name: {type: string}
-        topicId: {type: integer, format: int64, description: Only if this is its id.}
+        topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
     DeleteTopicChannelsRequest:
       type: object
       required: [metadataTerm, channels]
@@ -2399,9 +2392,8 @@ components:
       type: object
       required: [version, deleted]
       properties:
-        version: {type: integer, format: int64, description: The version of the state that does not have them.}
-        deleted: {type: array, items: {type: string}, description: 'Those that this request took out; a repeat finds
-          none.'}
+        version: {type: integer, format: int64, description: The version of the cluster state without these channels.}
+        deleted: {type: array, items: {type: string}, description: The channels that this request deleted; empty on a retry.}
     DrillReport:
       type: object
       required: [nodeId, channel, acknowledged, longestGapMs, errors, lost, doubled, misplaced, restored]
@@ -2470,17 +2462,17 @@ components:
         lsn: {type: integer, format: int64}
         timestamp: {type: integer, format: int64}
         sizeBytes: {type: integer, format: int64, description: 'With timestamp -2: the bytes of its segments.'}
-        upgradedAt: {type: string, format: date-time, description: 'With timestamp -2, where a version that did not apply topic
-          configs wrote the log: when a later one first opened it.'}
+        upgradedAt: {type: string, format: date-time, description: 'With timestamp -2, if the log was written by a version that did not
+            apply topic configs: when a later version first opened it.'}
     GatewayHealth:
-      description: What a gateway says of itself.
+      description: A gateway's health.
       type: object
       required: [status, gatewayId, routeVersion, channels, held]
       properties:
         status: {type: string, description: 'ok while it has a route, else noRoute.'}
         gatewayId: {type: string}
         routeVersion: {type: integer, format: int64, description: 'The version of its route; -1 while it has none.'}
-        channels: {type: integer, format: int32, description: How many channels that has.}
+        channels: {type: integer, format: int32, description: The number of channels in the route.}
         held: {type: integer, format: int32, description: How many requests it holds.}
         kafka: {type: string, description: 'The advertised address of its Kafka listener, as host:port.'}
     GroupMember:
@@ -2490,9 +2482,9 @@ components:
       additionalProperties: false
       properties:
         memberId: {type: string, description: 'Its id, within the group.'}
-        clientId: {type: string, description: What its process calls itself.}
-        topics: {type: array, items: {type: string}, description: What it wants to read.}
-        assignment: {type: string, description: 'What it was given to read, in the group''s own words.'}
+        clientId: {type: string, description: Its client id.}
+        topics: {type: array, items: {type: string}, description: The topics that it subscribes to.}
+        assignment: {type: string, description: 'Its assignment, in the group''s own format.'}
     GroupMembership:
       type: object
       required: [generation, members]
@@ -2504,7 +2496,7 @@ components:
         leader: {type: string}
         members: {type: array, items: {$ref: '#/components/schemas/KeptMember'}}
     GroupOffsetView:
-      description: Where a group goes on reading a partition.
+      description: A group's committed offset in a partition.
       type: object
       required: [topic, partition, offset, at]
       properties:
@@ -2519,26 +2511,25 @@ components:
       required: [groupId, state, generation, members]
       properties:
         groupId: {type: string}
-        protocol: {type: string, description: 'How its members share partitions, in their words.'}
-        state: {type: string, enum: [empty, preparingRebalance, completingRebalance, stable], description: Where they
-          are in sharing them.}
+        protocol: {type: string, description: 'The assignment protocol, as the members name it.'}
+        state: {type: string, enum: [empty, preparingRebalance, completingRebalance, stable], description: The group's rebalance state.}
         generation: {type: integer, format: int64}
-        leader: {type: string, description: The member that shares.}
+        leader: {type: string, description: The member that computes the assignment.}
         members: {type: array, items: {$ref: '#/components/schemas/GroupMember'}}
-        offsets: {type: array, items: {$ref: '#/components/schemas/GroupOffsetView'}, description: 'Where it goes on,
-          by topic and partition; absent in lists.'}
+        offsets: {type: array, items: {$ref: '#/components/schemas/GroupOffsetView'}, description: 'Committed offsets, by topic and
+            partition; absent in lists.'}
         name: {type: string}
     GrowTopic:
-      description: Gives a topic more partitions.
+      description: Adds partitions to a topic.
       type: object
       required: [type, name, partitions]
       additionalProperties: false
       properties:
         type: {const: GrowTopic}
         name: {type: string}
-        partitions: {type: integer, format: int32, description: How many it has afterwards.}
+        partitions: {type: integer, format: int32, description: The new total.}
     HealthView:
-      description: What a probe is told.
+      description: The response to a health probe.
       type: object
       required: [status, clusterId, role]
       properties:
@@ -2553,46 +2544,42 @@ components:
         name: {type: string}
         term: {type: integer, format: int64, description: The term that the node knows.}
         role: {type: string}
-        flushedLsn: {type: integer, format: int64, description: 'Last LSN that the node has for good: in the blobs as
-          leader, on its disk as replica; of a replica''s copy that is empty, the LSN before its beginning.'}
+        flushedLsn: {type: integer, format: int64, description: 'The last LSN that the node has persisted, in blobs on a leader and on
+            disk on a replica. For an empty replica, the LSN before its start.'}
         committedLsn: {type: integer, format: int64, description: 'A leader''s last confirmed LSN; the last LSN that a
           replica knows to be durable.'}
-        lastTerm: {type: integer, format: int64, description: 'A replica''s: term of the record at flushedLsn; absent
-          while its copy is empty.'}
-        lastCrc: {type: integer, format: int64, description: 'A replica''s: checksum of that record.'}
+        lastTerm: {type: integer, format: int64, description: 'On a replica: the term of the record at flushedLsn; absent while the
+            replica is empty.'}
+        lastCrc: {type: integer, format: int64, description: 'On a replica: the checksum of that record.'}
         state: {type: string, enum: [disconnected, catchingUp, following, diverged, needsRebuild]}
-        cdc: {type: array, items: {$ref: '#/components/schemas/CdcProgress'}, description: 'A leader''s: how far its
-          CDC tasks are.'}
-        missing: {type: array, items: {$ref: '#/components/schemas/MissingRecords'}, description: 'A leader''s: what
-          was deleted before it could be sent to this cluster, or from it.'}
-        awayMs: {type: integer, format: int64, description: 'Of a replica that does not follow now: for how many
-          milliseconds it has taken nothing of what its leader pushes. A node of an earlier version does not say so.'}
+        cdc: {type: array, items: {$ref: '#/components/schemas/CdcProgress'}, description: 'On a leader: the progress of its CDC tasks.'}
+        missing: {type: array, items: {$ref: '#/components/schemas/MissingRecords'}, description: 'On a leader: records deleted before
+            they could be sent to or from this cluster.'}
+        awayMs: {type: integer, format: int64, description: 'On a replica that is not following: milliseconds since it last accepted
+            data from its leader. Nodes of earlier versions omit it.'}
     HeartbeatRequest:
       type: object
       required: [incarnation, channels]
       properties:
-        incarnation: {type: integer, format: int64, description: The incarnation that its join gave it.}
-        channels: {type: array, items: {$ref: '#/components/schemas/HeartbeatChannel'}, description: What it leads and
-          follows.}
-        leaving: {type: boolean, description: 'It is about to stop, and wants its channels moved to others while it
-          still serves them.'}
+        incarnation: {type: integer, format: int64, description: The incarnation assigned at the node's join.}
+        channels: {type: array, items: {$ref: '#/components/schemas/HeartbeatChannel'}, description: 'The channels that the node leads
+            and follows.'}
+        leaving: {type: boolean, description: The node is about to stop and asks for its channels to be moved while it still serves them.}
     HeartbeatResponse:
-      description: 'What a node should own now. With `mustRejoin` its incarnation is not the present one, so it owns
-        nothing until it joins again.'
+      description: >-
+        A node's current assignments. With `mustRejoin` its incarnation is stale, and it owns nothing until it rejoins.
       type: object
       required: [assignments]
       properties:
         assignments: {type: array, items: {$ref: '#/components/schemas/Assignment'}}
         mustRejoin: {type: boolean}
-        takenOver: {type: array, items: {type: string}, description: 'To a node that leaves: the channels of its beat
-          that have a leader at a higher term now. For these it waits, and for no others: nobody takes those over.
-          Absent in other answers.'}
-        removed: {type: boolean, description: 'An operator has removed the node: it hands over what it still serves,
-          ends, and does not join again.'}
-        replication: {$ref: '#/components/schemas/ReplicateStanding', description: 'How the cluster replicates; absent
-          in the answer to a node that leaves or must join again.'}
-        metadata: {$ref: '#/components/schemas/LeaderHint', description: 'Who leads the metadata; absent while nobody
-          does.'}
+        takenOver: {type: array, items: {type: string}, description: 'For a leaving node: the channels in its heartbeat that now have a
+            leader at a higher term. The node waits only for these, because no node takes over the others. Absent in other responses.'}
+        removed: {type: boolean, description: 'An operator has removed the node. It hands over the channels that it still serves,
+            exits, and does not rejoin.'}
+        replication: {$ref: '#/components/schemas/ReplicateStanding', description: 'The cluster''s replication status; absent for a
+            node that is leaving or must rejoin.'}
+        metadata: {$ref: '#/components/schemas/LeaderHint', description: The metadata leader; absent while there is none.}
     HeldBackView:
       type: object
       required: [nodeId, at, reason]
@@ -2606,12 +2593,11 @@ components:
       properties:
         endpoint: {type: string, format: uri, description: Base address of its HTTP API.}
         zone: {type: string, description: 'Its failure domain, if it has one.'}
-        capacity: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: 'Relative capacity;
-          1 when not given.'}
-        instance: {type: string, description: 'An id that the node''s process drew at its start. The same again: the
-          process has lived all the time, so a suspicion of it was wrong. Another: it did end.'}
+        capacity: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: Relative capacity; 1 by default.}
+        instance: {type: string, description: 'A random id chosen at process start. The same id shows that the process never stopped,
+            so it was wrongly suspected. A new id shows that it restarted.'}
     JoinNodeResponse:
-      description: 'A join: the node''s incarnation, what it owns now, and how its cluster replicates.'
+      description: The node's incarnation, its current assignments, and the cluster's replication status.
       type: object
       required: [nodeId, incarnation, assignments]
       properties:
@@ -2619,10 +2605,9 @@ components:
         incarnation: {type: integer, format: int64}
         assignments: {type: array, items: {$ref: '#/components/schemas/Assignment'}}
         replication: {$ref: '#/components/schemas/ReplicateStanding'}
-        metadata: {$ref: '#/components/schemas/LeaderHint', description: 'Who leads the metadata; absent while nobody
-          does.'}
-        watch: {$ref: '#/components/schemas/WatchRules', description: 'What the node goes by where it looks at others;
-          the first release did not say.'}
+        metadata: {$ref: '#/components/schemas/LeaderHint', description: The metadata leader; absent while there is none.}
+        watch: {$ref: '#/components/schemas/WatchRules', description: 'The settings with which the node monitors other nodes; the first
+            release omits it.'}
     KafkaAddress:
       type: object
       required: [host, port]
@@ -2664,18 +2649,18 @@ components:
         name: {type: string}
         metadata: {type: string, contentEncoding: base64}
     LastReplicated:
-      description: The last record a channel took over from its source.
+      description: The last record that a channel replicated from its source.
       type: object
       required: [channel, timeTick]
       properties:
         channel: {type: string}
-        timeTick: {type: integer, format: int64, description: 'The record''s time tick there; 0 where there was none.'}
-        at: {type: string, format: date-time, description: When it was written there.}
-        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'What the source had
-          deleted before it could be sent; absent where the channel has everything up to that record.'}
+        timeTick: {type: integer, format: int64, description: The record's time tick in the source; 0 if there was no record.}
+        at: {type: string, format: date-time, description: When it was written in the source.}
+        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'Records that the source deleted before
+            they could be sent; absent if the channel has everything up to that record.'}
         problem: {type: string}
     LeaderHint:
-      description: 'Who leads a channel, as far as the answering node knows.'
+      description: A channel's leader, as far as the responding node knows.
       type: object
       required: [nodeId, endpoint, term]
       properties:
@@ -2690,7 +2675,7 @@ components:
         timeTick: {type: integer, format: int64}
         epochs: {type: array, items: {$ref: '#/components/schemas/EpochStart'}}
     LsnRange:
-      description: A stretch of a log.
+      description: A range of a log.
       type: object
       required: [firstLsn, lastLsn]
       properties:
@@ -2705,17 +2690,16 @@ components:
         vchannel: {type: string, description: 'Its logical stream, of this channel.'}
         key: {type: string}
     MetadataAnswer:
-      description: 'Answer of every read: one of the six, from topics to group, is there.'
+      description: The response to every metadata read. It has one of the six fields from topics to group.
       type: object
       required: [lsn, term, nodeId, isLeader]
       properties:
-        lsn: {type: integer, format: int64, description: The state is that of this LSN.}
-        term: {type: integer, format: int64, description: 'The term that the answering node knows of the metadata''s
-          leader.'}
+        lsn: {type: integer, format: int64, description: The LSN of the returned state.}
+        term: {type: integer, format: int64, description: 'The metadata leader''s term, as the responding node knows it.'}
         nodeId: {type: string}
-        isLeader: {type: boolean, description: 'Whether it is the leader''s.'}
-        ageMs: {type: integer, format: int64, description: 'How long ago the copy was known to be what the leader had; 0
-          at the leader, absent where it was not yet.'}
+        isLeader: {type: boolean, description: Whether the leader responded.}
+        ageMs: {type: integer, format: int64, description: 'Time since the replica was last known to be in sync; 0 at the leader,
+            absent before the first sync.'}
         topics: {type: array, items: {$ref: '#/components/schemas/TopicView'}, description: 'A page of topics, by
           name.'}
         topic: {$ref: '#/components/schemas/TopicView'}
@@ -2725,11 +2709,10 @@ components:
         groups: {type: array, items: {$ref: '#/components/schemas/GroupView'}, description: 'A page of groups, by
           id.'}
         group: {$ref: '#/components/schemas/GroupView'}
-        next: {type: string, description: 'With a page: what to ask for the next one with, as after; absent with the
-          last.'}
+        next: {type: string, description: The value of `after` for the next page; absent on the last page.}
         defaults: {$ref: '#/components/schemas/TopicDefaults'}
     TopicDefaults:
-      description: What a topic gets from the cluster's settings where it has no value of its own.
+      description: The cluster's defaults for configs that a topic does not set.
       type: object
       required: [partitions, replicationFactor, retentionMs, retentionBytes]
       properties:
@@ -2738,7 +2721,7 @@ components:
         retentionMs: {type: integer, format: int64}
         retentionBytes: {type: integer, format: int64}
     MetadataCommand:
-      description: 'A change of the catalogue. `type` says which.'
+      description: A metadata change. `type` identifies the command.
       oneOf: [{$ref: '#/components/schemas/CreateTopic'}, {$ref: '#/components/schemas/GrowTopic'}, {$ref:
         '#/components/schemas/DeleteTopic'}, {$ref:
         '#/components/schemas/UpdateTopicConfig'}, {$ref: '#/components/schemas/RegisterNode'}, {$ref:
@@ -2764,8 +2747,8 @@ components:
         lastLsn: {type: integer, format: int64, description: LSN of the last.}
         term: {type: integer, format: int64, description: The term that they were written at.}
         nodeId: {type: string, description: The leader that wrote them.}
-        topics: {type: array, items: {$ref: '#/components/schemas/TopicView'}, description: 'The topics that they
-          created; absent where they created none.'}
+        topics: {type: array, items: {$ref: '#/components/schemas/TopicView'}, description: 'The topics that they created; absent if
+            there are none.'}
     MetadataNodeView:
       description: A node.
       type: object
@@ -2783,16 +2766,16 @@ components:
       properties:
         nodeId: {type: string}
         role: {type: string}
-        lsn: {type: integer, format: int64, description: Its copy is that of this LSN.}
-        term: {type: integer, format: int64, description: The term that it knows.}
-        ageMs: {type: integer, format: int64, description: 'How long ago its copy was known to be what the leader had; 0
-          at the leader, absent where it was not yet.'}
-        hash: {type: string, description: 'Hash of its copy at exactly lsn, where asked for.'}
-        leader: {$ref: '#/components/schemas/LeaderHint', description: 'Who leads, as far as it knows.'}
-        problem: {type: string, description: 'Why its copy does not go on, if it does not.'}
-        recoveredMs: {type: integer, format: int64, description: 'What it took, at the last time, to make the copy from
-          the log (ms); absent before the first.'}
-        recoveredLsn: {type: integer, format: int64, description: The LSN that the copy had then.}
+        lsn: {type: integer, format: int64, description: The LSN of the node's replica.}
+        term: {type: integer, format: int64, description: The term that the node knows.}
+        ageMs: {type: integer, format: int64, description: 'Time since the replica was last known to be in sync; 0 at the leader,
+            absent before the first sync.'}
+        hash: {type: string, description: 'Hash of the replica at exactly lsn, if requested.'}
+        leader: {$ref: '#/components/schemas/LeaderHint', description: 'The leader, as far as the node knows.'}
+        problem: {type: string, description: 'Why the replica is not advancing, if it is stuck.'}
+        recoveredMs: {type: integer, format: int64, description: 'Duration of the replica''s last rebuild from the log (ms); absent
+            before the first.'}
+        recoveredLsn: {type: integer, format: int64, description: The replica's LSN after that rebuild.}
     MirrorBroker:
       type: object
       required: [clusterId, brokerId, address]
@@ -2915,12 +2898,13 @@ components:
         type: {const: MirrorTopic}
         topic: {$ref: '#/components/schemas/PortableTopic'}
     MissingRecords:
-      description: 'Records of a channel that another cluster will never have: they had been deleted before they could
-        be sent.'
+      description: >-
+        Records of a channel that another cluster will never receive, because they were deleted before they could be
+        sent.
       type: object
       required: [source, target, ranges]
       properties:
-        source: {type: string, description: The cluster in whose log they were.}
+        source: {type: string, description: The cluster whose log had them.}
         target: {type: string, description: The cluster that lacks them.}
         ranges: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'Where they were in the
           source''s log.'}
@@ -2928,48 +2912,46 @@ components:
       type: object
       additionalProperties: false
       properties:
-        to: {type: string, description: The node that is to lead.}
+        to: {type: string, description: The new leader.}
     NodeBalance:
-      description: What a node has before and after a rebalance.
+      description: A node's load before and after a rebalance.
       type: object
       required: [nodeId, leads, copies]
       properties:
         nodeId: {type: string}
         leads: {$ref: '#/components/schemas/BeforeAndAfter', description: How many channels it leads.}
-        copies: {$ref: '#/components/schemas/BeforeAndAfter', description: 'How many copies of replicated channels it
-          has, those included that it leads.'}
+        copies: {$ref: '#/components/schemas/BeforeAndAfter', description: 'How many replicas of replicated channels it has, including
+            those that it leads.'}
     NodeFailedAccepted:
-      description: A report that is in its queue.
+      description: A queued failure report.
       type: object
       required: [eventId]
       properties:
-        eventId: {type: string, description: 'The event it became: the same id again changes nothing.'}
+        eventId: {type: string, description: The id of the queued event. A report with the same id changes nothing.}
     NodeFailedRequest:
       type: object
       required: [reason]
       properties:
         reason: {type: string, minLength: 1, maxLength: 1000}
         observedBy: {type: string, maxLength: 200}
-        eventId: {type: string, description: 'Its id: the same again changes nothing.'}
-        incarnation: {type: integer, format: int64, description: 'The incarnation it is about, where the reporter
-          knows.'}
+        eventId: {type: string, description: The report's id. A report with the same id changes nothing.}
+        incarnation: {type: integer, format: int64, description: 'The failed incarnation, if the reporter knows it.'}
         leaderships: {type: array, items: {$ref: '#/components/schemas/ChannelAtTerm'}, minItems: 1, maxItems: 200,
-          description: 'The channels that the node cannot lead, although it lives, each with the term at which it cannot
-          (leaderships); absent where the node itself is gone.'}
+          description: 'The channels that a live node cannot lead, each with its term; absent if the node itself is down.'}
         traceparent: {type: string}
     NodeHealth:
-      description: What a node says of itself.
+      description: A node's health.
       type: object
       required: [status, nodeId, clusterId, incarnation, channelsLed, instance]
       properties:
         status: {type: string, description: ok while the process serves.}
         nodeId: {type: string}
         clusterId: {type: string}
-        incarnation: {type: integer, format: int64, description: 'What the control plane knows it by; 0 while it has not
-          joined. Serving does not need the control plane, so this makes nobody unhealthy.'}
+        incarnation: {type: integer, format: int64, description: 'The incarnation assigned by the control plane; 0 until the node has
+            joined. A node serves without the control plane, so 0 is not unhealthy.'}
         channelsLed: {type: integer, format: int32, description: How many channels it leads.}
-        instance: {type: string, description: 'The id that its process drew at its start: whoever calls knows by it
-          which of two processes with one node id has answered.'}
+        instance: {type: string, description: 'A random id chosen at process start. It tells the caller which of two processes with the
+            same node id responded.'}
     NodeMirrorStatus:
       type: object
       required: [version, channels]
@@ -2991,7 +2973,7 @@ components:
         state: {type: string, enum: [live, draining, failed], description: Whether it may lead.}
         silentMs: {type: integer, format: int64, description: 'Time since its last heartbeat; absent before the first.'}
         leads: {type: integer, format: int32, description: How many channels it leads.}
-        copies: {type: integer, format: int32, description: How many others it has a copy of.}
+        copies: {type: integer, format: int32, description: How many other channels it has a replica of.}
         zone: {type: string, description: 'Its failure domain, if it has one.'}
     NodeUndrained:
       type: object
@@ -3027,9 +3009,8 @@ components:
       type: object
       required: [term]
       properties:
-        term: {type: integer, format: int64, description: 'The term to lead at; above every term this node or the log
-          has seen.'}
-        replicas: {type: array, items: {type: string}, description: Node ids that follow.}
+        term: {type: integer, format: int64, description: The term to lead at; above every term that this node or the log has seen.}
+        replicas: {type: array, items: {type: string}, description: Node ids of the followers.}
     OpenChannelsRequest:
       type: object
       required: [channels]
@@ -3040,8 +3021,8 @@ components:
       type: object
       required: [news]
       properties:
-        news: {type: integer, format: int32, description: 'How many of the channels the node had not seen at their
-          terms, and was not about to open: it opens these now.'}
+        news: {type: integer, format: int32, description: 'How many channels the node opens now, because it had not seen them at these
+            terms and was not about to open them.'}
     Operation:
       type: object
       required: [id, kind, status, attempt, startedAt, steps]
@@ -3049,18 +3030,16 @@ components:
         id: {type: string}
         kind: {type: string}
         status: {type: string, enum: [running, succeeded, failed, terminated]}
-        attempt: {type: integer, format: int32, description: 'Which attempt is at work; instance ids are
-          {id}-{attempt}.'}
-        startedAt: {type: string, format: date-time, description: When it was asked for (UTC).}
+        attempt: {type: integer, format: int32, description: 'The current attempt; instance ids are {id}-{attempt}.'}
+        startedAt: {type: string, format: date-time, description: When it was requested (UTC).}
         finishedAt: {type: string, format: date-time, description: When it ended (UTC).}
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: Its steps so far.}
-        error: {$ref: '#/components/schemas/Problem', description: 'Why it failed; while it runs, why its last attempt
-          was lost.'}
+        error: {$ref: '#/components/schemas/Problem', description: 'Why it failed; while it runs, why the last attempt failed.'}
         by: {type: string}
         reason: {type: string}
         result: {$ref: '#/components/schemas/UpdateReplicateConfigurationResponse'}
     OperationAccepted:
-      description: '202 of anything that runs on.'
+      description: The 202 response for an operation that continues in the background.
       type: object
       required: [operationId, statusUrl]
       properties:
@@ -3108,10 +3087,10 @@ components:
       required: [partition, channel, term, replicas, isr, highWatermark]
       properties:
         partition: {type: integer, format: int32, description: 'Its number, from 0.'}
-        channel: {type: string, description: Its channel. It may not be there yet while the term is 0.}
+        channel: {type: string, description: 'Its channel, which may not exist yet while the term is 0.'}
         leader: {type: string, description: 'Its leader; absent while it has none.'}
-        term: {type: integer, format: int64, description: 'Of that leadership; 0 before the first.'}
-        replicas: {type: array, items: {type: string}, description: 'The nodes that keep a copy, the leader included.'}
+        term: {type: integer, format: int64, description: The leader's term; 0 before the first leader.}
+        replicas: {type: array, items: {type: string}, description: 'The nodes that keep a replica, including the leader.'}
         isr: {type: array, items: {type: string}}
         highWatermark: {type: integer, format: int64, description: 'Last LSN that can be read, as far as reported.'}
     PauseRequest:
@@ -3177,7 +3156,7 @@ components:
         detail: {type: string}
         forcible: {type: boolean}
     Problem:
-      description: 'The body of every error answer (RFC 9457, application/problem+json).'
+      description: The body of every error response (RFC 9457, application/problem+json).
       type: object
       required: [type, title, status, detail, code]
       properties:
@@ -3188,49 +3167,49 @@ components:
         code:
           type: string
           description: >-
-            400 `InvalidArgument`, 401 `Unauthorized`, 403 `FeatureDisabled`, 404 `NotFound`, 408 `RequestTimeout`, 409
-            `Conflict` and `ReplicateViolation`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`, 429
-            `Overloaded`, 500 `Internal`, 503 `Unavailable`.
+            400 `InvalidArgument` and `CorruptMessage`, 401 `Unauthorized`, 403 `FeatureDisabled`, 404 `NotFound`, 408
+            `RequestTimeout`, 409 `Conflict`, `ReplicateViolation`, `OutOfOrderSequence`, `DuplicateSequence` and
+            `InvalidProducerEpoch`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`, 429 `Overloaded`,
+            500 `Internal`, 503 `Unavailable`.
           enum: [InvalidArgument, Unauthorized, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
             PayloadTooLarge, RangeNotSatisfiable, NotLeader, Overloaded, Internal, Unavailable,
             OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, CorruptMessage]
-        leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: where to go.'}
-        records: {type: array, items: {$ref: '#/components/schemas/RejectedRecord'}, description: 'With InvalidArgument for
-          a Kafka batch: the first 10,000 records that break the topic''s policy.'}
+        leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: the node to retry at.'}
+        records: {type: array, items: {$ref: '#/components/schemas/RejectedRecord'}, description: 'With InvalidArgument for a Kafka
+            batch: the first 10,000 records that violate the topic''s policy.'}
         firstAvailable: {type: integer, format: int64, description: 'With RangeNotSatisfiable: the first LSN that can be
           read.'}
-        departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With ReplicateViolation to a former
-          source: where the channel left it by force.'}
+        departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With ReplicateViolation to a former source: the
+            channel''s position at the forced promotion.'}
         heldBy: {type: string, format: uri, description: 'With Conflict to a join: the address of the other process that
           has the node''s id.'}
         primary: {type: string}
     ProducerStamp:
-      description: 'A producer''s id and the sequence of its write: the same again appends nothing and gives the same
-        answer.'
+      description: >-
+        A producer id and the sequence of its write. A retry with both appends nothing and gets the same response.
       type: object
       required: [id]
       additionalProperties: false
       properties:
         id: {type: string}
-        sequence: {type: integer, format: int64, description: 'Rises with each write. Null where the producer gives
-          none: then nothing says that a write has come before, and it is appended as often as it comes.'}
+        sequence: {type: integer, format: int64, description: 'Increases with each write. Null if the producer sends none; the write is
+            then not deduplicated, and every retry is appended.'}
     PromotionReport:
-      description: What an operator must know of a forced promotion.
+      description: The report of a forced promotion.
       type: object
       required: [channels, transactionsRolledBack, broadcastsSupplemented, broadcastsIncomplete, lastReplicated,
         elapsedMs, steps]
       properties:
         channels: {type: integer, format: int32}
-        transactionsRolledBack: {type: integer, format: int32, description: Open transactions ended by it.}
+        transactionsRolledBack: {type: integer, format: int32, description: Open transactions that the promotion rolled back.}
         broadcastsSupplemented: {type: integer, format: int32}
-        broadcastsIncomplete: {type: array, items: {type: integer, format: int64}, description: 'Broadcast ids left
-          incomplete: because supplementation is switched off, or because they name channels that this cluster does not
-          have.'}
-        lastReplicated: {type: array, items: {$ref: '#/components/schemas/LastReplicated'}, description: 'Per channel:
-          the last record taken over from the old primary.'}
-        estimatedLossWindowMs: {type: integer, format: int64, description: 'From the oldest of those to the promotion''s
-          start: what the old primary acknowledged since may be missing. Null where any channel has no such record.'}
-        elapsedMs: {type: integer, format: int64, description: From the request to the end.}
+        broadcastsIncomplete: {type: array, items: {type: integer, format: int64}, description: 'Ids of broadcasts left incomplete,
+            because supplementation is disabled or because they name channels that this cluster does not have.'}
+        lastReplicated: {type: array, items: {$ref: '#/components/schemas/LastReplicated'}, description: 'Per channel: the last record
+            replicated from the old primary.'}
+        estimatedLossWindowMs: {type: integer, format: int64, description: 'Time from the oldest of those records to the promotion''s
+            start. Writes that the old primary acknowledged in this window may be lost. Null if any channel has no such record.'}
+        elapsedMs: {type: integer, format: int64, description: Time from the request to the end of the promotion.}
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: The steps with their
           times.}
         topics: {$ref: '#/components/schemas/TopicLoss'}
@@ -3265,15 +3244,15 @@ components:
         kafka: {$ref: '#/components/schemas/KafkaProperties'}
         producer: {$ref: '#/components/schemas/ProducerStamp'}
     ReadResponse:
-      description: A read.
+      description: The result of a read.
       type: object
       required: [messages, nextLsn, lastLsn]
       properties:
         messages: {type: array, items: {$ref: '#/components/schemas/ReadMessage'}}
-        nextLsn: {type: integer, format: int64, description: Where to read on.}
+        nextLsn: {type: integer, format: int64, description: The next LSN to read.}
         lastLsn: {type: integer, format: int64, description: The last durable LSN of the channel.}
     RebalanceMove:
-      description: 'A copy, or a leadership, that goes from one node to another.'
+      description: A replica or a leadership that moves from one node to another.
       type: object
       required: [channel, from, to]
       properties:
@@ -3291,34 +3270,32 @@ components:
       type: object
       additionalProperties: false
       properties:
-        dryRun: {type: boolean, description: Only says what would move. The query may say it instead.}
+        dryRun: {type: boolean, description: Only reports what would move. May be given in the query instead.}
     RebalanceView:
       type: object
       required: [moves, nodes]
       properties:
         moves: {$ref: '#/components/schemas/RebalanceMoves'}
-        nodes: {type: array, items: {$ref: '#/components/schemas/NodeBalance'}, description: What each node that may
-          be given channels has before and after it.}
+        nodes: {type: array, items: {$ref: '#/components/schemas/NodeBalance'}, description: 'The load of each eligible node before and
+            after the rebalance.'}
     RebuildProgress:
       description: The rebuild within a session.
       type: object
       required: [phase, source, fromLsn, baseLsn, targetLsn]
       properties:
-        phase: {type: string, enum: [init, sourceSelect, transfer, tailReplay, completed, aborted], description: How far
-          it is.}
+        phase: {type: string, enum: [init, sourceSelect, transfer, tailReplay, completed, aborted], description: The replica's progress.}
         source: {type: string, enum: [snapshotTail, fullBase]}
-        fromLsn: {type: integer, format: int64, description: 'The last LSN that the new copy does without, or has from
-          the snapshot alone.'}
-        baseLsn: {type: integer, format: int64, description: 'Where the base is whole: the snapshot''s LSN, or the
-          target with fullBase.'}
-        targetLsn: {type: integer, format: int64, description: What was committed when the source was chosen.}
-        reachedLsn: {type: integer, format: int64, description: 'The last LSN of the new copy; absent until the replica
-          has told that the old one is gone.'}
+        fromLsn: {type: integer, format: int64, description: 'The last LSN that the rebuilt replica omits, or has only from the snapshot.'}
+        baseLsn: {type: integer, format: int64, description: 'The LSN at which the base is complete: the snapshot''s LSN, or the target
+            with fullBase.'}
+        targetLsn: {type: integer, format: int64, description: The committed LSN when the source was chosen.}
+        reachedLsn: {type: integer, format: int64, description: 'The last LSN of the new log; absent until the replica reports that the
+            old log is deleted.'}
     RecoveryBudget:
-      description: 'What a session may take. 0 is no bound; what is strictly above one breaks it.'
+      description: The limits of a session. 0 means unlimited. Only a value strictly above a limit exceeds it.
       type: object
       properties:
-        maxDuration: {type: integer, format: int64, description: Ticks from its begin.}
+        maxDuration: {type: integer, format: int64, description: Ticks from the session's start.}
         maxEntries: {type: integer, format: int64}
         maxBytes: {type: integer, format: int64}
         maxStall: {type: integer, format: int64}
@@ -3327,39 +3304,33 @@ components:
       required: [at, number, channel, replica, sessionId, event, detail]
       properties:
         at: {type: string, format: date-time}
-        number: {type: integer, format: int64, description: 'With the session, what makes it one of its kind: writing it
-          twice keeps one row.'}
+        number: {type: integer, format: int64, description: 'With the session id, the entry''s unique key. Writing the entry twice
+            keeps one row.'}
         channel: {type: string}
         replica: {type: string}
-        sessionId: {type: integer, format: int64, description: 'The session that it is about; 0 where it is about
-          none.'}
+        sessionId: {type: integer, format: int64, description: The session that the entry is about; 0 if there is none.}
         event: {type: string, description: 'What happened: see [the events](replicas.md#reading-the-log).'}
-        detail: {type: string, description: 'Why, or with which numbers; may be empty.'}
+        detail: {type: string, description: The reason or the figures; may be empty.}
     RecoverySession:
-      description: One attempt to bring one replica back.
+      description: One attempt to recover one replica.
       type: object
       required: [id, epoch, kind]
       properties:
-        id: {type: integer, format: int64, description: 'Unique in the cluster and rising: a call of an older session is
-          told by it.'}
-        epoch: {type: integer, format: int64, description: 'The epoch at which it was made; it means nothing at
-          another.'}
-        kind: {type: string, enum: [bootstrap, catchup, rebuild, reassign], description: What it is for.}
-        phase: {type: string, enum: [init, connecting, handshake, catchup, completed, invalidated], description: How far
-          it is.}
-        endedBecause: {type: string, description: 'Why it was invalidated; the first reason stays.'}
+        id: {type: integer, format: int64, description: 'Unique in the cluster and increasing, so that a call from an older session is
+            detected.'}
+        epoch: {type: integer, format: int64, description: The epoch in which the session was created. It is invalid in any other.}
+        kind: {type: string, enum: [bootstrap, catchup, rebuild, reassign], description: The kind of recovery.}
+        phase: {type: string, enum: [init, connecting, handshake, catchup, completed, invalidated], description: The replica's progress.}
+        endedBecause: {type: string, description: Why the session was invalidated; the first reason is kept.}
         startLsn: {type: integer, format: int64, description: The last record that replica and log have in common.}
-        targetLsn: {type: integer, format: int64, description: How far it is to come.}
-        frozenTargetLsn: {type: integer, format: int64, description: 'The target once catching up has begun: what is
-          committed later is left to the leader''s feed.'}
-        recoveredTo: {type: integer, format: int64, description: 'How far a catch-up has come; of a rebuild, `rebuild`
-          tells.'}
-        truncateToLsn: {type: integer, format: int64, description: 'Where the copy must be cut; absent where it must
-          not.'}
-        truncationRecorded: {type: boolean, description: It was cut there.}
-        budget: {$ref: '#/components/schemas/RecoveryBudget', description: What it may take.}
-        use: {$ref: '#/components/schemas/BudgetUse', description: 'What it has taken; absent until the transfer
-          begins.'}
+        targetLsn: {type: integer, format: int64, description: The LSN to reach.}
+        frozenTargetLsn: {type: integer, format: int64, description: 'The target once catch-up has begun. Later commits reach the
+            replica through the leader''s feed.'}
+        recoveredTo: {type: integer, format: int64, description: 'The progress of a catch-up. For a rebuild, see `rebuild`.'}
+        truncateToLsn: {type: integer, format: int64, description: The LSN to truncate the replica to; absent if it needs no truncation.}
+        truncationRecorded: {type: boolean, description: The replica was truncated to that LSN.}
+        budget: {$ref: '#/components/schemas/RecoveryBudget', description: The session's limits.}
+        use: {$ref: '#/components/schemas/BudgetUse', description: What the session has used; absent until the transfer begins.}
         rebuild: {$ref: '#/components/schemas/RebuildProgress', description: 'The rebuild; absent for any other
           kind.'}
     RecoveryView:
@@ -3369,14 +3340,14 @@ components:
         channel: {type: string}
         replicaId: {type: string}
         endpoint: {$ref: '#/components/schemas/ReplicaEndpoint'}
-        epoch: {type: integer, format: int64, description: 'The term of the channel''s leadership by which it is
-          judged.'}
+        epoch: {type: integer, format: int64, description: The channel's term against which the replica is evaluated.}
         state: {type: string, enum: [disconnected, connecting, catchingUp, inSync, degraded, needsRebuild]}
         session: {$ref: '#/components/schemas/RecoverySession', description: 'Its last session that did not complete,
           if any.'}
     RegisterNode:
-      description: 'A node that has joined. At a new incarnation it is live; the same incarnation again changes what is
-        said of it, but not its status.'
+      description: >-
+        Registers a node that has joined. A new incarnation makes it live. The same incarnation updates its details but
+        not its status.
       type: object
       required: [type, nodeId, endpoint, incarnation]
       additionalProperties: false
@@ -3384,15 +3355,15 @@ components:
         type: {const: RegisterNode}
         nodeId: {type: string}
         endpoint: {type: string, format: uri, description: Base address of its HTTP API.}
-        incarnation: {type: integer, format: int64, description: Raised at every join.}
+        incarnation: {type: integer, format: int64, description: Incremented at every join.}
         zone: {type: string, description: 'Its failure domain, if it has one.'}
         capacity: {type: integer, format: int32}
     RejectedRecord:
-      description: A record for which its Kafka batch is rejected.
+      description: A record that caused its Kafka batch to be rejected.
       type: object
       required: [index, fault]
       properties:
-        index: {type: integer, format: int32, description: 'Its place in the batch, from 0.'}
+        index: {type: integer, format: int32, description: 'Its index in the batch, from 0.'}
         fault: {type: string, enum: [nullKey, timestamp]}
     RelayedCommit:
       type: object
@@ -3400,7 +3371,7 @@ components:
       properties:
         kafka: {type: string, contentEncoding: base64, description: Kafka's OffsetCommit request or response.}
     RemoveNode:
-      description: A node that is no member any more.
+      description: Removes a node from the membership.
       type: object
       required: [type, nodeId]
       additionalProperties: false
@@ -3412,33 +3383,31 @@ components:
       required: [sessionId, targetLsn]
       additionalProperties: false
       properties:
-        sessionId: {type: integer, format: int64, description: The session that is bound.}
-        targetLsn: {type: integer, format: int64, description: How far the replica must come.}
-        waitMs: {type: integer, format: int32, minimum: 0, maximum: 60000, default: 0, description: How long the answer
-          may wait for that.}
+        sessionId: {type: integer, format: int64, description: The bound session.}
+        targetLsn: {type: integer, format: int64, description: The LSN that the replica must reach.}
+        waitMs: {type: integer, format: int32, minimum: 0, maximum: 60000, default: 0, description: 'How long the request may wait for
+            that LSN.'}
     ReplicaCatchUpResponse:
-      description: How far a catch-up is.
+      description: The progress of a catch-up.
       type: object
       required: [flushedLsn, done, state]
       properties:
-        flushedLsn: {type: integer, format: int64, description: 'The last LSN on the replica''s disk, or the target
-          where that is less.'}
-        done: {type: boolean, description: The target is on the disk.}
-        state: {type: string, enum: [disconnected, catchingUp, following, diverged, needsRebuild], description: 'Says
-          why it gets no further: diverged, or needsRebuild.'}
-        bytes: {type: integer, format: int64, description: 'How much this order has fetched since it was given, or given
-          anew.'}
+        flushedLsn: {type: integer, format: int64, description: 'The last LSN on the replica''s disk, or the target if that is lower.'}
+        done: {type: boolean, description: The target LSN is on disk.}
+        state: {type: string, enum: [disconnected, catchingUp, following, diverged, needsRebuild], description: 'Why the catch-up cannot
+            continue: diverged, or needsRebuild.'}
+        bytes: {type: integer, format: int64, description: Bytes fetched since this catch-up was requested or restarted.}
     ReplicaConnectRequest:
       type: object
       required: [sessionId, epoch]
       additionalProperties: false
       properties:
-        sessionId: {type: integer, format: int64, description: Above 0. A higher one supersedes the one that is bound.}
-        epoch: {type: integer, format: int64, description: The term at which the session was made.}
-        leaderEndpoint: {type: string, format: uri, description: 'Where the leader of that term is, if the replica may
-          not know it yet.'}
+        sessionId: {type: integer, format: int64, description: Above 0. A higher id supersedes the bound session.}
+        epoch: {type: integer, format: int64, description: The term at which the session was created.}
+        leaderEndpoint: {type: string, format: uri, description: 'The address of that term''s leader, in case the replica does not know
+            it yet.'}
     ReplicaConnectResponse:
-      description: A replica as it stands now.
+      description: A replica's current status.
       type: object
       required: [state, term, firstLsn, flushedLsn]
       properties:
@@ -3449,16 +3418,16 @@ components:
           is empty.'}
         flushedLsn: {type: integer, format: int64, description: The last LSN on its disk.}
     ReplicaEndpoint:
-      description: 'Where a replica is reached, and in which life.'
+      description: A replica's addresses and incarnation.
       type: object
       required: [dataAddress, controlAddress, version]
       properties:
-        dataAddress: {type: string, format: uri, description: Where its copy is read and written.}
-        controlAddress: {type: string, format: uri, description: Where it takes the steps of a session.}
-        version: {type: integer, format: int64, description: 'Raised whenever what answers there is another process: its
-          node''s incarnation.'}
+        dataAddress: {type: string, format: uri, description: The address for reading and writing the replica.}
+        controlAddress: {type: string, format: uri, description: The address for the steps of a session.}
+        version: {type: integer, format: int64, description: 'The node''s incarnation. It increases whenever another process serves
+            these addresses.'}
     ReplicaHandshakeResponse:
-      description: What a replica has on its disk.
+      description: Returns what a replica has on disk.
       type: object
       required: [flushedLsn, lastTerm, lastCrc, firstLsn]
       properties:
@@ -3493,38 +3462,36 @@ components:
       required: [sessionId, source, targetLsn]
       additionalProperties: false
       properties:
-        sessionId: {type: integer, format: int64, description: The session that is bound.}
+        sessionId: {type: integer, format: int64, description: The bound session.}
         source: {type: string, enum: [snapshot_tail, full_base]}
-        targetLsn: {type: integer, format: int64, description: How far the copy must come.}
-        waitMs: {type: integer, format: int32, minimum: 0, maximum: 60000, default: 0, description: How long the answer
-          may wait for that.}
+        targetLsn: {type: integer, format: int64, description: The LSN that the replica must reach.}
+        waitMs: {type: integer, format: int32, minimum: 0, maximum: 60000, default: 0, description: 'How long the request may wait for
+            that LSN.'}
     ReplicaRebuildResponse:
-      description: How far a rebuild is.
+      description: The progress of a rebuild.
       type: object
       required: [phase, transferredLsn, done]
       properties:
         phase: {type: string, description: 'source_select, transfer, tail_replay, completed or aborted.'}
-        transferredLsn: {type: integer, format: int64, description: 'The last LSN on the replica''s disk, or the target
-          where that is less.'}
-        done: {type: boolean, description: The target is on the disk.}
-        snapshotLsn: {type: integer, format: int64, description: 'With `snapshot_tail`: the snapshot that the copy
-          begins behind, once it is chosen.'}
-        bytes: {type: integer, format: int64, description: 'How much this order has fetched since it was given, or given
-          anew.'}
+        transferredLsn: {type: integer, format: int64, description: 'The last LSN on the replica''s disk, or the target if that is lower.'}
+        done: {type: boolean, description: The target LSN is on disk.}
+        snapshotLsn: {type: integer, format: int64, description: 'With `snapshot_tail`: the snapshot after which the replica starts,
+            once it is chosen.'}
+        bytes: {type: integer, format: int64, description: Bytes fetched since this catch-up was requested or restarted.}
     ReplicaSessionRequest:
       type: object
       required: [sessionId]
       additionalProperties: false
       properties:
-        sessionId: {type: integer, format: int64, description: The session that is bound.}
+        sessionId: {type: integer, format: int64, description: The bound session.}
     ReplicaStatus:
-      description: A replica as the leader that it follows sees it.
+      description: A replica as its leader sees it.
       type: object
       required: [nodeId, mode, flushedLsn, lagRecords]
       properties:
         nodeId: {type: string}
         mode: {type: string, enum: [sync, async], description: When it gets a batch.}
-        flushedLsn: {type: integer, format: int64, description: The last LSN that it has said to have on its disk.}
+        flushedLsn: {type: integer, format: int64, description: The last LSN that it has reported on disk.}
         lagRecords: {type: integer, format: int64, description: How many durable records it lacks.}
     ReplicaTruncateRequest:
       type: object
@@ -3541,22 +3508,20 @@ components:
         nodeId: {type: string, description: The node that keeps it.}
         mode: {type: string, enum: [sync, async], description: When it gets a batch.}
         state: {type: string, enum: [disconnected, connecting, catchingUp, inSync, degraded, needsRebuild], description:
-          'What the cluster''s state says of it: only inSync makes it ready to lead.'}
-        flushedLsn: {type: integer, format: int64, description: 'The last LSN that it has on its disk, by its last
-          heartbeat or by the state.'}
+          Its state in the control plane's view. Only an inSync replica is ready to lead.}
+        flushedLsn: {type: integer, format: int64, description: 'The last LSN on its disk, from its last heartbeat or from the cluster
+            state.'}
         following: {type: string, enum: [disconnected, catchingUp, following, diverged, needsRebuild], description:
-          'What it was doing at its last heartbeat, by its own account; absent before the first.'}
-        leaving: {type: boolean, description: 'It goes once as many others are in sync as were asked for; absent where
-          it does not.'}
+          What it reported doing in its last heartbeat; absent before the first.}
+        leaving: {type: boolean, description: The replica is removed once the requested number of others are in sync; absent otherwise.}
     ReplicateCheckpoint:
-      description: How far a secondary channel has taken over its source channel.
+      description: How far a secondary channel has replicated its source channel.
       type: object
       required: [clusterId, channel, lsn, timeTick]
       properties:
         clusterId: {type: string}
         channel: {type: string}
-        lsn: {type: integer, format: int64, description: 'LSN in the source channel of the last record taken over; 0 =
-          none.'}
+        lsn: {type: integer, format: int64, description: Source LSN of the last replicated record; 0 = none.}
         timeTick: {type: integer, format: int64, description: 'Its time tick; 0 = none.'}
     ReplicateCluster:
       description: One cluster of a configuration.
@@ -3592,16 +3557,17 @@ components:
         forceUpdateTimestamp: {type: string, format: date-time}
         superseded: {$ref: '#/components/schemas/Supersession'}
     ReplicateDeparture:
-      description: 'Where a channel left its source by force: what the source had sent up to then is here, what came
-        after it is there alone. A channel that was forced keeps it until it follows a source again, and tells it to its
-        former source, which so learns that it was superseded.'
+      description: >-
+        A channel's position in its source at a forced promotion. Records up to that position are here; later ones are
+        only in the source. The channel keeps it until it follows a source again, and returns it to its former source,
+        which thereby learns that it was superseded.
       type: object
       required: [by, broadcastId, from]
       properties:
         by: {type: string, description: The cluster that was promoted.}
-        broadcastId: {type: integer, format: int64, description: The broadcast that forced it.}
-        from: {$ref: '#/components/schemas/ReplicateCheckpoint', description: 'How far the source had been taken over:
-          its cluster, channel, and the LSN and time tick there of the last record taken; both 0 where none was.'}
+        broadcastId: {type: integer, format: int64, description: The broadcast that forced the promotion.}
+        from: {$ref: '#/components/schemas/ReplicateCheckpoint', description: 'The source''s cluster and channel, and the source LSN
+            and time tick of the last replicated record; both 0 if there was none.'}
     ReplicateEdge:
       description: One direction of replication.
       type: object
@@ -3615,12 +3581,12 @@ components:
       properties:
         clusterId: {type: string}
         channel: {type: string}
-        records: {type: array, items: {$ref: '#/components/schemas/ReadMessage'}, description: 'The records, with
-          their positions in the source; names inside are the source''s. None asks how far the channel is.'}
-        followed: {$ref: '#/components/schemas/ReplicateCheckpoint', description: 'Without records, where the sender
-          itself once followed this channel: the last record that it took from it.'}
+        records: {type: array, items: {$ref: '#/components/schemas/ReadMessage'}, description: 'The records, with their source
+            positions and the source''s names. A request without records asks for the channel''s position.'}
+        followed: {$ref: '#/components/schemas/ReplicateCheckpoint', description: 'In a request without records, if the sender once
+            followed this channel: the last record that it replicated from it.'}
     ReplicateResponse:
-      description: 'What became of replicated records: all are durable or were recognised as repeats.'
+      description: The result of a replicate request. All records are durable or were duplicates.
       type: object
       required: [appended, ignored, lastLsn]
       properties:
@@ -3628,18 +3594,17 @@ components:
         ignored: {type: integer, format: int32}
         checkpoint: {$ref: '#/components/schemas/ReplicateCheckpoint'}
         lastLsn: {type: integer, format: int64}
-        knowledge: {$ref: '#/components/schemas/TargetKnowledge', description: 'To a request without records: what the
-          channel has. Absent in answers of the versions that do not say it.'}
+        knowledge: {$ref: '#/components/schemas/TargetKnowledge', description: 'For a request without records: what the channel has.
+            Older versions omit it.'}
     ReplicateStanding:
-      description: 'What the nodes of a cluster must know of its replicate configuration beyond what each channel''s own
-        log says.'
+      description: What nodes must know about the replicate configuration beyond each channel's own log.
       type: object
       required: [version, replicates]
       properties:
-        version: {type: integer, format: int64, description: 'Version of the configuration: when it rises, there may be
-          other CDC tasks.'}
-        replicates: {type: boolean, description: 'Several clusters are configured: a channel that no configuration has
-          named yet takes no writes.'}
+        version: {type: integer, format: int64, description: 'Version of the configuration. When it increases, the CDC tasks may have
+            changed.'}
+        replicates: {type: boolean, description: 'Several clusters are configured, so a channel accepts no writes until a configuration
+            names it.'}
         superseded: {$ref: '#/components/schemas/Supersession', description: 'Another cluster was promoted in this
           one''s place.'}
         mirror: {$ref: '#/components/schemas/MirrorStanding'}
@@ -3673,34 +3638,34 @@ components:
       properties:
         endpoint: {type: string, format: uri, description: Base address of its node.}
         nodeId: {type: string}
-        term: {type: integer, format: int64, description: The term it leads at.}
-        incarnation: {type: integer, format: int64, description: 'Its node''s incarnation: who reports that the node is
-          gone names it, so that a late report says nothing of a node that has come back.'}
+        term: {type: integer, format: int64, description: The leader's term.}
+        incarnation: {type: integer, format: int64, description: 'The node''s incarnation. A failure report names it, so that a late
+            report does not affect a node that has restarted.'}
     RouteView:
       type: object
       required: [version, channels]
       properties:
-        version: {type: integer, format: int64, description: 'The state''s version; never goes back.'}
+        version: {type: integer, format: int64, description: The version of the cluster state; never decreases.}
         channels: {type: object, additionalProperties: {$ref: '#/components/schemas/RouteEntry'}, description: The
           channels that have a leader.}
-        offline: {type: array, items: {type: string}, description: 'The channels that have none, for want of a live
-          node. Whatever is in neither does not exist.'}
-        clusterId: {type: string, description: 'The cluster whose nodes these are; the first release did not say.'}
-        others: {type: array, items: {$ref: '#/components/schemas/RouteEntry'}, description: 'The live nodes that lead
-          nothing, at term 0: they know the next route when all leaders are gone.'}
+        offline: {type: array, items: {type: string}, description: 'The channels without a leader, because no live node is available. A
+            channel in neither list does not exist.'}
+        clusterId: {type: string, description: The cluster of these nodes; the first release omits it.}
+        others: {type: array, items: {$ref: '#/components/schemas/RouteEntry'}, description: 'The live nodes that lead nothing, at term
+            0. They serve the next route if all leaders are down.'}
         trace: {$ref: '#/components/schemas/FailoverMark'}
     SalvageList:
       description: The records of a channel that a promoted cluster lacks.
       type: object
       required: [throughLsn, count, ranges]
       properties:
-        throughLsn: {type: integer, format: int64, description: The log has been looked through up to here.}
-        count: {type: integer, format: int64, description: 'How many records: messages, those of committed transactions
-          included, and copies of broadcasts.'}
-        ranges: {type: array, items: {$ref: '#/components/schemas/SalvageRange'}, maxItems: 1000, description: 'Where
-          they are, in the log''s order. Records that are no messages lie between them.'}
+        throughLsn: {type: integer, format: int64, description: The log has been scanned up to this LSN.}
+        count: {type: integer, format: int64, description: 'The number of records: messages, including those of committed transactions,
+            and broadcast records.'}
+        ranges: {type: array, items: {$ref: '#/components/schemas/SalvageRange'}, maxItems: 1000, description: 'Their ranges, in log
+            order. Records that are not messages lie between them.'}
     SalvageRange:
-      description: A stretch of the log in which every visible record is one that the promoted cluster lacks.
+      description: A range of the log in which the promoted cluster lacks every visible record.
       type: object
       required: [firstLsn, lastLsn, count]
       properties:
@@ -3711,9 +3676,9 @@ components:
       type: object
       required: [channels]
       properties:
-        superseded: {$ref: '#/components/schemas/Supersession', description: 'By whom this cluster is superseded;
-          absent where it is not, or has been attached again or kept since: what it found is still listed, until the
-          same channels replicate to that cluster anew.'}
+        superseded: {$ref: '#/components/schemas/Supersession', description: 'The promotion that superseded this cluster; absent if
+            there was none, or if the cluster was since reattached or kept. The records found stay listed until the same channels
+            replicate to that cluster again.'}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelSalvage'}, description: 'The channels, in
           order.'}
     ScheduleSwitchoverRequest:
@@ -3740,7 +3705,7 @@ components:
         name: {type: string}
         membership: {$ref: '#/components/schemas/GroupMembership'}
     SetHighWatermark:
-      description: How far a partition is readable. A lower one than the present is accepted and changes nothing.
+      description: Sets a partition's high watermark. A value below the current one is accepted and changes nothing.
       type: object
       required: [type, topic, partition, highWatermark]
       additionalProperties: false
@@ -3749,7 +3714,7 @@ components:
         topic: {type: string}
         partition: {type: integer, format: int32, description: 'The partition, from 0.'}
         highWatermark: {type: integer, format: int64, description: 'Last LSN that can be read; 0 for none.'}
-        topicId: {type: integer, format: int64, description: 'Only if this is the topic''s id.'}
+        topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
     SetMirrorState:
       type: object
       required: [type, state]
@@ -3758,7 +3723,7 @@ components:
         type: {const: SetMirrorState}
         state: {$ref: '#/components/schemas/MirrorState'}
     SetPartitionLeader:
-      description: Who leads a partition.
+      description: Sets a partition's leader.
       type: object
       required: [type, topic, partition, term]
       additionalProperties: false
@@ -3769,7 +3734,7 @@ components:
         leader: {type: string, description: 'Its leader; absent while it is offline.'}
         term: {type: integer, format: int64, description: The term of that leadership. A partition that goes offline
           keeps its term.}
-        topicId: {type: integer, format: int64, description: 'Only if this is the topic''s id.'}
+        topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
     SourcePosition:
       description: Position of a replicated record in its source channel.
       type: object
@@ -3780,15 +3745,14 @@ components:
         lsn: {type: integer, format: int64}
         timeTick: {type: integer, format: int64}
     StatusChannel:
-      description: A channel and where it is.
+      description: A channel and its placement.
       type: object
       required: [name, term, replicas]
       properties:
         name: {type: string}
         leader: {type: string, description: 'The node that leads it; absent while none can.'}
         term: {type: integer, format: int64, description: The term of that leadership.}
-        lastLsn: {type: integer, format: int64, description: 'The last durable LSN that its leader has told; absent
-          while it has told none.'}
+        lastLsn: {type: integer, format: int64, description: The last durable LSN that its leader reported; absent before the first report.}
         replicas: {type: array, items: {$ref: '#/components/schemas/ReplicaView'}}
     StatusView:
       type: object
@@ -3798,114 +3762,107 @@ components:
         at: {type: string, format: date-time, description: When the tables were read (UTC).}
         clusterId: {type: string}
         role: {type: string, enum: [standalone, primary, secondary], description: Its role in replication.}
-        version: {type: integer, format: int64, description: 'Version of the cluster''s state: rises with every change
-          of a leader.'}
+        version: {type: integer, format: int64, description: Version of the cluster state. It increases with every leader change.}
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeStatus'}, description: 'The nodes, by id.'}
         channelCount: {type: integer, format: int32, description: How many channels there are.}
         offlineCount: {type: integer, format: int32, description: How many of them have no leader.}
-        channels: {type: array, items: {$ref: '#/components/schemas/StatusChannel'}, description: 'Channels in
-          creation order: all, or as many as there is room for, and those with something wrong before others.'}
-        targets: {type: array, items: {$ref: '#/components/schemas/TargetStatus'}, description: How far each cluster
-          is that this one replicates to.}
+        channels: {type: array, items: {$ref: '#/components/schemas/StatusChannel'}, description: 'Channels in creation order. If not
+            all fit, those with problems take priority.'}
+        targets: {type: array, items: {$ref: '#/components/schemas/TargetStatus'}, description: 'The progress of each cluster that this
+            one replicates to.'}
         operations: {type: array, items: {$ref: '#/components/schemas/Operation'}}
-        timeline: {type: array, items: {}, description: 'What happened, newest first, as GET /api/timeline gives it,
-          without passes of reconciliation.'}
-        source: {type: string, description: 'The cluster that this one follows; absent where it follows none.'}
-        superseded: {$ref: '#/components/schemas/Supersession', description: 'Which cluster was promoted in this
-          one''s place; absent where none was.'}
+        timeline: {type: array, items: {}, description: 'Events, newest first, as in GET /api/timeline, without reconciliation passes.'}
+        source: {type: string, description: The cluster that this one follows; absent if there is none.}
+        superseded: {$ref: '#/components/schemas/Supersession', description: 'The cluster that was promoted in this one''s place;
+            absent if there is none.'}
         pause: {$ref: '#/components/schemas/PauseView'}
         mirror: {$ref: '#/components/schemas/MirrorStatus'}
-        unreplicated: {type: array, items: {$ref: '#/components/schemas/Unreplicated'}, description: 'What the
-          configuration leaves unprotected; absent where it leaves nothing.'}
+        unreplicated: {type: array, items: {$ref: '#/components/schemas/Unreplicated'}, description: 'What the configuration leaves
+            unprotected; absent if everything is protected.'}
     Supersession:
       description: What a former primary knows of the promotion that replaced it.
       type: object
       required: [by, broadcastId, at, refusesWrites]
       properties:
         by: {type: string, description: The cluster that was promoted.}
-        broadcastId: {type: integer, format: int64, description: The broadcast that forced it.}
+        broadcastId: {type: integer, format: int64, description: The broadcast that forced the promotion.}
         at: {type: string, format: date-time, description: When this cluster learnt of it (UTC).}
-        refusesWrites: {type: boolean, description: 'Whether clients'' writes are refused until an operator attaches
-          this cluster again or keeps it.'}
+        refusesWrites: {type: boolean, description: 'Whether client writes are rejected until an operator reattaches this cluster or
+            keeps it.'}
     SwitchoverView:
       type: object
       properties:
         scheduled: {$ref: '#/components/schemas/ScheduledSwitchover'}
         preconditions: {type: array, items: {$ref: '#/components/schemas/Precondition'}}
     TakenHistory:
-      description: 'What a channel has of a channel of another cluster that it follows or once followed: everything that
-        this sends up to a position, but for what it had deleted before it could be sent. So a source that comes to it,
-        for the first time or again, knows where to begin and what to leave out.'
+      description: >-
+        What a channel has replicated from a current or former source channel: everything that the source sends up to a
+        position, except records deleted before they could be sent. A source that connects or reconnects uses it to
+        decide where to start and what to skip.
       type: object
       required: [clusterId, channel, lsn, timeTick]
       properties:
         clusterId: {type: string}
         channel: {type: string}
-        lsn: {type: integer, format: int64, description: LSN there of the last record taken.}
+        lsn: {type: integer, format: int64, description: Source LSN of the last replicated record.}
         timeTick: {type: integer, format: int64}
-        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'What was not sent because
-          it had been deleted; absent where nothing was.'}
-        sinceLsn: {type: integer, format: int64, description: 'LSN of this channel''s own log from which on it held
-          nothing but that cluster''s records, at the last time that it followed it; 0 where that is not known.'}
-        throughLsn: {type: integer, format: int64, description: 'LSN of this channel''s own log up to which that was
-          so.'}
-        sentBack: {type: boolean, description: 'A configuration since then had that cluster replicate from this one: its
-          log may hold records of this one behind lsn.'}
+        missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'Records that were deleted before they
+            could be sent; absent if there are none.'}
+        sinceLsn: {type: integer, format: int64, description: 'The local LSN from which this channel held only that cluster''s records,
+            when it last followed that cluster; 0 if unknown.'}
+        throughLsn: {type: integer, format: int64, description: The local LSN at which that range ends.}
+        sentBack: {type: boolean, description: 'A later configuration made that cluster replicate from this one, so its log may hold
+            this cluster''s records after lsn.'}
     TargetKnowledge:
-      description: 'What a channel has of other clusters'' records, so that a source knows where to begin and what to
-        leave out.'
+      description: What a channel has of other clusters' records, so that a source knows where to start and what to skip.
       type: object
       required: [taken, isWhole, holdsFollowed]
       properties:
-        taken: {type: array, items: {$ref: '#/components/schemas/TakenHistory'}, description: Of each channel that it
-          follows or followed.}
-        isWhole: {type: boolean, description: 'Whatever is not in taken was never taken; else it is not known.'}
-        holdsFollowed: {type: boolean, description: 'It has the record that the source says to have taken from it. If
-          not, its log was lost and begun anew.'}
-        openTxnId: {type: integer, format: int64, description: 'The replicated transaction of which it has a part;
-          absent where there is none.'}
+        taken: {type: array, items: {$ref: '#/components/schemas/TakenHistory'}, description: 'One entry for each channel that it
+            follows or followed.'}
+        isWhole: {type: boolean, description: 'If true, anything not in taken was never replicated. If false, that is unknown.'}
+        holdsFollowed: {type: boolean, description: 'The channel has the record that the source says it replicated from it. If not, the
+            channel''s log was lost and recreated.'}
+        openTxnId: {type: integer, format: int64, description: The partly received replicated transaction; absent if there is none.}
     TargetStanding:
-      description: 'How a cluster stands that this one replicates to, over all channels.'
+      description: The status of a cluster that this one replicates to, over all channels.
       type: object
       required: [clusterId]
       properties:
         clusterId: {type: string}
-        phase: {type: string, enum: [connecting, shipping, refused, historyGone, superseded], description: 'What the
-          task does that is least far; absent while the leader of a channel has not spoken of its task yet.'}
-        lagMs: {type: integer, format: int64, description: 'The longest lag of a channel (milliseconds); absent with the
-          phase.'}
-        reason: {type: string, description: 'Why it gets nothing, where it does not.'}
+        phase: {type: string, enum: [connecting, shipping, refused, historyGone, superseded], description: 'The phase of the least
+            advanced task; absent until every channel''s leader has reported its task.'}
+        lagMs: {type: integer, format: int64, description: The highest lag of any channel (milliseconds); absent if the phase is.}
+        reason: {type: string, description: 'Why the target receives nothing, if so.'}
         missing: {type: object, additionalProperties: {type: array, items: {$ref: '#/components/schemas/LsnRange'}},
-          description: 'What it will never have, by channel of this cluster; absent where it gets everything.'}
+          description: 'Records that the target will never receive, by channel of this cluster; absent if there are none.'}
     TargetStatus:
-      description: 'How far a cluster is that this one replicates to, over all channels.'
+      description: The progress of a cluster that this one replicates to, over all channels.
       type: object
       required: [clusterId, lacking]
       properties:
         clusterId: {type: string}
-        phase: {type: string, enum: [connecting, shipping, refused, historyGone, superseded], description: 'What the
-          task does that is least far; absent while no leader has spoken of its task.'}
-        lagMs: {type: integer, format: int64, description: 'The longest lag of a channel (milliseconds); absent with the
-          phase.'}
-        channel: {type: string, description: The channel that both are of.}
-        reason: {type: string, description: 'Why it gets nothing, where it does not.'}
+        phase: {type: string, enum: [connecting, shipping, refused, historyGone, superseded], description: 'The phase of the least
+            advanced task; absent until a leader has reported its task.'}
+        lagMs: {type: integer, format: int64, description: The highest lag of any channel (milliseconds); absent if the phase is.}
+        channel: {type: string, description: The channel that both values refer to.}
+        reason: {type: string, description: 'Why the target receives nothing, if so.'}
         lacking: {type: integer, format: int32, description: How many channels have records that the other cluster will
           never get.}
     TimelineEntry:
       type: object
       required: [id, kind, at, summary]
       properties:
-        id: {type: string, description: 'Unique for one happening: writing it twice keeps one row.'}
-        kind: {type: string, description: 'What it is: `failover`, `moved`, `promotionFinished` and so on.'}
+        id: {type: string, description: Unique per event. Writing the entry twice keeps one row.}
+        kind: {type: string, description: 'The kind of event: `failover`, `moved`, `promotionFinished` and so on.'}
         at: {type: string, format: date-time}
         summary: {type: string, description: One sentence for an operator.}
         operationId: {type: string, description: 'The operation it belongs to, if any.'}
-        steps: {type: array, items: {$ref: '#/components/schemas/TimelineStep'}, description: 'Timings, where there
-          are steps.'}
+        steps: {type: array, items: {$ref: '#/components/schemas/TimelineStep'}, description: 'Timings, if the event has steps.'}
         by: {type: string}
         reason: {type: string}
     TimelineStep:
-      description: A step of a happening and how long it took.
+      description: A step of an event and its duration.
       type: object
       required: [name, elapsedMs]
       properties:
@@ -3913,24 +3870,24 @@ components:
         elapsedMs: {type: integer, format: int64}
         detail: {type: string}
     TopicChannel:
-      description: A channel that is to carry a partition.
+      description: A channel to create for a partition.
       type: object
       required: [name, topicId]
       additionalProperties: false
       properties:
         name: {type: string}
         topicId: {type: integer, format: int64, description: The topic that it belongs to.}
-        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7, default: 1, description: 'Copies asked
-          for, the leader''s included.'}
+        replicationFactor: {type: integer, format: int32, minimum: 1, maximum: 7, default: 1, description: 'The requested number of
+            replicas, including the leader.'}
     TopicChannelsResponse:
       type: object
       required: [version, channels]
       properties:
-        version: {type: integer, format: int64, description: The version of the state that has them.}
-        channels: {type: array, items: {$ref: '#/components/schemas/ChannelView'}, description: 'All that were asked
-          for, in that order, whether this request created them or one before.'}
+        version: {type: integer, format: int64, description: The version of the cluster state that has these channels.}
+        channels: {type: array, items: {$ref: '#/components/schemas/ChannelView'}, description: 'All requested channels, in request
+            order, whether this request or an earlier one created them.'}
     TopicFilter:
-      description: 'Topics by their Kafka names. In a pattern, `*` stands for any characters and `?` for one.'
+      description: Topics by their Kafka names. In a pattern, `*` matches any characters and `?` matches one.
       oneOf:
         - {const: all}
         - type: object
@@ -3967,8 +3924,7 @@ components:
         name: {type: string}
         topicId: {type: integer, format: int64, description: 'Its id: LSN of its creation.'}
         createdAt: {type: string, format: date-time}
-        replicationFactor: {type: integer, format: int32, description: 'Copies of each partition, the leader''s
-          included.'}
+        replicationFactor: {type: integer, format: int32, description: 'Replicas per partition, including the leader.'}
         config: {type: object, additionalProperties: {type: string}}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionView'}, description: 'All partitions,
           in order.'}
@@ -3990,22 +3946,20 @@ components:
         what: {type: string, description: What is not protected.}
         fix: {type: string, description: The command that protects it.}
     UpdateConsumerGroup:
-      description: 'Changes a consumer group; what is left out stays.'
+      description: Changes a consumer group. Omitted fields keep their values.
       type: object
       required: [type, groupId]
       additionalProperties: false
       properties:
         type: {const: UpdateConsumerGroup}
         groupId: {type: string}
-        state: {type: string, enum: [empty, preparingRebalance, completingRebalance, stable], description: Where its
-          members are in sharing partitions.}
-        generation: {type: integer, format: int64, description: 'Raised by its members at each sharing; never goes
-          back.'}
-        leader: {type: string, description: 'The member that shares; must be one of the members.'}
-        members: {type: array, items: {$ref: '#/components/schemas/GroupMember'}, description: All members. A leader
-          that is not among them is none any more.}
+        state: {type: string, enum: [empty, preparingRebalance, completingRebalance, stable], description: The group's rebalance state.}
+        generation: {type: integer, format: int64, description: Incremented by the members at each rebalance; never decreases.}
+        leader: {type: string, description: The member that computes the assignment; must be one of the members.}
+        members: {type: array, items: {$ref: '#/components/schemas/GroupMember'}, description: 'All members. A leader that is not among
+            them is cleared.'}
     UpdateIsr:
-      description: Which replicas of a partition are in sync.
+      description: Sets the in-sync replicas of a partition.
       type: object
       required: [type, topic, partition, isr, term]
       additionalProperties: false
@@ -4013,11 +3967,11 @@ components:
         type: {const: UpdateIsr}
         topic: {type: string}
         partition: {type: integer, format: int32, description: 'The partition, from 0.'}
-        isr: {type: array, items: {type: string}, description: 'Those in sync, out of its replicas and its leader.'}
-        term: {type: integer, format: int64, description: The term of the leader that says so.}
-        topicId: {type: integer, format: int64, description: 'Only if this is the topic''s id.'}
+        isr: {type: array, items: {type: string}, description: 'The in-sync replicas, out of the partition''s replicas and its leader.'}
+        term: {type: integer, format: int64, description: The term of the reporting leader.}
+        topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
     UpdateNodeStatus:
-      description: What has become of a node.
+      description: Sets a node's status.
       type: object
       required: [type, nodeId, status]
       additionalProperties: false
@@ -4025,19 +3979,19 @@ components:
         type: {const: UpdateNodeStatus}
         nodeId: {type: string}
         status: {type: string, enum: [live, draining, failed]}
-        incarnation: {type: integer, format: int64, description: Only if it is at this incarnation.}
+        incarnation: {type: integer, format: int64, description: Applies only if the node has this incarnation.}
     UpdateReplicateConfigurationRequest:
       type: object
       additionalProperties: false
       properties:
         configuration: {$ref: '#/components/schemas/ReplicateConfiguration'}
         forceUpdate: {type: boolean, description: 'Promote this secondary at once, without its primary.'}
-        waitMs: {type: integer, format: int32, minimum: 0, maximum: 60000, default: 10000, description: How long to wait
-          for the end before answering 202.}
-        dryRun: {type: boolean, description: Check only. The query may say it instead.}
+        waitMs: {type: integer, format: int32, minimum: 0, maximum: 60000, default: 10000, description: 'How long to wait for
+            completion before responding with 202.'}
+        dryRun: {type: boolean, description: Validates only. May be given in the query instead.}
         ignoreVeto: {type: boolean}
     UpdateReplicateConfigurationResponse:
-      description: How an update ended.
+      description: The outcome of an update.
       type: object
       required: [outcome, meta]
       properties:
@@ -4045,11 +3999,11 @@ components:
         meta: {$ref: '#/components/schemas/ReplicateConfigurationView'}
         promotion: {$ref: '#/components/schemas/PromotionReport'}
         operationId: {type: string}
-        targets: {type: array, items: {$ref: '#/components/schemas/TargetStanding'}, description: 'Of a source: how
-          each cluster stands that it replicates to; absent for any other.'}
+        targets: {type: array, items: {$ref: '#/components/schemas/TargetStanding'}, description: 'On a source: the status of each
+            cluster that it replicates to; otherwise absent.'}
         hook: {$ref: '#/components/schemas/VetoAnswer'}
     UpdateTopicConfig:
-      description: 'Changes settings of a topic; those not named stay.'
+      description: Changes a topic's configs. Omitted configs keep their values.
       type: object
       required: [type, name, config]
       additionalProperties: false
@@ -4073,12 +4027,12 @@ components:
         replicationFactor: {type: integer, format: int32}
         config: {type: object, additionalProperties: {type: string}}
     WatchRules:
-      description: 'What a node goes by that looks at the others: settings of the control plane.'
+      description: The control plane's settings with which a node monitors other nodes.
       type: object
       required: [heartbeatTimeoutMs, readyLag]
       properties:
-        heartbeatTimeoutMs: {type: integer, format: int32, description: 'Silence after which a node is reported:
-          Failover:HeartbeatTimeoutMs.'}
+        heartbeatTimeoutMs: {type: integer, format: int32, description: 'Time without a heartbeat after which a node is reported:
+            Failover:HeartbeatTimeoutMs.'}
         readyLag: {type: integer, format: int64, description: 'Records that a replica may be behind its leader and still
           count as in sync: Recovery:ReadyLag.'}
         leaderPolicy: {type: string, enum: [preferCoordinator, spread], description: 'Placement:LeaderPolicy.'}

@@ -1,6 +1,6 @@
-# Prometheus alert rules for what is worth waking somebody. docs/metrics.md says what each metric means.
+# Prometheus alert rules for conditions that should page someone. docs/metrics.md says what each metric means.
 #
-# Where one Prometheus sees several clusters, give all targets of a cluster the same label baton_cluster.
+# If one Prometheus scrapes several clusters, give all targets of a cluster the same label baton_cluster.
 groups:
   - name: baton
     rules:
@@ -10,7 +10,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Clients of cluster {{ $labels.baton_cluster }} get errors, {{ $value | humanize }} a second.
+          summary: Clients of cluster {{ $labels.baton_cluster }} get {{ $value | humanize }} errors per second.
           description: Run `baton status`, then `baton doctor`. Both say what is wrong and what to do.
 
       - alert: BatonChannelWithoutLeader
@@ -23,8 +23,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No node of cluster {{ $labels.baton_cluster }} leads {{ $value }} of its channels.
-          description: Run `baton status`. It names the channels and the nodes that are gone; start one of these nodes, or a new one.
+          summary: Cluster {{ $labels.baton_cluster }} has {{ $value }} channels without a leader.
+          description: Run `baton status`. It names the channels and the nodes that are down. Start one of these nodes, or a new one.
 
       - alert: BatonNodeCutOff
         expr: baton_node_last_heartbeat_age_seconds > 10
@@ -32,18 +32,18 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Node {{ $labels.instance }} lives, and its heartbeats do not get through.
+          summary: Node {{ $labels.instance }} is running, but its heartbeats are failing.
           description: Run `baton doctor`. It says whether the storage account, the node's access to it, or the node is at fault.
 
       - alert: BatonAppendsSlow
-        # A second: what your clients bear may be less.
+        # One second. Lower it if your clients tolerate less.
         expr: histogram_quantile(0.99, sum by (baton_cluster, le) (rate(baton_wal_append_seconds_bucket[5m]))) > 1
         for: 5m
         labels:
           severity: warning
         annotations:
-          summary: One of a hundred appends in cluster {{ $labels.baton_cluster }} takes {{ $value | humanizeDuration }} or longer.
-          description: Run `baton doctor`. If all is well there, the storage account is slow or throttles; its own metrics in Azure say which.
+          summary: The p99 append latency in cluster {{ $labels.baton_cluster }} is {{ $value | humanizeDuration }}.
+          description: Run `baton doctor`. If it passes, the storage account is slow or throttling. Its Azure metrics show which.
 
       - alert: BatonWritesRefused
         expr: sum by (baton_cluster, channel) (rate(baton_node_overloads_total[5m])) > 0
@@ -51,17 +51,17 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Writes to channel {{ $labels.channel }} of cluster {{ $labels.baton_cluster }} get 429.
-          description: Run `baton status` for who leads the channel, and `baton move` to give it to a node that leads less.
+          summary: Writes to channel {{ $labels.channel }} of cluster {{ $labels.baton_cluster }} are rejected with 429.
+          description: Run `baton status` to find the channel's leader, and `baton move` to move it to a node with fewer leaderships.
 
       - alert: BatonReplicationBehind
-        # A minute: put here what a promotion may lose.
+        # One minute. Set it to your RPO.
         expr: max by (baton_cluster, target) (baton_cdc_lag_ms or baton_mirror_lag_ms) > 60000
         for: 5m
         labels:
           severity: critical
         annotations:
-          summary: Cluster {{ $labels.target }} lacks the last {{ $value }} ms of cluster {{ $labels.baton_cluster }}, and would lose them.
+          summary: Cluster {{ $labels.target }} lags {{ $value }} ms behind {{ $labels.baton_cluster }}; a promotion would lose that data.
           description: Run `baton status` for the channels that lag, and `baton doctor`, which calls the other cluster.
 
       - alert: BatonReplicationStopped
@@ -70,8 +70,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Cluster {{ $labels.baton_cluster }} does not replicate {{ $value }} of its channels ({{ $labels.phase }}).
-          description: Run `baton status`. It gives the reason for each channel; `baton attach` makes a secondary that lost its place anew.
+          summary: Cluster {{ $labels.baton_cluster }} is not replicating {{ $value }} of its channels ({{ $labels.phase }}).
+          description: Run `baton status`. It gives each channel's reason. `baton attach` recreates a secondary that lost its position.
 
       - alert: BatonMirroringStopped
         expr: sum by (baton_cluster, peer) (baton_mirror_stopped_channels) > 0
@@ -80,7 +80,7 @@ groups:
           severity: critical
         annotations:
           summary: '{{ $value }} channels are not being mirrored between clusters {{ $labels.baton_cluster }} and {{ $labels.peer }}.'
-          description: Run `baton status`. It gives the reason, and the command that helps.
+          description: Run `baton status`. It gives the reason and the command that fixes it.
 
       - alert: BatonCatalogueWithoutLeader
         expr: sum by (baton_cluster) (baton_metadata_is_leader) != 1
@@ -88,8 +88,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Topics and groups of cluster {{ $labels.baton_cluster }} cannot be changed, since not one node leads the catalogue.
-          description: Run `baton status`, and `baton timeline` for the last failovers. If a node hangs, `baton failover` with its id.
+          summary: Cluster {{ $labels.baton_cluster }} has no single metadata leader, so its topics and groups cannot be changed.
+          description: Run `baton status`, and `baton timeline` for recent failovers. If a node hangs, run `baton failover` with its id.
 
       - alert: BatonFailoverWaits
         expr: sum by (baton_cluster) (rate(baton_failover_storage_retries_total[5m])) > 0
@@ -97,5 +97,5 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: A failover in cluster {{ $labels.baton_cluster }} waits for the storage account.
-          description: Run `baton doctor`. It says why the control plane does not reach its tables. The failover goes on by itself after that.
+          summary: A failover in cluster {{ $labels.baton_cluster }} is waiting for the storage account.
+          description: Run `baton doctor`. It says why the control plane cannot reach its tables. The failover resumes once it can.
