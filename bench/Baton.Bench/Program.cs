@@ -19,7 +19,7 @@ if (Console.IsOutputRedirected)
 // Azurite would stop answering in the midst of a run that lasts for ten minutes: see its launcher.
 Environment.SetEnvironmentVariable("AZURITE_COLLECTION_MINUTES", "1440");
 
-var root = new RootCommand("Measures Baton on this machine, beside the raw calls of the same run. Storage is Azurite, in memory.");
+var root = new RootCommand("Measures Baton on this machine against raw calls in the same run. Storage is Azurite, in memory.");
 root.Subcommands.Add(WalBench.Command());
 root.Subcommands.Add(KilledWritersProof.Command());
 root.Subcommands.Add(NodeLoadBench.Command());

@@ -38,7 +38,7 @@ internal sealed class EtcdClients(EtcdCluster etcd, int writers, int seed, int l
     {
         var before = _answered.ToArray();
         return ClusterClient.UntilAsync(
-            $"every writer of etcd has had {messages} more messages acknowledged",
+            $"every etcd writer has {messages} more messages acknowledged",
             () => Task.FromResult(_answered.Zip(before).All(w => w.First >= w.Second + messages)),
             Patience,
             cancellationToken);

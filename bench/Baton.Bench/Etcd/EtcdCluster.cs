@@ -104,7 +104,7 @@ internal sealed class EtcdCluster : IAsyncDisposable
         try
         {
             await ClusterClient.UntilAsync(
-                "all members of etcd have the same leader",
+                "all etcd members have the same leader",
                 async () =>
                 {
                     all = await Task.WhenAll(

@@ -75,7 +75,7 @@ internal sealed class ClientTurns : IAsyncDisposable
 
         var sent = $"{known.Messages.Count} writes and {known.Transactions.Count} transactions";
         budgets.AddCount($"client errors, over {sent}{where}", known.Errors.Count, 0);
-        budgets.AddCount($"acknowledged writes lost, written twice, elsewhere or out of order{where}", wrong.Count, 0);
+        budgets.AddCount($"acknowledged writes lost, duplicated, misplaced or out of order{where}", wrong.Count, 0);
     }
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_loads.Select(l => l.DisposeAsync().AsTask()));

@@ -15,24 +15,24 @@ internal static class FailoverBench
         var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 1, 10_000, () => 30);
         var partitions = WholeNumber.Option(
             "--partitions", "Partitions of the Kafka client's topic", 1, 1_000, () => ReplicatedTopic.DefaultPartitions);
-        var seed = WholeNumber.Option("--seed", "What is drawn: whom a round hits", 0, int.MaxValue, () => 1121);
-        var seconds = WholeNumber.Option("--seconds", "No further round begins after so many seconds of a part", 1, 100_000, () => 1_200);
-        var routine = WholeNumber.Option("--routine", "Routine messages that wait while urgent ones are sent", 1, 100_000, () => 5_000);
+        var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
+        var seconds = WholeNumber.Option("--seconds", "Seconds after which a part starts no further round", 1, 100_000, () => 1_200);
+        var routine = WholeNumber.Option("--routine", "Routine messages queued while urgent ones are sent", 1, 100_000, () => 5_000);
         var pause = WholeNumber.Option(
-            "--pause", "Milliseconds that a client waits at most between two requests; half of it in the mean", 1, 10_000, () => 20);
+            "--pause", "Maximum delay between a client's requests, in ms; the mean is half of it", 1, 10_000, () => 20);
         var delay = WholeNumber.Option(
-            "--storage-delay", "Milliseconds that the storage is away in a part of its own, which 0 leaves out", 0, 1_000, () => 10);
-        var etcd = new Option<FileInfo>("--etcd") { Description = "The program etcd, to measure beside Baton; else the one on the PATH." };
+            "--storage-delay", "Storage latency in ms for a separate part; 0 skips that part", 0, 1_000, () => 10);
+        var etcd = new Option<FileInfo>("--etcd") { Description = "The etcd binary to compare with; by default the one on the PATH." };
         etcd.AcceptExistingOnly();
         var only = new Option<string?>("--only")
         {
-            Description = $"{FailoverRun.OnlyPartitions}: SIGKILL and SIGSTOP under a Kafka client, beside etcd. "
+            Description = $"{FailoverRun.OnlyPartitions}: SIGKILL and SIGSTOP under a Kafka client, compared with etcd. "
                 + $"{FailoverRun.OnlyKills}: SIGKILL under HTTP clients, step by step. "
-                + $"{FailoverRun.OnlyLeaders}: that, and leaders that hang, hand over and are removed. "
-                + $"{FailoverRun.OnlyStandIns}: what is measured with made-up nodes.",
+                + $"{FailoverRun.OnlyLeaders}: the same, plus leaders that hang, hand over and are removed. "
+                + $"{FailoverRun.OnlyStandIns}: the measurements with simulated nodes.",
         };
         only.AcceptOnlyFromAmong(FailoverRun.OnlyPartitions, FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
-        var command = new Command("failover", "Failovers: every budget, median and worst, and etcd beside them.")
+        var command = new Command("failover", "Failover times: median and worst against each budget, compared with etcd.")
         {
             kills, partitions, seed, seconds, routine, pause, delay, only, etcd,
         };
@@ -92,7 +92,7 @@ internal static class FailoverBench
             Console.WriteLine(
                 $"{Environment.ProcessorCount} cores, .NET {Environment.Version}, Azurite in memory, seed {run.Seed}, "
                 + $"{clock.Elapsed.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
-            Console.WriteLine("What it costs while nothing fails: bench -- idle");
+            Console.WriteLine("For the cost of an idle cluster: bench -- idle");
         }
 
         Directory.Delete(run.Folder, recursive: true);

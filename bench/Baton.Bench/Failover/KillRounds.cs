@@ -115,7 +115,7 @@ internal sealed class KillRounds(
         await cluster.Client.WaitForNodesAsync(Nodes, Patience, cancellationToken);
         await cluster.Client.WaitUntilServingAsync(cluster.Channels, Patience, cancellationToken);
         await ClusterClient.UntilAsync(
-            "every channel has its copies, and all are in sync",
+            "every channel has all its replicas in sync",
             async () => (await cluster.Client.TopologyAsync(cancellationToken)).PChannels.All(c => c.Leader is not null && c.Replicas.Count >= Nodes - 1 && c.Replicas.All(r => r.State == ReplicaProgress.InSync)),
             Patience,
             cancellationToken);

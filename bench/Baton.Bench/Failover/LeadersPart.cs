@@ -48,24 +48,24 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
     private void ReportKills(KillRounds rounds)
     {
         budgets.Add("SIGKILL → both channels have accepted a write from an HTTP client", rounds.Total, KillMs, WorstKillMs);
-        budgets.Add("  detection: SIGKILL → report taken", rounds.Detection);
-        budgets.Add("  decision: report taken → state written", rounds.Decision);
+        budgets.Add("  detection: SIGKILL → report received", rounds.Detection);
+        budgets.Add("  decision: report received → state written", rounds.Decision);
         budgets.Add("  redirect: state written → that write", rounds.Redirect);
-        budgets.Add("the longest that any client waited for a response", rounds.Stall);
+        budgets.Add("longest client wait for a response", rounds.Stall);
         budgets.Add("handler start → new state readable", rounds.Readable, median: 100);
     }
 
     private void ReportOthers(KillRounds rounds)
     {
         budgets.Add("SIGSTOP → both channels have accepted a write (heartbeat timeout 3 s)", rounds.Silent, worst: SilentMs);
-        budgets.Add("move: the longest that any client waited", rounds.Move);
-        budgets.Add("DELETE of a node: the longest that any client waited", rounds.Removal);
+        budgets.Add("move: longest client wait", rounds.Move);
+        budgets.Add("DELETE of a node: longest client wait", rounds.Removal);
     }
 
     private void ReportCosts(LocalCluster cluster, RawAppends raw)
     {
         budgets.AddText(
-            "append while nothing fails, p50: at the leader, through the gateway",
+            "steady-state append, p50: at the leader, through the gateway",
             Samples.Ms(raw.Direct.Median),
             $"{Samples.Ms(raw.ThroughGateway.Median)} (× {raw.ThroughGateway.Median / raw.Direct.Median:0.00})");
         var nodes = cluster.RunningNodes.Select(cluster.NodeProcessId).ToList();

@@ -68,7 +68,7 @@ internal sealed class StandInRounds(LocalCluster cluster, Action<string> say, Ca
         for (var attempt = 0; Pass.Count < rounds && attempt < 3 * rounds; attempt++)
         {
             await ClusterClient.UntilAsync(
-                "the stand-ins of before are known to be gone",
+                "the previous simulated nodes are marked as failed",
                 async () => (await cluster.Client.TopologyAsync(cancellationToken)).Nodes.All(n => n.Failed || n.NodeId == one.NodeId || n.NodeId == other.NodeId),
                 Patience,
                 cancellationToken);
@@ -140,7 +140,7 @@ internal sealed class StandInRounds(LocalCluster cluster, Action<string> say, Ca
         try
         {
             await ClusterClient.UntilAsync(
-                "a pass has met two nodes that do not answer",
+                "a pass has found two unresponsive nodes",
                 async () => (pass = (await cluster.Client.TimelineAsync(200, cancellationToken)).LastOrDefault(e => e.Kind == "reconciled" && e.At > since && Met(e, "Answering") == 2 && Met(e, "NotAnswering") == 2)) is not null,
                 PassPatience,
                 cancellationToken);

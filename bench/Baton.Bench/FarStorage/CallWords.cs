@@ -32,7 +32,7 @@ internal static class CallWords
     private static string Verb(StorageCall call, string query) => call.Method switch
     {
         "GET" => "read",
-        "HEAD" => "look at",
+        "HEAD" => "get the properties of",
         "DELETE" => "delete",
         _ when query.Contains("comp=seal", StringComparison.Ordinal) => "seal",
         _ when query.Contains("comp=appendblock", StringComparison.Ordinal) => "append to",

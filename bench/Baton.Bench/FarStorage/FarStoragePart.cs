@@ -24,7 +24,7 @@ internal sealed class FarStoragePart(LocalMachine machine, FailoverRun run, Budg
             await using var route = RouteWatch.Start(cluster.Client, cancellationToken);
             var rounds = new KillRounds(cluster, clients, new NewWrites(account), route, run.Seed, run.Say, cancellationToken);
             await clients.BeginAsync();
-            var where = $", the storage {run.StorageDelayMs} ms away";
+            var where = $", with {run.StorageDelayMs} ms of storage latency";
             await run.RepeatAsync($"SIGKILL of a leader{where}", run.Kills, async () =>
             {
                 far.TakeCalls();
@@ -47,15 +47,15 @@ internal sealed class FarStoragePart(LocalMachine machine, FailoverRun run, Budg
         var delays = (total.Median - nearMs) / run.StorageDelayMs;
         budgets.Add($"SIGKILL → both channels have accepted a write{where}", total);
         budgets.Add(
-            $"  median {delays:0.0} × the delay beyond what it is without (≤ {MostDelays})",
+            $"  median {delays:0.0} × the storage latency above the baseline (≤ {MostDelays})",
             total,
             nearMs + (MostDelays * run.StorageDelayMs));
         var middle = (_failures.Count - 1) / 2;
         var calls = _failures.Select(f => f.Calls.Count).Order().ToList();
         var median = _failures.OrderBy(f => f.Ms).ElementAt(middle);
-        budgets.AddText("  storage calls one after the other, report taken → that write", $"{calls[middle]}", $"{calls[^1]}");
+        budgets.AddText("  sequential storage calls, report received → that write", $"{calls[middle]}", $"{calls[^1]}");
 
-        Console.WriteLine($"Storage calls one after the other of the median failover ({median.Ms:0} ms), since its report was taken:");
+        Console.WriteLine($"Sequential storage calls of the median failover ({median.Ms:0} ms), since its report was received:");
         foreach (var call in median.Calls)
         {
             var (at, took) = ((call.Began - median.ReportedAt).TotalMilliseconds, (call.Ended - call.Began).TotalMilliseconds);

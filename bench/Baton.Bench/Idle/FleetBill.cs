@@ -22,14 +22,14 @@ internal static class FleetBill
         // A container app that does next to nothing may have a lower price. Gateways always wait for a route: they count as busy.
         (string What, double Quantity, Price Price)[] hosts =
         [
-            ("nodes: a machine each", nodes * Price.MonthHours, Price.Machine),
-            ("nodes: their disks", nodes, Price.Disk),
-            ("nodes: their way out, a load balancer", Price.MonthHours, Price.LoadBalancer),
-            ("nodes: its address", Price.MonthHours, Price.Address),
-            ("gateways: processor seconds", gateways * GatewayProcessors * MonthSeconds, Price.GatewayProcessor),
+            ("nodes: one VM each", nodes * Price.MonthHours, Price.Machine),
+            ("nodes: disks", nodes, Price.Disk),
+            ("nodes: outbound load balancer", Price.MonthHours, Price.LoadBalancer),
+            ("nodes: outbound IP address", Price.MonthHours, Price.Address),
+            ("gateways: vCPU seconds", gateways * GatewayProcessors * MonthSeconds, Price.GatewayProcessor),
             ("gateways: GiB-s of memory", gateways * GatewayGib * MonthSeconds, Price.GatewayMemory),
-            ("gateways: their load balancer", Price.MonthHours, Price.LoadBalancer),
-            ("gateways: an address in, and one out", 2 * Price.MonthHours, Price.Address),
+            ("gateways: load balancer", Price.MonthHours, Price.LoadBalancer),
+            ("gateways: inbound and outbound IP addresses", 2 * Price.MonthHours, Price.Address),
             ("images", Price.MonthHours / 24, Price.Registry),
         ];
         var table = new Table().Border(TableBorder.Markdown).AddColumns(

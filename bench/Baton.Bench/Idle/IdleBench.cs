@@ -17,7 +17,7 @@ internal static class IdleBench
 
     public static Command Command()
     {
-        var minutes = WholeNumber.Option("--minutes", "Minutes to count, best a multiple of five: there is a timer", 1, 1_440, () => 10);
+        var minutes = WholeNumber.Option("--minutes", "Minutes to measure; use a multiple of the timer's five", 1, 1_440, () => 10);
         var nodes = WholeNumber.Option("--nodes", "Nodes", 1, 20, () => 3);
         var gateways = WholeNumber.Option("--gateways", "Gateways", 1, 20, () => 2);
         var command = new Command("idle", "What an idle cluster costs a month.") { minutes, nodes, gateways };
@@ -45,7 +45,7 @@ internal static class IdleBench
         Print(["scale group", "active seconds a minute"], active.Select(g => new[] { g.Key, Rate(g.Value) }));
         Print(
             ["storage", "transaction", "by nodes, a minute", "by the function app, a minute"],
-            storage.Select(s => new[] { s.OfHub ? $"{s.What} (not charged for)" : s.What, $"{s.Kind}", Rate(s.ByNodes), Rate(s.ByApp) }));
+            storage.Select(s => new[] { s.OfHub ? $"{s.What} (not billed)" : s.What, $"{s.Kind}", Rate(s.ByNodes), Rate(s.ByApp) }));
         Print(
             ["queue", "operation", "a minute"],
             queues.GroupBy(o => (o.Queue, o.What)).Select(g => new[] { g.Key.Queue, $"{g.Key.What}", Rate(g.Count()) }));
@@ -60,7 +60,7 @@ internal static class IdleBench
 
         Directory.Delete(folder, recursive: true);
         var date = DateTimeOffset.UtcNow.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-        Console.WriteLine($"{nodes} nodes, {gateways} gateways, {minutes} minutes, {date}. Not in it: kept data, traffic, logs.");
+        Console.WriteLine($"{nodes} nodes, {gateways} gateways, {minutes} minutes, {date}. Excludes stored data, traffic and logs.");
         Console.WriteLine($"USD a month, without nodes and gateways: {MonthlyBill.Usd(bill.Total)}");
         return bill.Total > BudgetUsd ? 1 : 0;
 

@@ -45,9 +45,9 @@ internal sealed class MonthlyBill
         AddStorage("table transactions", Price.Tables, StorageKind.TableRead, StorageKind.TableQuery, StorageKind.TableWrite);
         AddStorage("blob writes and lists", Price.BlobWrites, StorageKind.BlobWrite);
         AddStorage("blob reads and leases", Price.BlobReads, StorageKind.BlobRead);
-        Add("the scale controller's looks at the task hub", LooksAMonth * CallsALook, Price.StorageQueues);
+        Add("the scale controller's polls of the task hub", LooksAMonth * CallsALook, Price.StorageQueues);
         Add("Service Bus operations", (queueOperations * month) + (LooksAMonth * TriggeringQueues), Price.ServiceBus);
-        _lines.Add(("Service Bus: its next tier, for more connections", Standard(nodes), Standard(ManyNodes), Price.StandardServiceBus));
+        _lines.Add(("Service Bus: Standard tier, for more connections", Standard(nodes), Standard(ManyNodes), Price.StandardServiceBus));
 
         int Executions(bool isReady) => functions.Where(f => f.Group == FunctionUse.Urgent == isReady).Sum(f => f.Executions);
 

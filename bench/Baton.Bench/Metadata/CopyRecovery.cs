@@ -27,7 +27,7 @@ internal static class CopyRecovery
         await cluster.Cluster.StartNodeAsync(follower, cancellationToken);
         MetadataStatus? status = null;
         await ClusterClient.UntilAsync(
-            "the node that was killed has its copy back",
+            "the killed node has recovered its replica",
             async () => (status = await cluster.Catalogue.StatusAsync(follower, hash: false, cancellationToken)) is { RecoveredMs: not null },
             Patience,
             cancellationToken);

@@ -80,7 +80,8 @@ internal sealed class DelayedCluster : IAsyncDisposable
 
             if (attempt == MostAttempts)
             {
-                throw new InvalidOperationException($"The leader of the metadata has changed in each of {MostAttempts} measurements: this machine is too busy.");
+                throw new InvalidOperationException(
+                    $"The metadata leader changed in all {MostAttempts} measurements: this machine is too busy.");
             }
         }
     }

@@ -47,13 +47,15 @@ internal sealed class LeanClient(Uri node, string secret) : IDisposable
             var received = await _socket.ReceiveAsync(_buffer.AsMemory(length), cancellationToken);
             if (received == 0)
             {
-                throw new InvalidDataException($"{node} ended the connection within an answer");
+                throw new InvalidDataException($"{node} closed the connection in the middle of a response");
             }
 
             length += received;
             if (Body(length) is { } body)
             {
-                return _buffer.AsSpan(0, length).StartsWith("HTTP/1.1 200"u8) ? body : throw new InvalidDataException($"{node} answered {Encoding.UTF8.GetString(_buffer, 0, length)}");
+                return _buffer.AsSpan(0, length).StartsWith("HTTP/1.1 200"u8)
+                    ? body
+                    : throw new InvalidDataException($"{node} returned {Encoding.UTF8.GetString(_buffer, 0, length)}");
             }
         }
     }
@@ -102,7 +104,7 @@ internal sealed class LeanClient(Uri node, string secret) : IDisposable
         {
             if (!Utf8Parser.TryParse(_buffer.AsSpan(from, length - from), out int size, out var digits, 'X'))
             {
-                throw new InvalidDataException($"{node} answered chunks that are none");
+                throw new InvalidDataException($"{node} returned malformed chunks");
             }
 
             if (size == 0)

@@ -83,7 +83,7 @@ internal sealed class MeasuredMode : IAsyncDisposable
     public async Task RecoverAsync(int commands, Action<string> say, CancellationToken cancellationToken)
     {
         Recovery = await CopyRecovery.MeasureAsync(_cluster, _content, commands, cancellationToken);
-        say(FormattableString.Invariant($"{_commit}: a node has its copy of {commands} commands back in {Recovery.RecoveredMs:0} ms"));
+        say(FormattableString.Invariant($"{_commit}: a node recovered its replica of {commands} commands in {Recovery.RecoveredMs:0} ms"));
     }
 
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();

@@ -11,8 +11,14 @@ internal static class MetadataBench
     public static Command Command()
     {
         var seconds = WholeNumber.Option("--seconds", "How long each row runs", 1, 600, () => 3);
-        var commands = WholeNumber.Option("--commands", "Commands of the catalogue that is recovered; rounded up to thousands", 1_000, 100_000, () => 100_000);
-        var command = new Command("metadata", "The metadata catalogue: latency, throughput, followers, forwarding and recovery, beside raw appends and the older way to commit.") { seconds, commands };
+        var commands = WholeNumber.Option(
+            "--commands", "Metadata commands to recover; rounded up to thousands", 1_000, 100_000, () => 100_000);
+        var command = new Command(
+            "metadata",
+            "Metadata latency, throughput, follower lag, forwarding and recovery, compared with raw appends and quorum commit.")
+        {
+            seconds, commands,
+        };
         command.SetAction((parsed, cancellationToken) => RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(commands), cancellationToken));
         return command;
     }

@@ -20,11 +20,16 @@ internal static class MetadataKilledProof
 
     public static Command Command()
     {
-        var seed = WholeNumber.Option("--seed", "What is drawn: what clients do", 0, int.MaxValue, () => 1121);
+        var seed = WholeNumber.Option("--seed", "Random seed for the clients' requests", 0, int.MaxValue, () => 1121);
         var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 1, 10_000, () => 100);
-        var clients = WholeNumber.Option("--clients", "Clients at once, every other one through the gateway", 2, 64, () => 8);
-        var pause = WholeNumber.Option("--pause", "Milliseconds that a client waits at most between two requests", 0, 10_000, () => 30);
-        var command = new Command("metadata-killed", "The metadata's leader killed under load, and log and copies compared with what clients were told.") { seed, kills, clients, pause };
+        var clients = WholeNumber.Option("--clients", "Concurrent clients; every second one uses the gateway", 2, 64, () => 8);
+        var pause = WholeNumber.Option("--pause", "Maximum delay between a client's requests, in ms", 0, 10_000, () => 30);
+        var command = new Command(
+            "metadata-killed",
+            "Kills the metadata leader under load, then checks the log and replicas against the clients' acknowledgements.")
+        {
+            seed, kills, clients, pause,
+        };
         command.SetAction((parsed, cancellationToken) => RunAsync(parsed.GetValue(seed), parsed.GetValue(kills), parsed.GetValue(clients), parsed.GetValue(pause), cancellationToken));
         return command;
     }
@@ -34,7 +39,7 @@ internal static class MetadataKilledProof
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         var clock = Stopwatch.StartNew();
         void Say(string text) => Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{clock.Elapsed.TotalSeconds,6:0} s  {text}"));
-        Say($"Seed {seed}: what clients do is drawn alike with --seed {seed}. Logs in {folder}");
+        Say($"Seed {seed}: repeat the clients' requests with --seed {seed}. Logs in {folder}");
         var tally = new Tally();
         await using (var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, cancellationToken))
         {
@@ -146,14 +151,17 @@ internal static class MetadataKilledProof
         public Table Table()
         {
             var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "count", "must be");
-            Row("kills of the metadata's leader (SIGKILL)", Away.Count, "");
+            Row("kills of the metadata leader (SIGKILL)", Away.Count, "");
             Row("requests acknowledged", Requests, "");
             Row("commands in them", Commands, "");
-            Row("requests cut by the death of the node that they were sent to, and repeated with their stamp", Cut, "");
-            Row("503 answers: no leader in time", Unavailable, "0");
-            Row("421 answers: not the leader", NotLeader, "0");
-            Row("other answers that were no success", Others, "0");
-            Row("problems: commands lost, doubled, elsewhere or in part; topics, groups or offsets not as acknowledged; copies that differ", Findings.Count - _errors, "0");
+            Row("requests interrupted by their node's death and retried with the same producer id and sequence", Cut, "");
+            Row("503 responses: no leader in time", Unavailable, "0");
+            Row("421 responses: not the leader", NotLeader, "0");
+            Row("other error responses", Others, "0");
+            Row(
+                "problems: commands lost, duplicated, misplaced or partial; topics, groups or offsets not as acknowledged; "
+                + "replicas that differ",
+                Findings.Count - _errors, "0");
             if (Away.Count > 0)
             {
                 table.AddRow("SIGKILL → next command acknowledged, median", Samples.Ms(Away.Median), "");

@@ -23,28 +23,40 @@ internal static class MetadataReport
         var table = new Table().Border(TableBorder.Markdown).AddColumns("what, with Metadata:Commit = Wal", "measured", "budget", "");
         var (still, far) = (wal.Delays[0], wal.Delays[^1]);
         Add("one client, p50", Samples.Ms(still.Commands.Median), $"< {MostMs} ms", still.Commands.Median < MostMs);
-        Add("one client, p50, to the raw append's", Ratio(still.Commands.Median / still.Raw.Median), $"≤ {MostOfRaw}", still.Commands.Median <= MostOfRaw * still.Raw.Median);
+        Add(
+            "one client, p50, ratio to a raw append", Ratio(still.Commands.Median / still.Raw.Median), $"≤ {MostOfRaw}",
+            still.Commands.Median <= MostOfRaw * still.Raw.Median);
 
         // The delay between nodes is in none of these rows, and the machine's pace in each: they are one thing, measured so many times.
         var middle = wal.Delays.OrderBy(d => d.Many.PerSecond).ElementAt(wal.Delays.Count / 2);
-        Add($"64 clients, a command a request, the middle one of {wal.Delays.Count} rows", Rate(middle.Many.PerSecond), $"≥ {LeastPerSecond:N0}/s", middle.Many.PerSecond >= LeastPerSecond);
-        Add("  to requests that change nothing, beside it", Ratio(middle.Many.PerSecond / middle.Bare.PerSecond), "", null);
-        Add("64 clients, 16 commands a request", Rate(wal.Batched!.PerSecond), "", null);
+        Add(
+            $"64 clients, one command per request, median of {wal.Delays.Count} rows", Rate(middle.Many.PerSecond),
+            $"≥ {LeastPerSecond:N0}/s", middle.Many.PerSecond >= LeastPerSecond);
+        Add("  ratio to no-op requests in the same run", Ratio(middle.Many.PerSecond / middle.Bare.PerSecond), "", null);
+        Add("64 clients, 16 commands per request", Rate(wal.Batched!.PerSecond), "", null);
 
         // Both beside the raw appends of their moment.
         var rise = far.Commands.Median / far.Raw.Median / (still.Commands.Median / still.Raw.Median);
-        Add($"one client, p50 to the raw append's: with {far.DelayMs} ms between the nodes, to that with none", Ratio(rise), $"≤ {MostRise}", rise <= MostRise);
-        Add("a follower has it, after the leader's answer, p99", Samples.Ms(wal.Lag!.Lag.Percentile(0.99)), $"≤ {MostLagMs} ms", wal.Lag!.Lag.Percentile(0.99) <= MostLagMs);
+        Add(
+            $"one client, p50 ratio to a raw append: {far.DelayMs} ms between the nodes relative to 0 ms", Ratio(rise), $"≤ {MostRise}",
+            rise <= MostRise);
+        Add(
+            "follower lag after the leader's response, p99", Samples.Ms(wal.Lag!.Lag.Percentile(0.99)), $"≤ {MostLagMs} ms",
+            wal.Lag!.Lag.Percentile(0.99) <= MostLagMs);
         Add("  p50", Samples.Ms(wal.Lag!.Lag.Median), "", null);
-        Add($"  not within the read's wait, of {wal.Lag!.Lag.Count}", wal.Lag!.Forwarded.ToString(CultureInfo.InvariantCulture), "0", wal.Lag!.Forwarded == 0);
+        Add(
+            $"  not replicated within the read's timeout, of {wal.Lag!.Lag.Count}",
+            wal.Lag!.Forwarded.ToString(CultureInfo.InvariantCulture), "0", wal.Lag!.Forwarded == 0);
         Add("forwarded by a follower: p50 above the leader's", Samples.Ms(wal.Forwarded.Median - wal.AtLeader.Median), $"≤ {MostForwardMs} ms", wal.Forwarded.Median - wal.AtLeader.Median <= MostForwardMs);
         if (wal.Recovery is { } recovery)
         {
-            Add($"{recovery.Commands:N0} commands: a node has its copy back from snapshot and tail, through LSN {recovery.RecoveredLsn:N0}", Samples.Ms(recovery.RecoveredMs), $"≤ {MostRecoveryMs:N0} ms", recovery.RecoveredMs <= MostRecoveryMs);
+            Add(
+                $"{recovery.Commands:N0} commands: replica recovery from snapshot and tail, through LSN {recovery.RecoveredLsn:N0}",
+                Samples.Ms(recovery.RecoveredMs), $"≤ {MostRecoveryMs:N0} ms", recovery.RecoveredMs <= MostRecoveryMs);
             Add("  acknowledged in", Samples.Ms(recovery.Filling.TotalMilliseconds), "", null);
             Add("  SIGKILL of the leader → next command acknowledged at another node", Samples.Ms(recovery.Failover.TotalMilliseconds), "", null);
-            Add("  of which the new leader's opening", recovery.OpeningMs is { } ms ? Samples.Ms(ms) : "", "", null);
-            Add("  copies that differ", recovery.Differing ?? "none", "none", recovery.Differing is null);
+            Add("  of which the new leader opens the log", recovery.OpeningMs is { } ms ? Samples.Ms(ms) : "", "", null);
+            Add("  replicas that differ", recovery.Differing ?? "none", "none", recovery.Differing is null);
         }
 
         AnsiConsole.Write(table);
@@ -68,21 +80,29 @@ internal static class MetadataReport
             }
 
             table.AddRow("64 clients", $"{w.DelayMs} ms", Rate(w.Many.PerSecond), Rate(q.Many.PerSecond), Ratio(q.Many.PerSecond / w.Many.PerSecond), "", "");
-            table.AddRow("64 clients, requests that change nothing", $"{w.DelayMs} ms", Rate(w.Bare.PerSecond), Rate(q.Bare.PerSecond), Ratio(q.Bare.PerSecond / w.Bare.PerSecond), "", "");
-            Row("64 clients, a request, p50", w, w.Many.Requests.Median, q.Many.Requests.Median, null);
+            table.AddRow(
+                "64 clients, no-op requests", $"{w.DelayMs} ms", Rate(w.Bare.PerSecond), Rate(q.Bare.PerSecond),
+                Ratio(q.Bare.PerSecond / w.Bare.PerSecond), "", "");
+            Row("64 clients, request latency, p50", w, w.Many.Requests.Median, q.Many.Requests.Median, null);
             Row("one client, a new topic, p50", w, w.Creations.Median, q.Creations.Median, null);
         }
 
-        table.AddRow("64 clients, 16 a request", "0 ms", Rate(wal.Batched!.PerSecond), Rate(quorum.Batched!.PerSecond), Ratio(quorum.Batched!.PerSecond / wal.Batched!.PerSecond), "", "");
-        foreach (var (name, w, q) in new[] { ("64 clients", wal.Delays[0].Many, quorum.Delays[0].Many), ("64 clients, 16 a request", wal.Batched!, quorum.Batched!) })
+        table.AddRow(
+            "64 clients, 16 per request", "0 ms", Rate(wal.Batched!.PerSecond), Rate(quorum.Batched!.PerSecond),
+            Ratio(quorum.Batched!.PerSecond / wal.Batched!.PerSecond), "", "");
+        foreach (var (name, w, q) in new[]
         {
-            Costs($"{name}: processor time a command, leader", w.LeaderMicroseconds, q.LeaderMicroseconds);
+            ("64 clients", wal.Delays[0].Many, quorum.Delays[0].Many),
+            ("64 clients, 16 per request", wal.Batched!, quorum.Batched!),
+        })
+        {
+            Costs($"{name}: CPU time per command, leader", w.LeaderMicroseconds, q.LeaderMicroseconds);
             Costs($"{name}: both followers", w.FollowerMicroseconds, q.FollowerMicroseconds);
             Costs($"{name}: storage", w.StorageMicroseconds, q.StorageMicroseconds);
             Costs($"{name}: clients and links", w.ClientMicroseconds, q.ClientMicroseconds);
         }
 
-        Row("a follower has it, p99", wal.Delays[0], wal.Lag!.Lag.Percentile(0.99), quorum.Lag!.Lag.Percentile(0.99), null);
+        Row("follower lag, p99", wal.Delays[0], wal.Lag!.Lag.Percentile(0.99), quorum.Lag!.Lag.Percentile(0.99), null);
         Row("forwarded, p50", wal.Delays[0], wal.Forwarded.Median, quorum.Forwarded.Median, null);
         return table;
 

@@ -122,7 +122,8 @@ internal sealed class Load(LoadPlan plan, IReadOnlyList<Uri> channels, string se
                 // Misdirected: on a machine that is too busy to beat, the node loses its channel for a moment and gets it back at a higher term.
                 if (response.StatusCode is not (HttpStatusCode.TooManyRequests or HttpStatusCode.ServiceUnavailable or HttpStatusCode.MisdirectedRequest) || attempt == MaxAttempts)
                 {
-                    throw new InvalidDataException($"{channels[channel]} answered {(int)response.StatusCode}: {System.Text.Encoding.UTF8.GetString(answer)}");
+                    throw new InvalidDataException(
+                        $"{channels[channel]} returned {(int)response.StatusCode}: {System.Text.Encoding.UTF8.GetString(answer)}");
                 }
             }
             catch (Exception e) when (attempt < MaxAttempts && !ct.IsCancellationRequested && (e is HttpRequestException or OperationCanceledException))

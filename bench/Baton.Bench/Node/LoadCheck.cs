@@ -62,7 +62,7 @@ internal sealed class LoadCheck(WalStore store, string channel, Load load, int n
 
         if (LoadMessages.Stamp(entry.Record) is not { } stamp || stamp.Producer < 0 || stamp.Producer >= producers)
         {
-            Problems.Add($"{channel}: the record at LSN {entry.Lsn} is none that was sent");
+            Problems.Add($"{channel}: the record at LSN {entry.Lsn} was never sent");
             return;
         }
 

@@ -25,12 +25,22 @@ internal static class NodeLoadBench
     public static Command Command()
     {
         var seconds = Number("--seconds", "How long the producers run.", 20, 1, 86_400);
-        var rate = Number("--rate", "Messages a second at most, of all producers together; 0 for no limit.", 0, 0, 10_000_000);
-        var batch = Number("--batch", "Messages of one request.", 200, 1, 1_000);
-        var producers = Number("--producers", "Producers at once.", 64, 1, 10_000);
-        var channels = Number("--channels", "Channels, with as many producers each.", 1, 1, 256);
-        var follow = new Option<bool>("--follow") { Description = "Checks the log while it is written and has all but the last GiB deleted: for runs that would not fit in memory. Give a --rate: the check takes its share of the machine, and the storage frees only every ten minutes what was deleted." };
-        var command = new Command("node-load", "A node under appends in binary frames over HTTP, beside raw AppendBlock; its memory; and whether its log holds exactly what it acknowledged.") { seconds, rate, batch, producers, channels, follow };
+        var rate = Number("--rate", "Maximum messages per second over all producers; 0 for no limit.", 0, 0, 10_000_000);
+        var batch = Number("--batch", "Messages per request.", 200, 1, 1_000);
+        var producers = Number("--producers", "Concurrent producers.", 64, 1, 10_000);
+        var channels = Number("--channels", "Channels; the producers are spread evenly over them.", 1, 1, 256);
+        var follow = new Option<bool>("--follow")
+        {
+            Description = "Checks the log while it is written and deletes all but the last GiB, for runs that would not fit in memory. "
+                + "Set --rate too: the check uses CPU, and storage frees deleted data only every ten minutes.",
+        };
+        var command = new Command(
+            "node-load",
+            "A node's throughput with binary frames over HTTP, compared with raw AppendBlock; its memory; and whether its log "
+            + "holds exactly what it acknowledged.")
+        {
+            seconds, rate, batch, producers, channels, follow,
+        };
         command.SetAction((parsed, ct) => RunAsync(
             new LoadPlan(parsed.GetValue(producers), parsed.GetValue(batch), parsed.GetValue(rate), TimeSpan.FromSeconds(parsed.GetValue(seconds))),
             parsed.GetValue(channels),
@@ -104,17 +114,17 @@ internal static class NodeLoadBench
             Text($"{raw / 1e6:0.0} MB/s in blocks of {block:N0} B"),
             Text($"{bytes / raw:0.00}"),
             "≥ 30,000 msg/s");
-        table.AddRow("a request, p50", Samples.Ms(times.Median), "", "", "");
-        table.AddRow("a request, p99", Samples.Ms(times.Percentile(0.99)), "", "", "");
-        table.AddRow("a request, worst", Samples.Ms(times.Worst), "", "", "");
-        table.AddRow("requests sent again", Text($"{load.Repeats:N0} of {times.Count:N0}"), "", "", "");
+        table.AddRow("request latency, p50", Samples.Ms(times.Median), "", "", "");
+        table.AddRow("request latency, p99", Samples.Ms(times.Percentile(0.99)), "", "", "");
+        table.AddRow("request latency, worst", Samples.Ms(times.Worst), "", "", "");
+        table.AddRow("requests retried", Text($"{load.Repeats:N0} of {times.Count:N0}"), "", "", "");
         AnsiConsole.Write(table);
     }
 
     private static void Print(NodeSamples samples)
     {
         var (first, last) = (samples.Third(last: false), samples.Third(last: true));
-        var table = new Table().Border(TableBorder.Markdown).AddColumns("through the run", "first third", "last third", "most");
+        var table = new Table().Border(TableBorder.Markdown).AddColumns("during the run", "first third", "last third", "peak");
         Add("node, working set", s => s.WorkingSetBytes);
         Add("node, managed heap", s => s.HeapBytes);
         Add("storage service, working set", s => s.StorageBytes);
@@ -140,7 +150,7 @@ internal static class NodeLoadBench
         ? "-"
         : Text($"{(samples[^1].Messages - samples[0].Messages) / (samples[^1].At - samples[0].At).TotalSeconds:N0} msg/s");
 
-    private static string MebiBytes(double? bytes) => bytes is null ? "not told" : Text($"{bytes / (1 << 20):N0} MiB");
+    private static string MebiBytes(double? bytes) => bytes is null ? "not reported" : Text($"{bytes / (1 << 20):N0} MiB");
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 

@@ -18,8 +18,8 @@ internal static class LeadershipBench
     {
         var seconds = WholeNumber.Option("--seconds", "How long leaders are killed with each policy", 5, 100_000, () => 30);
         var topics = WholeNumber.Option("--topics", "Topics of two partitions on all three nodes", 1, 100, () => 6);
-        var pause = WholeNumber.Option("--pause", "Milliseconds that a client waits at most between two requests", 1, 10_000, () => 50);
-        var command = new Command("leadership", "Leaders of partitions killed with both leader policies.") { seconds, topics, pause };
+        var pause = WholeNumber.Option("--pause", "Maximum delay between a client's requests, in ms", 1, 10_000, () => 50);
+        var command = new Command("leadership", "Kills partition leaders under both leader policies.") { seconds, topics, pause };
         command.SetAction((parsed, cancellationToken) => RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(topics), parsed.GetValue(pause), cancellationToken));
         return command;
     }
@@ -40,7 +40,7 @@ internal static class LeadershipBench
         var table = new Table().Border(TableBorder.Markdown).AddColumns("what", nameof(LeaderPolicy.PreferCoordinator), nameof(LeaderPolicy.Spread), "must be");
         var missed = 0;
         Row("leaders killed (SIGKILL)", f => f.Kills, "");
-        Row("the most partitions that one of them led", f => f.MostLed, "");
+        Row("most partitions led by a killed node", f => f.MostLed, "");
         Row("leaders elected for them", f => f.Elections, "");
         for (var i = 0; i < prefer.MustBeZero.Count; i++)
         {
@@ -49,7 +49,7 @@ internal static class LeadershipBench
         }
 
         missed += prefer.Problems + spread.Problems;
-        Row("acknowledged writes lost, written twice, elsewhere or out of order", f => f.Problems, "0");
+        Row("acknowledged writes lost, duplicated, misplaced or out of order", f => f.Problems, "0");
         Row("acknowledged writes", f => f.Writes, "");
         table.AddRow("the longest from SIGKILL to a partition's next acknowledged write", Samples.Ms(prefer.LongestAway.TotalMilliseconds), Samples.Ms(spread.LongestAway.TotalMilliseconds), "");
         AnsiConsole.Write(table);

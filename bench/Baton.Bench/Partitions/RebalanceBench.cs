@@ -18,8 +18,8 @@ internal static class RebalanceBench
     {
         var topics = WholeNumber.Option("--topics", "Topics of two partitions on two nodes each", 1, 100, () => 6);
         var rounds = WholeNumber.Option("--rounds", "How often a node joins, and one leaves", 1, 100, () => 2);
-        var pause = WholeNumber.Option("--pause", "Milliseconds that a client waits at most between two requests", 1, 10_000, () => 50);
-        var command = new Command("rebalance", "Nodes joining and leaving under load: moves, and copies that live.") { topics, rounds, pause };
+        var pause = WholeNumber.Option("--pause", "Maximum delay between a client's requests, in ms", 1, 10_000, () => 50);
+        var command = new Command("rebalance", "Nodes joining and leaving under load: moves and live replicas.") { topics, rounds, pause };
         command.SetAction((parsed, cancellationToken) => RunAsync(parsed.GetValue(topics), parsed.GetValue(rounds), parsed.GetValue(pause), cancellationToken));
         return command;
     }
@@ -28,7 +28,8 @@ internal static class RebalanceBench
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         var clock = Stopwatch.StartNew();
-        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "leaderships planned", "copies planned", "leaderships moved", "copies moved", "took");
+        var table = new Table().Border(TableBorder.Markdown)
+            .AddColumns("what", "leaderships planned", "replicas planned", "leaderships moved", "replicas moved", "took");
         var missed = 0;
         await using (var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, cancellationToken))
         {
@@ -72,8 +73,12 @@ internal static class RebalanceBench
             AnsiConsole.Write(table);
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
-                $"Fewest live copies of any of {channels.Count} partitions in {watch.Looks} looks: {watch.Fewest}, in sync {watch.FewestInSync}; asked for {Copies}{(watch.Fewest < Copies ? $" ({watch.At})" : "")}"));
-            Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{load.Recorder.Messages.Count} writes, {load.Counts.Errors.Count} client errors, {findings.Count - load.Counts.Errors.Count} lost, written twice, elsewhere or out of order"));
+                $"Fewest live replicas of any of {channels.Count} partitions in {watch.Looks} polls: {watch.Fewest}, "
+                + $"in sync {watch.FewestInSync}; replication factor {Copies}{(watch.Fewest < Copies ? $" ({watch.At})" : "")}"));
+            Console.WriteLine(string.Create(
+                CultureInfo.InvariantCulture,
+                $"{load.Recorder.Messages.Count} writes, {load.Counts.Errors.Count} client errors, "
+                + $"{findings.Count - load.Counts.Errors.Count} lost, duplicated, misplaced or out of order"));
             missed += findings.Count;
             await cluster.KillEverythingAsync();
         }

@@ -76,7 +76,7 @@ internal sealed class EmptyOrchestrations : IAsyncDisposable
                     await Task.Delay(Poll, cancellationToken);
                     break;
                 default:
-                    throw new InvalidOperationException($"The empty orchestration did not end well: {status}");
+                    throw new InvalidOperationException($"The empty orchestration did not succeed: {status}");
             }
         }
     }

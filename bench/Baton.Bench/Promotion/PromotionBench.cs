@@ -21,7 +21,7 @@ internal static class PromotionBench
         var rounds = WholeNumber.Option("--rounds", "Promotions", 1, 1_000, () => 20);
         var channels = WholeNumber.Option("--channels", "Channels of the cluster", 1, 256, () => 2);
         var partitions = WholeNumber.Option("--partitions", "Mirrored partitions whose calls are counted", 20, 1_011, () => 1_000);
-        const string about = "Forced promotions: times beside empty orchestrations, calls with many partitions, and mirroring throughput. "
+        const string about = "Forced promotions: times against empty orchestrations, calls with many partitions, and mirroring throughput. "
             + "Fails when a budget is missed.";
         var command = new Command("promotion", about) { rounds, channels, partitions };
         command.SetAction(async (parsed, cancellationToken) =>
@@ -133,7 +133,7 @@ internal static class PromotionBench
             var table = new Table().Border(TableBorder.Markdown)
                 .AddColumns("what", "median", "worst", "median / empty orchestration", "budget");
             table.AddRow("orchestration of one empty activity", Samples.Ms(Empty.Median), Samples.Ms(Empty.Worst), "1", "");
-            var missed = Add("every channel has taken a write", Writable, writableBudget) | Add("applied", Applied, appliedBudget);
+            var missed = Add("every channel has accepted a write", Writable, writableBudget) | Add("applied", Applied, appliedBudget);
             foreach (var (name, samples) in _steps)
             {
                 table.AddRow($"step {name}", Samples.Ms(samples.Median), Samples.Ms(samples.Worst), Ratio(samples), "");

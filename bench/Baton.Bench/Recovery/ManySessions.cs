@@ -35,7 +35,7 @@ internal static class ManySessions
         var request = new AppendRequest([.. Enumerable.Repeat(new MessageBody(new byte[RecordBytes]), RecordsBehind)]);
         var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
         await Parallel.ForEachAsync(cluster.Channels, parallel, async (channel, ct) => _ = (await client.AppendAsync(channel, request, ct)).Value);
-        say($"{cluster.NodeId(1)} is dead and its {replicas} copies are {RecordsBehind} records behind");
+        say($"{cluster.NodeId(1)} is dead and its {replicas} replicas are {RecordsBehind} records behind");
 
         var since = DateTimeOffset.UtcNow;
         await cluster.StartNodeAsync(1, cancellationToken);
@@ -49,7 +49,9 @@ internal static class ManySessions
         }
 
         Report(budgets, sessions, replicas, ready);
-        budgets.AddText("  activities that they took, of all sessions", (await ActivitiesAsync(cluster, since, cancellationToken)).ToString(CultureInfo.InvariantCulture), "");
+        budgets.AddText(
+            "  activities run by all sessions",
+            (await ActivitiesAsync(cluster, since, cancellationToken)).ToString(CultureInfo.InvariantCulture), "");
     }
 
     private static void Report(Budgets budgets, List<IReadOnlyList<LoggedEvent>> sessions, int replicas, DateTimeOffset ready)
@@ -65,14 +67,17 @@ internal static class ManySessions
 
         total.Add((sessions.Max(s => SessionLog.End(s).At) - first).TotalMilliseconds);
         state.Add((ready - first).TotalMilliseconds);
-        budgets.Add($"{replicas} replicas at once: a session, from being made to its end", duration, worst: SessionMs);
-        budgets.Add("  start: first session made → this one's replica answered", start, worst: StartMs);
-        budgets.Add("  first session made → last one ended", total);
-        budgets.Add("  first session made → all ready in the cluster's state", state);
+        budgets.Add($"{replicas} replicas at once: session created → ended", duration, worst: SessionMs);
+        budgets.Add("  start: first session created → this session's replica responded", start, worst: StartMs);
+        budgets.Add("  first session created → last one ended", total);
+        budgets.Add("  first session created → all ready in the cluster's state", state);
         budgets.AddCount("  replicas without a session that completed", replicas - complete.DistinctBy(s => s[0].Channel, StringComparer.Ordinal).Count(), 0);
-        budgets.AddCount("  sessions that broke their budget", sessions.Count(s => s.Any(e => e.Event == RecoveryEvents.BudgetEscalated)), 0);
-        budgets.AddCount("  sessions under way at once", UnderWayAtMost(sessions), SessionsAtOnce);
-        budgets.AddText("  sessions that ended otherwise, and were followed by another", (sessions.Count - complete.Count).ToString(CultureInfo.InvariantCulture), "");
+        budgets.AddCount(
+            "  sessions that exceeded their budget", sessions.Count(s => s.Any(e => e.Event == RecoveryEvents.BudgetEscalated)), 0);
+        budgets.AddCount("  concurrent sessions", UnderWayAtMost(sessions), SessionsAtOnce);
+        budgets.AddText(
+            "  sessions that did not complete and were retried", (sessions.Count - complete.Count).ToString(CultureInfo.InvariantCulture),
+            "");
     }
 
     private static int UnderWayAtMost(List<IReadOnlyList<LoggedEvent>> sessions)

@@ -10,11 +10,15 @@ internal static class RecoveryBench
 {
     public static Command Command()
     {
-        var mib = WholeNumber.Option("--mib", "MiB of records in the channel that is caught up with", 1, 4_096, () => 256);
+        var mib = WholeNumber.Option("--mib", "MiB of records for the replica to catch up on", 1, 4_096, () => 256);
         var rounds = WholeNumber.Option("--rounds", "Catch-ups", 1, 1_000, () => 5);
         var replicas = WholeNumber.Option("--replicas", "Replicas that recover at once", 1, 1_000, () => 100);
         var failovers = WholeNumber.Option("--failovers", "Leaders killed by SIGKILL", 1, 1_000, () => 10);
-        var folder = new Option<string>("--folder") { Description = "Where the replicas are; the disk that is to be measured.", DefaultValueFactory = _ => Path.GetTempPath() };
+        var folder = new Option<string>("--folder")
+        {
+            Description = "Folder for the replicas, on the disk to measure.",
+            DefaultValueFactory = _ => Path.GetTempPath(),
+        };
         var command = new Command("recovery", "Recovery sessions: speed, many at once, and readiness after a failover.") { mib, rounds, replicas, failovers, folder };
         command.SetAction((parsed, cancellationToken) => RunAsync(
             parsed.GetValue(mib), parsed.GetValue(rounds), parsed.GetValue(replicas), parsed.GetValue(failovers), parsed.GetValue(folder)!, cancellationToken));

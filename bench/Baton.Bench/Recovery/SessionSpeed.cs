@@ -57,7 +57,7 @@ internal static class SessionSpeed
 
         budgets.Add("catch-up by a session: catchup_started → completed", transfers);
         budgets.Add("  raw ranged download of as many bytes into a file, with fsync", raws);
-        budgets.AddRatio("  speed of the session to the raw one (median, least)", ratios, 0.7);
+        budgets.AddRatio("  session throughput relative to raw (median, minimum)", ratios, 0.7);
     }
 
     private static async Task FillAsync(ClusterClient client, string channel, int mib, CancellationToken cancellationToken)
@@ -76,8 +76,11 @@ internal static class SessionSpeed
     {
         var (client, channel) = (cluster.Client, cluster.Channels[0]);
         var since = DateTimeOffset.UtcNow;
-        await ClusterClient.UntilAsync("the copy is dropped", () => DropAsync(cluster, channel, replica, cancellationToken), Patience, cancellationToken);
-        await ClusterClient.UntilAsync("an intent is taken", () => IntendAsync(cluster, channel, replica.NodeId, replica.NodeId, cancellationToken), Patience, cancellationToken);
+        await ClusterClient.UntilAsync(
+            "the replica is dropped", () => DropAsync(cluster, channel, replica, cancellationToken), Patience, cancellationToken);
+        await ClusterClient.UntilAsync(
+            "a recovery assignment is accepted", () => IntendAsync(cluster, channel, replica.NodeId, replica.NodeId, cancellationToken),
+            Patience, cancellationToken);
         IReadOnlyList<LoggedEvent>? session = null;
         await ClusterClient.UntilAsync(
             "the replica is in sync",

@@ -22,7 +22,11 @@ internal static class ReplicaBench
                 r.AddError("--seconds must be 1 to 600.");
             }
         });
-        var folder = new Option<string>("--folder") { Description = "Where files are written; the disk that is to be measured.", DefaultValueFactory = _ => Path.GetTempPath() };
+        var folder = new Option<string>("--folder")
+        {
+            Description = "Folder for the files, on the disk to measure.",
+            DefaultValueFactory = _ => Path.GetTempPath(),
+        };
         var command = new Command("replica", "A replica's log: appends by fsync policy, and catching up, as ratios to raw files and downloads.") { seconds, folder };
         command.SetAction((parsed, cancellationToken) => RunAsync(TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(folder)!, cancellationToken));
         return command;

@@ -14,16 +14,20 @@ internal static class KilledWritersProof
 
     public static Command Command()
     {
-        var seed = WholeNumber.Option("--seed", "Makes sizes and moments of the kills; drawn when absent", 0, 1_000_000, () => Random.Shared.Next(1_000_000));
+        var seed = WholeNumber.Option(
+            "--seed", "Random seed for sizes and kill times; random by default", 0, 1_000_000, () => Random.Shared.Next(1_000_000));
         var kills = WholeNumber.Option("--kills", "How many writers are killed", 1, 1_000_000, () => 200);
-        var command = new Command("wal-killed", "Writers of the log under SIGKILL: everything acknowledged is there, once and whole.") { seed, kills };
+        var command = new Command("wal-killed", "Kills log writers and checks that every acknowledged append is there, once and intact.")
+        {
+            seed, kills,
+        };
         command.SetAction((parsed, cancellationToken) => RunAsync(parsed.GetValue(seed), parsed.GetValue(kills), cancellationToken));
         return command;
     }
 
     private static async Task<int> RunAsync(int seed, int kills, CancellationToken cancellationToken)
     {
-        Console.WriteLine($"Seed {seed}: the same writers, and kills drawn alike, with --seed {seed}.");
+        Console.WriteLine($"Seed {seed}: repeat the same writers and kills with --seed {seed}.");
         var account = AzuriteAccount.Create("killed");
         await using var azurite = await AzuriteServer.StartAsync(new AzuriteOptions { Accounts = [account] }, cancellationToken);
         var (tally, clock) = (new KillTally(), Stopwatch.StartNew());
@@ -58,9 +62,9 @@ internal static class KilledWritersProof
         table.AddRow("segments begun and abandoned by kills", Number(tally.SegmentsAbandoned));
         table.AddRow("segments in the logs", Number(tally.Segments));
         table.AddRow("appends acknowledged", Number(tally.Acknowledged));
-        table.AddRow("appends found that nobody was told of", Number(tally.Unacknowledged));
+        table.AddRow("unacknowledged appends found in the log", Number(tally.Unacknowledged));
         table.AddRow("records checked", Number(tally.Records));
-        table.AddRow("lost or elsewhere", Number(tally.Lost));
+        table.AddRow("lost or misplaced", Number(tally.Lost));
         table.AddRow("twice", Number(tally.Twice));
         table.AddRow("torn", Number(tally.Torn));
         AnsiConsole.Write(table);

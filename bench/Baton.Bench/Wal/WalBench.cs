@@ -70,7 +70,9 @@ internal static class WalBench
             Ratio(shared.MessagesPerSecond * SharedBytes / raw),
             "≥ 0.8");
         var loneRate = 1000 / lone.Median;
-        table.AddRow($"{Writers} writers beside one", Text($"{shared.MessagesPerSecond:N0} msg/s"), Text($"{loneRate:N0} msg/s (one writer)"), Ratio(shared.MessagesPerSecond / loneRate), "≥ 50");
+        table.AddRow(
+            $"{Writers} writers compared with one", Text($"{shared.MessagesPerSecond:N0} msg/s"), Text($"{loneRate:N0} msg/s (one writer)"),
+            Ratio(shared.MessagesPerSecond / loneRate), "≥ 50");
         foreach (var writers in ManyWriters)
         {
             var many = await Appends.SharedAsync(store, storage, writers, SharedBytes, duration, cancellationToken);
