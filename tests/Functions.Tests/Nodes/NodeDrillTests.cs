@@ -19,7 +19,7 @@ public sealed class NodeDrillTests(AzuriteFixture azurite) : IClassFixture<Azuri
 
         var refused = await plane.SendAsync("POST nodes/n1/drill", "{}");
         Assert.Equal(409, refused.Status);
-        Assert.Contains("not of ch1", refused.Problem.Detail, StringComparison.Ordinal);
+        Assert.Contains("none for ch1", refused.Problem.Detail, StringComparison.Ordinal);
         Assert.Empty(plane.Nodes[0].Of("outage"));
 
         await plane.ChangeChannelsAsync(c => c with
