@@ -31,6 +31,7 @@ public sealed class MetadataCluster() : OneCluster("metadata")
         Nodes = Nodes,
         Channels = 0,
         LeaderPolicy = LeaderPolicy.PreferCoordinator,
+        AppSettings = Settings(NoFalseFailovers),
 
         // A slow machine costs a wait and no failure.
         GatewaySettings = Settings(("Gateway__HoldMs", "60000")),

@@ -10,6 +10,11 @@ public abstract class OneCluster(string name) : IAsyncLifetime
     /// <summary>How long anything may take that is waited for: machines have been seen to stand still for minutes.</summary>
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
+    /// <summary>
+    /// For tests that only kill nodes, which is detected at once. Beside other clusters on two cores, healthy nodes miss the default 3 s.
+    /// </summary>
+    protected static readonly (string, string) NoFalseFailovers = ("Failover__HeartbeatTimeoutMs", "60000");
+
     private LocalMachine? _machine;
     private LocalCluster? _cluster;
 

@@ -14,7 +14,7 @@ public sealed class SpreadCluster() : OneCluster("partitions")
         NodesAtFirst = Nodes,
         Channels = 0,
         LeaderPolicy = LeaderPolicy.Spread,
-        AppSettings = Settings(("Placement__AutoRebalance", "false")),
+        AppSettings = Settings(("Placement__AutoRebalance", "false"), NoFalseFailovers),
 
         // A slow machine costs a wait and no failure.
         GatewaySettings = Settings(("Gateway__HoldMs", "60000")),
