@@ -12,9 +12,7 @@ namespace Baton.DevHost.Tests.EndToEnd;
 /// Real processes that die in every way, under load through the gateway. The clients repeat nothing: an answer that is no success is an error, and there must be
 /// none. Afterwards every acknowledged write is in the log where it was acknowledged, once, in its writer's order.
 /// </summary>
-/// <remarks>They use the default heartbeat timeout, so no other cluster runs beside them.</remarks>
-[Collection(nameof(FailoverTests))]
-[CollectionDefinition(nameof(FailoverTests), DisableParallelization = true)]
+[Collection(nameof(RunsAlone))]
 public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHelper output) : IClassFixture<FailoverCluster>
 {
     /// <summary>Before anything was decided; after the decision was written and before its message was settled.</summary>

@@ -33,6 +33,7 @@ internal static class KilledLeaders
 }
 
 /// <summary>Leaders spread over the nodes, which come and go.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class SpreadTests(SpreadCluster fixture, ITestOutputHelper output) : IClassFixture<SpreadCluster>
 {
     [LongFact]

@@ -8,6 +8,7 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.EndToEnd;
 
 /// <summary>Topics of a cluster of real processes, created in every way and through every node, and the catalogue that says what they are.</summary>
+[Collection(nameof(RunsAlone))]
 public sealed class MetadataTopicTests(MetadataCluster fixture, ITestOutputHelper output) : IClassFixture<MetadataCluster>
 {
     private const int Kills = 8;

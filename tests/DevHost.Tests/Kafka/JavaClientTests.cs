@@ -13,7 +13,7 @@ public sealed class JavaCluster : KafkaCluster
 }
 
 /// <summary>Java's producer, consumer and admin client. The expected results are in <c>JavaChecks.java</c>.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaCluster>
 {
     private string Servers => $"{fixture.Cluster.Kafka}";

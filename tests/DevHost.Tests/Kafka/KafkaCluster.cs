@@ -43,7 +43,3 @@ public sealed class KafkaFailoverCluster : KafkaCluster
 
     protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
 }
-
-/// <summary>These run behind the other clusters: beside them, storage would answer too late for nodes to count as alive.</summary>
-[CollectionDefinition(nameof(KafkaAlone), DisableParallelization = true)]
-public sealed class KafkaAlone;

@@ -12,7 +12,7 @@ using Confluent.Kafka.Admin;
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>What takes a real client, a real gateway and a real node together.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<KafkaCluster>, IDisposable
 {
     private static readonly TimeSpan Patience = OneCluster.Patience;

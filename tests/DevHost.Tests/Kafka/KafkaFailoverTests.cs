@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>All of Kafka's clients at once, half of them at a second gateway, while one leader after the other is killed.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutputHelper output) : IClassFixture<KafkaFailoverCluster>
 {
     private const string Topic = "Orders";

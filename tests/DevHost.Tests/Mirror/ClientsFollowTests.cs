@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Running clients of Confluent.Kafka and kafkajs while their clusters change roles. The output has the times.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class ClientsFollowTests(MirroredPair pair, ITestOutputHelper output) : IClassFixture<MirroredPair>
 {
     [Fact]

@@ -12,7 +12,7 @@ using Confluent.Kafka;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>A compacted topic of a Kafka client through a failover, the fill of a new secondary, a promotion and a failback.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class CompactedTopicTests : IDisposable
 {
     internal static readonly Dictionary<string, string> Eager = new(StringComparer.Ordinal)

@@ -12,7 +12,7 @@ using Baton.Testing;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Mirroring together with what else a cluster does: failovers, replicas, retention, and a third cluster.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class MirrorFailoverTests : IDisposable
 {
     private static readonly Dictionary<string, string> Trimming = new(StringComparer.Ordinal)

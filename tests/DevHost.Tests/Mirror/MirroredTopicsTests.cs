@@ -10,7 +10,7 @@ using Baton.Testing;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Topics of two real clusters through changes, switchovers, promotions and failbacks. Each test has topics of its own.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed partial class MirroredTopicsTests(MirroredPair pair) : IClassFixture<MirroredPair>
 {
     private LocalCluster Primary => pair.Primary;
