@@ -1096,6 +1096,24 @@ paths:
         '200': {description: It does.}
         default: {description: It does not.}
 
+  /ready:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readReadinessOfNode
+      summary: Whether a node is an active member of its cluster.
+      description: 503 while the node is joining or leaving.
+      tags: [status]
+      responses:
+        '200': {description: It is.}
+        default: {$ref: '#/components/responses/Problem'}
+    head:
+      operationId: probeReadinessOfNode
+      summary: The same without the body.
+      tags: [status]
+      responses:
+        '200': {description: It is.}
+        default: {description: It is not.}
+
   /metrics:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:

@@ -69,6 +69,7 @@ internal sealed partial class Membership(
 
     // When the last heartbeat began. A join counts as one: the control plane writes the node's row for it.
     private long _heartbeatBeganAt;
+    private volatile bool _isMember;
 
     /// <summary>
     /// Drawn once: the control plane tells by it this process from another with the same node id, before it or beside it.
@@ -77,6 +78,11 @@ internal sealed partial class Membership(
 
     /// <summary>The incarnation that the control plane knows this node by, or 0 while it has not joined.</summary>
     public long Incarnation { get; private set; }
+
+    /// <summary>
+    /// The node has joined, a heartbeat has confirmed it, and it is not stopping. It stays ready when later heartbeats fail.
+    /// </summary>
+    public bool IsReady => _isMember && !lifetime.ApplicationStopping.IsCancellationRequested && !_leave.IsCancellationRequested;
 
     /// <summary>What this node goes by where it looks at others, as its join told it.</summary>
     public WatchRules Watch { get; private set; } = WatchRules.Default;
@@ -150,7 +156,7 @@ internal sealed partial class Membership(
 
     private Task CloseAllAsync()
     {
-        Incarnation = 0;
+        (Incarnation, _isMember) = (0, false);
         return Task.WhenAll(channels.CloseAllAsync(), replicas.CloseAllAsync());
     }
 
@@ -246,6 +252,7 @@ internal sealed partial class Membership(
                     return;
                 }
 
+                _isMember = true;
                 cannotLead.Heard(Incarnation);
                 heard.Hear(answer.Replication);
                 metadata.Hear(answer.Metadata);

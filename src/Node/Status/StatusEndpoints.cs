@@ -29,6 +29,7 @@ internal static class StatusEndpoints
     {
         // Load balancers ask by either.
         routes.MapMethods("/health", [HttpMethods.Get, HttpMethods.Head], Health).Takes(Caller.Anyone);
+        routes.MapMethods("/ready", [HttpMethods.Get, HttpMethods.Head], Ready).Takes(Caller.Anyone);
         routes.MapGet("/metrics", DefineMetrics(routes.ServiceProvider).Scrape).Takes(Caller.Client);
         routes.MapGet("/channels/{channel}/status", StatusAsync).Takes(Caller.Client);
     }
@@ -51,6 +52,14 @@ internal static class StatusEndpoints
         Results.Json(
             new NodeHealth("ok", node.Value.Id, cluster.Value.Id, membership.Incarnation, channels.Held().Count, membership.Instance),
             BatonJson.Options);
+
+    // Separate from /health, which the control plane calls while the node is still joining.
+    private static IResult Ready(Membership membership) => membership.IsReady
+        ? Results.Ok()
+        : throw new ApiException(ApiErrorCode.Unavailable, "this node has not joined its cluster, or is leaving it")
+        {
+            RetryAfterSeconds = 1,
+        };
 
     private static async Task<IResult> StatusAsync(string channel, ChannelTable channels, ReplicaTable replicas)
     {

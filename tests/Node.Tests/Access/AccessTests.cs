@@ -92,7 +92,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
 
         string[] expected =
         [
-            "GET /health", "GET /mirror/role", "GET /mirror/route", "GET /mirror/status", "HEAD /health",
+            "GET /health", "GET /mirror/role", "GET /mirror/route", "GET /mirror/status", "GET /ready", "HEAD /health", "HEAD /ready",
             "POST /channels/{channel}/replicate", "POST /mirror/commit", "POST /mirror/compare", "POST /mirror/fetch",
             "POST /mirror/metadata", "POST /mirror/topics",
         ];
