@@ -3,6 +3,7 @@ using Azure.Core.Pipeline;
 using Azure.Data.Tables;
 using Azure.Identity;
 using Azure.Storage.Blobs;
+using Baton.Storage.Retries;
 using Baton.Storage.Tables;
 
 namespace Baton.Storage;
@@ -55,6 +56,7 @@ public sealed class BatonStorage
         var singleAttempt = BlobOptions(maxRetries: 0, transport);
         configureBlobs?.Invoke(blobs);
         configureBlobs?.Invoke(singleAttempt);
+        blobs.RetryPolicy ??= new BlobRetryPolicy(blobs.Retry);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString))
         {
             return WithKey(options, tables, singleAttemptTables, blobs, singleAttempt);

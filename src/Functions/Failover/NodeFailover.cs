@@ -38,6 +38,7 @@ internal sealed class NodeFailover(
     /// <summary>How long one delivery of a report outlasts faults of the storage.</summary>
     public static readonly TimeSpan StorageRetryTime = TimeSpan.FromSeconds(10);
 
+    // Retry-After is ignored on purpose: channels take no writes until the state is written, and these few calls add little load.
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 10, MaxMs: 80);
 
     /// <summary>Moves the channels that <paramref name="evidence"/> is about away from its node, if the evidence stands.</summary>

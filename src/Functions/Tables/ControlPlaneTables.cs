@@ -69,7 +69,9 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
             TimeProvider.System,
             attempt => attempt.Outcome.Exception is RequestFailedException or AggregateException,
             retry => logger.LogError(
-                "Failed to create the control plane's tables; retrying: {Reason}", retry.Outcome.Exception!.GetBaseException().Message));
+                "Failed to create the control plane's tables; retrying: {Reason}", retry.Outcome.Exception!.GetBaseException().Message),
+            extraDelay: attempt =>
+                TimeSpan.FromMilliseconds(Math.Min(RetryAfter.Of(attempt.Outcome.Exception).TotalMilliseconds, Backoff.MaxMs)));
         await pipeline.ExecuteAsync(async token => await Task.WhenAll(tables.Select(t => t.CreateIfNotExistsAsync(token))), stoppingToken);
     }
 }

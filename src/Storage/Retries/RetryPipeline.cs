@@ -16,12 +16,14 @@ public static class RetryPipeline
     /// <param name="shouldRetry">Whether a failed attempt is retried. A cancelled call is not: it throws its cancellation.</param>
     /// <param name="onRetry">Called before each delay, to log and count.</param>
     /// <param name="maxAttempts">Attempts including the first. Without it, only the predicate or cancellation ends the retries.</param>
+    /// <param name="extraDelay">Added to the backoff after a failure, for a server that says how long to wait.</param>
     public static ResiliencePipeline Create(
         ExponentialBackoff backoff,
         TimeProvider time,
         Func<RetryPredicateArguments<object>, bool> shouldRetry,
         Action<OnRetryArguments<object>>? onRetry = null,
-        int? maxAttempts = null)
+        int? maxAttempts = null,
+        Func<RetryDelayGeneratorArguments<object>, TimeSpan>? extraDelay = null)
     {
         if (maxAttempts == 1)
         {
@@ -33,7 +35,8 @@ public static class RetryPipeline
         {
             MaxRetryAttempts = (maxAttempts - 1) ?? int.MaxValue,
             ShouldHandle = attempt => ValueTask.FromResult(attempt.Outcome.Exception is not null && shouldRetry(attempt)),
-            DelayGenerator = attempt => ValueTask.FromResult<TimeSpan?>(backoff.Delay(attempt.AttemptNumber, Random.Shared)),
+            DelayGenerator = attempt => ValueTask.FromResult<TimeSpan?>(
+                backoff.Delay(attempt.AttemptNumber, Random.Shared) + (extraDelay?.Invoke(attempt) ?? TimeSpan.Zero)),
             OnRetry = retry =>
             {
                 retry.Context.CancellationToken.ThrowIfCancellationRequested();

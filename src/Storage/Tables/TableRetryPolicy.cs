@@ -1,5 +1,6 @@
 using Azure.Core;
 using Azure.Core.Pipeline;
+using Baton.Storage.Retries;
 
 namespace Baton.Storage.Tables;
 
@@ -18,7 +19,10 @@ internal sealed class TableRetryPolicy(RetryOptions options)
     protected override ValueTask<bool> ShouldRetryAsync(HttpMessage message, Exception? exception) =>
         MayRepeat(message, exception) ? base.ShouldRetryAsync(message, exception) : ValueTask.FromResult(false);
 
-    private static bool MayRepeat(HttpMessage message, Exception? exception) =>
+    private bool MayRepeat(HttpMessage message, Exception? exception) =>
+        !RetryAfter.IsTooLong(message, options.MaxRetries) && IsSafeToRepeat(message, exception);
+
+    private static bool IsSafeToRepeat(HttpMessage message, Exception? exception) =>
         IsTwiceTheSameAsOnce(message.Request)
         || (exception is null ? message.HasResponse && message.Response.Status is 429 or 503 : NeverLeft(exception));
 

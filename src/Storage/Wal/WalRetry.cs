@@ -11,7 +11,7 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time)
 {
     /// <summary>
     /// Attempts before <see cref="WalOptions.GiveUpMs"/> applies. A process that was suspended finds its time over and its connections
-    /// dead, and must still find out that it was fenced.
+    /// dead, and must still find out that it was fenced. A response with Retry-After shows that the connection works.
     /// </summary>
     private const int LeastAttempts = 3;
 
@@ -26,10 +26,13 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time)
         new ExponentialBackoff(options.RetryDelayMs, options.RetryMaxDelayMs, Jitter),
         time,
         attempt => attempt.Outcome.Exception is WalStorageUncertainException
-            && (attempt.AttemptNumber + 1 < LeastAttempts
-                || time.GetElapsedTime(attempt.Context.Properties.GetValue(Began, 0)).TotalMilliseconds < options.GiveUpMs),
+            && ((attempt.AttemptNumber + 1 < LeastAttempts && RetryAfter.Of(attempt.Outcome.Exception) == TimeSpan.Zero)
+                || TimeLeft(attempt.Context, options, time) > TimeSpan.Zero),
         retry => Retries.Add(1, new KeyValuePair<string, object?>("call", retry.Context.OperationKey)),
-        options.MaxAttempts);
+        options.MaxAttempts,
+
+        // The backoff comes on top, so that writers that were throttled together do not retry together.
+        attempt => Shorter(RetryAfter.Of(attempt.Outcome.Exception), TimeLeft(attempt.Context, options, time)));
 
     /// <summary>Runs <paramref name="call"/> until its end is certain.</summary>
     /// <exception cref="WalFaultedException">It never was.</exception>
@@ -72,4 +75,9 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time)
             return true;
         },
         cancellationToken);
+
+    private static TimeSpan TimeLeft(ResilienceContext context, WalOptions options, TimeProvider time) =>
+        TimeSpan.FromMilliseconds(options.GiveUpMs) - time.GetElapsedTime(context.Properties.GetValue(Began, 0));
+
+    private static TimeSpan Shorter(TimeSpan asked, TimeSpan left) => TimeSpan.FromTicks(Math.Max(0, Math.Min(asked.Ticks, left.Ticks)));
 }
