@@ -39,7 +39,8 @@ internal static class StorageArguments
         try
         {
             // A person waits: tell soon, where a service would go on trying.
-            return new WalVerifier(BatonStorage.Open(options), new WalOptions { MaxAttempts = 3 }, TimeProvider.System);
+            var storage = BatonStorage.Open(options, retryTokenFailures: false);
+            return new WalVerifier(storage, new WalOptions { MaxAttempts = 3 }, TimeProvider.System);
         }
         catch (InvalidOperationException failure)
         {

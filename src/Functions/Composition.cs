@@ -60,6 +60,7 @@ internal static class Composition
             configureTables: o => o.AddPolicy(clock.Listener, HttpPipelinePosition.PerRetry)));
         services.AddSingleton<ControlPlaneTables>();
         services.AddHostedService(s => s.GetRequiredService<ControlPlaneTables>());
+        services.AddHostedService<StorageKeepAlive>();
         services.AddHostedService<Rehearsal>();
         services.AddSingleton(_ => MessageQueues.Connect(configuration));
         services.AddSingleton<MessageQueues>();

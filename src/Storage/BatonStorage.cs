@@ -45,8 +45,17 @@ public sealed class BatonStorage
     /// <param name="options">Which account.</param>
     /// <param name="configureTables">Changes the table clients' options, for tests.</param>
     /// <param name="configureBlobs">Changes the blob client's options, for tests.</param>
+    /// <param name="identity">Replaces the identity that <paramref name="options"/> names, for tests.</param>
+    /// <param name="retryTokenFailures">
+    /// False lets <see cref="AuthenticationFailedException"/> through at once, for a person who may have to sign in.
+    /// </param>
     /// <exception cref="InvalidOperationException">A setting is missing or wrong; the message names it and holds no secret.</exception>
-    public static BatonStorage Open(StorageOptions options, Action<TableClientOptions>? configureTables = null, Action<BlobClientOptions>? configureBlobs = null)
+    public static BatonStorage Open(
+        StorageOptions options,
+        Action<TableClientOptions>? configureTables = null,
+        Action<BlobClientOptions>? configureBlobs = null,
+        TokenCredential? identity = null,
+        bool retryTokenFailures = true)
     {
         ArgumentNullException.ThrowIfNull(options);
         var transport = Transport(options.MaxConnections);
@@ -64,9 +73,10 @@ public sealed class BatonStorage
 
         var blobUri = Endpoint(options.BlobServiceUri, nameof(StorageOptions.BlobServiceUri), "blob");
         var tableUri = Endpoint(options.TableServiceUri, nameof(StorageOptions.TableServiceUri), "table");
-        TokenCredential credential = string.IsNullOrWhiteSpace(options.ClientId)
+        identity ??= string.IsNullOrWhiteSpace(options.ClientId)
             ? new DefaultAzureCredential()
             : new ManagedIdentityCredential(ManagedIdentityId.FromUserAssignedClientId(options.ClientId));
+        var credential = retryTokenFailures ? new TokenFaults(identity) : identity;
         return new BatonStorage(
             new TableServiceClient(tableUri, credential, tables),
             new TableServiceClient(tableUri, credential, singleAttemptTables),

@@ -24,7 +24,8 @@ internal sealed class TableRetryPolicy(RetryOptions options)
 
     private static bool IsSafeToRepeat(HttpMessage message, Exception? exception) =>
         IsTwiceTheSameAsOnce(message.Request)
-        || (exception is null ? message.HasResponse && message.Response.Status is 429 or 503 : NeverLeft(exception));
+        || (exception is null ? message.HasResponse && message.Response.Status is 429 or 503 : NeverLeft(exception))
+        || TokenFaults.Is(exception);
 
     private static bool IsTwiceTheSameAsOnce(Request request)
     {

@@ -48,9 +48,11 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time)
         catch (WalStorageUncertainException failure)
         {
             var elapsedMs = time.GetElapsedTime(began).TotalMilliseconds;
+            var cause = TokenFaults.Find(failure) is { } token ? $" {token.Message}" : "";
             throw new WalFaultedException(
                 string.Create(
-                    CultureInfo.InvariantCulture, $"Failed to {what}: no storage response in {attempts} attempts and {elapsedMs:0} ms."),
+                    CultureInfo.InvariantCulture,
+                    $"Failed to {what}: no storage response in {attempts} attempts and {elapsedMs:0} ms.{cause}"),
                 failure);
         }
         finally
