@@ -24,7 +24,7 @@ public static class PartitionInitializer
     /// <summary>The most copies that can be asked for.</summary>
     public const int MaxReplicationFactor = 7;
 
-    /// <summary>The most channels of a cluster. Its state is one row, which must always have room for the next failover: this many leave most of it free.</summary>
+    /// <summary>The most channels of a cluster. <see cref="StateSize"/> allows fewer if they have replicas or long names.</summary>
     public const int MaxChannels = 20_000;
 
     // Every node follows it in memory, and its log is in shared storage: copies beside those would only be more to keep in step.
@@ -48,7 +48,10 @@ public static class PartitionInitializer
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(wanted);
-        if ((Check(state, wanted) ?? CheckRoom(state.Channels.Count, wanted.Count(w => !state.Channels.ContainsKey(w.Name)))) is { } error)
+        var error = Check(state, wanted)
+            ?? CheckRoom(state.Channels.Count, wanted.Count(w => !state.Channels.ContainsKey(w.Name)))
+            ?? StateSize.CheckRoom(state, wanted);
+        if (error is not null)
         {
             return new InitializedChannels(state, [], error);
         }

@@ -11,7 +11,7 @@ using Baton.Storage.Cluster;
 namespace Baton.Functions.Topology;
 
 /// <summary>Table <c>ClusterState</c>: one row, one conditional write a change. Whoever the row names leads: it is the verdict, everything else follows it.</summary>
-internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOptions cluster)
+internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOptions cluster, ILogger<ClusterStateStore>? logger = null)
 {
     private Action<ClusterState> _written = _ => { };
 
@@ -81,7 +81,21 @@ internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOption
         }
 
         var row = new TableEntity(ClusterStateRow.Partition, cluster.Id) { [ClusterStateRow.VersionColumn] = next.Version };
-        row.SetValue(next);
+        try
+        {
+            row.SetValue(next);
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.PayloadTooLarge && next.Channels.Values.Any(c => c.Declined is not null))
+        {
+            // StateSize reserves nothing for these lists, which can name every node for every channel. They only rank candidates.
+            logger?.LogWarning("The cluster state does not fit its row; dropping the lists of nodes that declined to lead a channel");
+            next = next with
+            {
+                Channels = next.Channels.ToDictionary(c => c.Key, c => c.Value with { Declined = null }, StringComparer.Ordinal),
+            };
+            row.SetValue(next);
+        }
+
         await (read.ETag == default
             ? table.AddEntityAsync(row, cancellationToken)
             : table.UpdateEntityAsync(row, read.ETag, TableUpdateMode.Replace, cancellationToken));

@@ -4,6 +4,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Mirror;
 using Baton.Node.Replication;
@@ -17,6 +18,7 @@ internal sealed class MetadataWriter(
     MetadataCopy copy,
     TopicInitializer initializer,
     LeaderHints hints,
+    ICluster cluster,
     SecondaryTopicGuard secondary,
     MirrorRole role,
     MetadataMetrics metrics,
@@ -78,13 +80,17 @@ internal sealed class MetadataWriter(
         }
 
         // Another's creation may have been sooner; the state knows its topic by now.
-        var (topic, taken) = wanted.Find(w => there.Contains(w.Channel));
+        var (topic, taken, _) = wanted.Find(w => there.Contains(w.Channel));
         if (taken is not null && copy.State.FindPartition(taken) is null)
         {
             throw new ApiException(ApiErrorCode.Conflict, NameTaken(topic, taken, exists: state.Topics.ContainsKey(topic)));
         }
 
-        if (PartitionInitializer.CheckRoom(there.Count, wanted.Count(w => !there.Contains(w.Channel))) is { } full)
+        // Reading the route has refreshed the known state.
+        var channels = wanted.Select(w => new WantedChannel(w.Channel, w.ReplicationFactor));
+        var full = PartitionInitializer.CheckRoom(there.Count, wanted.Count(w => !there.Contains(w.Channel)))
+            ?? (cluster.Known is { } known ? StateSize.CheckRoom(known, channels) : null);
+        if (full is not null)
         {
             throw full.ToException();
         }
@@ -108,7 +114,8 @@ internal sealed class MetadataWriter(
                 + " to POST /metadata/commands and create the topic again: its channels then get other names");
 
     // By the state after all commands: a topic that the same request deletes again needs no channels.
-    private static IEnumerable<(string Topic, string Channel)> NewChannels(MetadataState state, IReadOnlyList<MetadataCommand> commands)
+    private static IEnumerable<(string Topic, string Channel, int ReplicationFactor)> NewChannels(
+        MetadataState state, IReadOnlyList<MetadataCommand> commands)
     {
         if (MetadataRules.CheckAll(state, DateTimeOffset.UnixEpoch, commands, out var after) is not null)
         {
@@ -119,7 +126,7 @@ internal sealed class MetadataWriter(
         {
             var before = state.Topics.GetValueOrDefault(topic.Name);
             var had = before?.TopicId == topic.TopicId ? before.PartitionCount : 0;
-            return Enumerable.Range(had, topic.PartitionCount - had).Select(p => (topic.Name, topic.ChannelOf(p)));
+            return Enumerable.Range(had, topic.PartitionCount - had).Select(p => (topic.Name, topic.ChannelOf(p), topic.ReplicationFactor));
         });
     }
 

@@ -24,7 +24,7 @@ internal sealed class ScriptedCluster : ICluster, IDisposable
         _nodeId = nodeId;
     }
 
-    public ClusterState? Known => null;
+    public ClusterState? Known { get; set; }
 
     public Task<HeartbeatResponse> BeatAsync(HeartbeatRequest beat, CancellationToken ct) =>
         AskAsync<HeartbeatResponse>(

@@ -2,6 +2,7 @@ using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Replication;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
@@ -146,6 +147,31 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Contains("Delete topics first", problem.Detail, StringComparison.Ordinal);
         Assert.Equal((before, 0), ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicRequests));
         await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("one", 1));
+    }
+
+    [Fact]
+    public async Task A_topic_that_could_overflow_the_state_row_is_refused_and_changes_nothing()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
+        await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("grown", 1, 7));
+        scene.Plane.Change(s => s with
+        {
+            Version = s.Version + 1,
+            Channels = s.Channels
+                .Concat(Enumerable.Range(0, 6_000).Select(i => KeyValuePair.Create($"c{i}", new ChannelState(null, 0, 7, [], i + 1))))
+                .ToDictionary(StringComparer.Ordinal),
+        });
+        ((ScriptedCluster)scene.Leader.Services.GetRequiredService<ICluster>()).Known = scene.Plane.State;
+        var before = ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicRequests);
+
+        foreach (var command in new MetadataCommand[] { new CreateTopic("large", 100, 7), new GrowTopic("grown", 100) })
+        {
+            var problem = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, command), ApiErrorCode.Conflict);
+            Assert.Contains("bytes of the cluster state", problem.Detail, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(before, ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicRequests));
+        await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("small", 1, 7));
     }
 
     [Fact]
