@@ -189,6 +189,7 @@ internal static class NodeApplication
             s.GetRequiredService<TimeProvider>()));
         services.AddSingleton<ReplicaTable>();
         services.AddHostedService<UnwantedCopies>();
+        services.AddHostedService<DiskWatch>();
         services.AddSingleton<EarlyBeat>();
         services.AddSingleton<OpeningRehearsal>();
         services.AddSingleton<Drain>();

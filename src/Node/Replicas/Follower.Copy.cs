@@ -29,7 +29,7 @@ internal sealed partial class Follower
             }
 
             // Whoever is to lead follows no more, and may have heard of the one before the other.
-            await using var left = await ReplicaLog.OpenAsync(Channel, around.Options, around.Time, around.Log, ct);
+            await using var left = await around.Disk.OpenAsync(Channel, ct);
             return await read(left.ReadBatchesAsync);
         }
         finally

@@ -40,14 +40,15 @@ internal sealed partial class Follower
     /// <returns>CatchingUp: it is. Diverged: it is not. NeedsRebuild: what could tell, or what comes next, is gone.</returns>
     private async Task<FollowState> CompareAsync(ReplicaLog log, CancellationToken ct)
     {
-        if (log.LastLsn < log.FirstLsn)
+        // Read once: an eviction can empty the log at any moment.
+        var last = log.Last;
+        if (last.Lsn == 0)
         {
             await BeginAsync(log, ct);
             _compared = true;
             return FollowState.CatchingUp;
         }
 
-        var last = log.Last;
         bool same;
         try
         {

@@ -198,7 +198,9 @@ internal sealed partial class Follower
         {
             return await step(limit.Token);
         }
-        catch (Exception e) when (e is WalFaultedException or WalDamagedException or ReplicaFaultedException or ReplicaDamagedException or ReplicaCutException or TimeoutException || (e is OperationCanceledException && limit.IsCancellationRequested))
+        catch (Exception e) when (e is WalFaultedException or WalDamagedException or ReplicaFaultedException or ReplicaDamagedException
+            or ReplicaCutException or ReplicaDiskFullException or TimeoutException
+            || (e is OperationCanceledException && limit.IsCancellationRequested))
         {
             LogStep(around.Log, e, Channel);
             throw Unavailable();

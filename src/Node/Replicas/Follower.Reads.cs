@@ -25,11 +25,7 @@ internal sealed partial class Follower
     {
         if (read.From < log.FirstLsn)
         {
-            throw new ApiException(
-                ApiErrorCode.RangeNotSatisfiable, $"this node's replica of channel {Channel} begins at LSN {log.FirstLsn}")
-            {
-                FirstAvailable = log.FirstLsn,
-            };
+            throw BeginsAt(log.FirstLsn);
         }
 
         try
@@ -37,12 +33,22 @@ internal sealed partial class Follower
             var (messages, next) = await LogReader.ReadAsync(log.ReadAsync, read, ct);
             return new Look(messages, next, read.Through);
         }
+        catch (ReplicaTrimmedException e)
+        {
+            throw BeginsAt(e.FirstLsn);
+        }
         catch (Exception e) when (e is ReplicaCutException or ReplicaDamagedException or ReplicaFaultedException or ObjectDisposedException)
         {
             LogReadFailed(around.Log, e, Channel, read.From);
             throw CopyUnavailable();
         }
     }
+
+    private ApiException BeginsAt(long firstLsn) =>
+        new(ApiErrorCode.RangeNotSatisfiable, $"this node's replica of channel {Channel} begins at LSN {firstLsn}")
+        {
+            FirstAvailable = firstLsn,
+        };
 
     private ApiException CopyUnavailable() =>
         new(ApiErrorCode.Unavailable, $"this node's replica of channel {Channel} cannot be read at the moment") { RetryAfterSeconds = 1 };

@@ -41,6 +41,14 @@ internal sealed partial class Follower
             {
                 LogRefused(around.Log, e, Channel);
             }
+            catch (ReplicaDiskFullException e)
+            {
+                // Less and less often: it may last, for thousands of replicas.
+                if (int.IsPow2(_retries + 1))
+                {
+                    LogDiskFull(around.Log, e.Message);
+                }
+            }
             catch (WalTrimmedException) when (_log is { } log && log.LastLsn < log.FirstLsn)
             {
                 // Nothing is lost with an empty log: the next attempt begins where the history does.
@@ -83,7 +91,7 @@ internal sealed partial class Follower
         if (_log is null)
         {
             _compared = false;
-            _log = await ReplicaLog.OpenAsync(Channel, around.Options, around.Time, around.Log, ct);
+            _log = await around.Disk.OpenAsync(Channel, ct);
         }
 
         if (_log.Damage is { } damage)
@@ -114,6 +122,9 @@ internal sealed partial class Follower
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The replica of channel {Channel} rejected a batch; retrying")]
     private static partial void LogRefused(ILogger log, Exception exception, string channel);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "A replica is out of disk space, and is disconnected until there is room. {Reason}")]
+    private static partial void LogDiskFull(ILogger log, string reason);
 
     [LoggerMessage(Level = LogLevel.Error, Message = "The replica of channel {Channel} has unreadable records; fetching them again")]
     private static partial void LogUnreadable(ILogger log, Exception exception, string channel);

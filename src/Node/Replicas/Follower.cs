@@ -138,7 +138,7 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
             }
 
             _left = false;
-            return await Task.Run(() => ReplicaCopies.TryDelete(Channel, around.Options), ct);
+            return await around.Disk.TryDeleteAsync(Channel, ct);
         }
         finally
         {

@@ -27,6 +27,9 @@ internal sealed record FollowerSurroundings(
     /// <summary>How they look at their files.</summary>
     public CopyChecks Checks { get; } = new(Time);
 
+    /// <summary>The disk budget, through which they open their logs.</summary>
+    public ReplicaDisk Disk { get; } = new(Options, Time, Log);
+
     /// <summary>Pauses between attempts that fail.</summary>
     public ExponentialBackoff Backoff => new(Settings.RetryDelayMs, Settings.RetryMaxDelayMs);
 }

@@ -37,6 +37,9 @@ internal sealed class ReplicaTable(
         time,
         log);
 
+    /// <summary>The disk budget of all replicas.</summary>
+    public ReplicaDisk Disk => _around.Disk;
+
     /// <summary>The channel, if this node follows it.</summary>
     public Follower? Find(string channel) => _followers.TryGetValue(channel, out var follower) && follower.Assigned ? follower : null;
 
@@ -105,6 +108,7 @@ internal sealed class ReplicaTable(
         }
 
         _around.Checks.Dispose();
+        _around.Disk.Dispose();
     }
 
     private static ReplicaLogOptions Of(string owner, ReplicaLogOptions options)

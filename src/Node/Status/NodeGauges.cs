@@ -30,6 +30,8 @@ internal static class NodeGauges
         PerLeader("baton_replica_feeds", "Replicas that follow each channel led here.", c => c.Feeds);
         PerReplica("baton_replica_flushed_lsn", "Last LSN on this node's disk of each channel followed here.", f => f.FlushedLsn);
         PerReplica("baton_replica_lag_records", "Records known to be durable that are not on this node's disk.", f => f.LagRecords);
+        metrics.Gauge("baton_replica_disk_bytes", "Disk space that all replicas on this node take.", () => replicas.Disk.UsedBytes);
+        metrics.Gauge("baton_replica_disk_budget_bytes", "Disk space that they may take.", () => replicas.Disk.BudgetBytes);
         metrics.Gauge("baton_recovery_sessions", "Recovery sessions of replicas here.", ["state"],
             () => Follower.SessionStates.Select(state => new Sample(replicas.Followed().Count(f => f.SessionState == state), state)));
         PerCdcTask("baton_cdc_lag_ms", "Age of the oldest record that the target does not have yet; 0 if there is none.", t => t.LagMs);

@@ -25,7 +25,21 @@ public static class ReplicaCopies
     /// <returns>False where there is none, or it is open, or another node's.</returns>
     /// <exception cref="IOException">The disk refused.</exception>
     /// <exception cref="UnauthorizedAccessException">The same.</exception>
-    public static bool TryDelete(string channel, ReplicaLogOptions options)
+    public static bool TryDelete(string channel, ReplicaLogOptions options) => TryDelete(channel, options, oldestFileOnly: false);
+
+    /// <summary>As <see cref="TryDelete(string, ReplicaLogOptions)"/>, but of several files only the oldest goes.</summary>
+    internal static bool TryEvict(string channel, ReplicaLogOptions options) => TryDelete(channel, options, oldestFileOnly: true);
+
+    /// <summary>What a copy is charged in the disk budget; 0 where the folder is missing or no copy.</summary>
+    internal static long BytesOf(string channel, ReplicaLogOptions options)
+    {
+        var folder = new DirectoryInfo(Path.Combine(options.Folder, channel));
+        return !folder.Exists || !IsCopy(folder) ? 0 : ReplicaSpace.EmptyBytes + folder.EnumerateFiles("*", Everything)
+            .Where(f => f.Extension == ".new" || ReplicaSegment.Parse(f.Name) is { Term: > 0 })
+            .Sum(f => ReplicaSpace.OfFile(f.Length));
+    }
+
+    private static bool TryDelete(string channel, ReplicaLogOptions options, bool oldestFileOnly)
     {
         ChannelName.Check(channel);
         ArgumentNullException.ThrowIfNull(options);
@@ -41,6 +55,14 @@ public static class ReplicaCopies
             if (held is null || !IsOwnedBy(held, options.Owner))
             {
                 return false;
+            }
+
+            var segments = folder.EnumerateFiles("*", Everything).Select(f => ReplicaSegment.Parse(f.Name)).OfType<ReplicaSegment>();
+            if (oldestFileOnly && segments.Where(s => s.Term > 0).OrderBy(s => s.FirstLsn).ToList() is [var oldest, _, ..])
+            {
+                File.Delete(Path.Combine(folder.FullName, oldest.Name));
+                File.Delete(Path.Combine(folder.FullName, oldest.IndexName));
+                return true;
             }
 
             foreach (var file in folder.EnumerateFiles("*", Everything).Where(f => f.Name != ReplicaFolder.LockName))

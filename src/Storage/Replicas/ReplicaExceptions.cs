@@ -70,6 +70,18 @@ public sealed class ReplicaDamagedException : Exception
     public long FirstMissingLsn { get; }
 }
 
+/// <summary>The node's disk budget has no room, even without the old files of all replicas. The log stays usable.</summary>
+public sealed class ReplicaDiskFullException : Exception
+{
+    internal ReplicaDiskFullException(string channel, string what, long budgetBytes, int replicas)
+        : base(string.Create(
+            CultureInfo.InvariantCulture,
+            $"The replica of channel '{channel}': the disk budget of {budgetBytes} bytes, shared by {replicas} replicas, has no room for "
+            + $"{what}. Raise '{ReplicaLogOptions.Section}:{nameof(ReplicaLogOptions.MaxBytes)}', or free space on the disk."))
+    {
+    }
+}
+
 /// <summary>The disk refused. When a change failed with this the log takes no more of them: dispose of it and open it again, which finds out what is there.</summary>
 public sealed class ReplicaFaultedException : Exception
 {

@@ -74,6 +74,7 @@ public sealed partial class ReplicaLog
             {
                 ThrowIfUnusable();
                 await Task.Run(change, CancellationToken.None).ConfigureAwait(false);
+                Charge();
             }
             catch (Exception failure) when (IsRefusal(failure))
             {
@@ -117,6 +118,19 @@ public sealed partial class ReplicaLog
             }
 
             Truncate(whole);
+            return;
+        }
+
+        // Cutting a batch takes a second copy of its file. Without room for that, the older records go as in an eviction.
+        using var room = _account?.TryReserve(scan.Extent.LastLsn == lastLsn ? 0 : ReplicaSpace.OfFile(old.LengthBytes));
+        if (_account is not null && room is null)
+        {
+            if (file != _tailFile)
+            {
+                file.Dispose();
+            }
+
+            Reset(lastLsn + 1);
             return;
         }
 

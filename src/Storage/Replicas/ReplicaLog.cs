@@ -143,11 +143,15 @@ public sealed partial class ReplicaLog : IAsyncDisposable
     /// <exception cref="WalFormatException">It is not one whole, undamaged batch.</exception>
     /// <exception cref="ReplicaGapException">It begins behind the next LSN.</exception>
     /// <exception cref="ReplicaTermRefusedException">Its term is below the last record's.</exception>
+    /// <exception cref="ReplicaDiskFullException">The node's disk budget cannot hold it.</exception>
     /// <exception cref="ReplicaFaultedException">The disk refused, now or before: open the log again.</exception>
     public async Task AppendAsync(long term, ReadOnlyMemory<byte> batch, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(term, 1);
         var extent = WalBatchExtent.Of(batch.Span);
+        using var reservation = _account is null
+            ? null
+            : await _account.ReserveAsync(ReplicaSpace.OfAppend(batch.Length), cancellationToken).ConfigureAwait(false);
         await _change.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
@@ -168,13 +172,14 @@ public sealed partial class ReplicaLog : IAsyncDisposable
                 throw new ReplicaTermRefusedException(Channel, term, _written.Term);
             }
 
-            if (_tail is null || _tail.Term != term || _tail.LengthBytes >= _options.SegmentBytes
+            if (_tail is null || _tail.Term != term || _tail.LengthBytes >= FileBytes
                 || _tail.FirstLsn < Math.Min(next, _erasedBelowLsn))
             {
                 await BeginFileAsync(term, next).ConfigureAwait(false);
             }
 
             Write(extent.FirstLsn == next ? batch.Span : WalBatchExtent.Cut(batch.Span, next, extent.LastLsn), next, new LogPosition(extent.LastLsn, term, extent.LastRecordCrc));
+            Charge();
             if (_options.Fsync == ReplicaFsync.Always)
             {
                 await FlushAsync(CancellationToken.None).ConfigureAwait(false);
@@ -243,6 +248,7 @@ public sealed partial class ReplicaLog : IAsyncDisposable
         {
             _tailFile?.Dispose();
             _files.Dispose();
+            _account?.Close();
             _flush.Release();
             _change.Release();
             _stop.Dispose();

@@ -34,6 +34,9 @@ public sealed class ReplicaLogOptions
     /// <summary>Bytes of one channel's files above which the oldest go by themselves, all but the last two. Less: a replica that is behind is sooner one that must fetch anew. More: disk.</summary>
     public long RetainBytes { get; set; } = 4L * 1024 * 1024 * 1024;
 
+    /// <summary>Bytes of all replicas of this node together. With or without it, they leave a fifth of their file system free.</summary>
+    public long? MaxBytes { get; set; }
+
     /// <summary>Milliseconds for which a copy stays that the cluster does not give to this node any more.</summary>
     public int KeepUnwantedMs { get; set; } = 20_000;
 
@@ -61,6 +64,7 @@ public sealed class ReplicaLogOptions
         Require(FsyncIntervalMs, 1, 60_000, nameof(FsyncIntervalMs));
         Require(SegmentBytes, 1, 100L * 1024 * 1024 * 1024, nameof(SegmentBytes));
         Require(RetainBytes, 0, long.MaxValue, nameof(RetainBytes));
+        Require(MaxBytes ?? long.MaxValue, 1024 * 1024, long.MaxValue, nameof(MaxBytes));
         Require(KeepUnwantedMs, 100, 604_800_000, nameof(KeepUnwantedMs));
     }
 

@@ -21,7 +21,7 @@ public sealed record RecoveryLogged(DateTimeOffset At, long Number, string Chann
 /// One cluster of real processes for all scenarios of recovery: three nodes, each of which leads or follows every channel. Logs are short: what is beyond a few megabytes is deleted behind a snapshot.
 /// A scenario finds every replica in sync, whatever the one before left.
 /// </summary>
-public sealed class RecoveryCluster() : OneCluster("recovery")
+public class RecoveryCluster() : OneCluster("recovery")
 {
     public const int Nodes = 3;
 

@@ -123,6 +123,7 @@ public sealed class ReplicaFolderTests : IDisposable
         Assert.Contains("'Replicas:Folder'", Refused(o => o.Folder = " "), StringComparison.Ordinal);
         Assert.Contains("'Replicas:FsyncIntervalMs' is 0", Refused(o => o.FsyncIntervalMs = 0), StringComparison.Ordinal);
         Assert.Contains("'Replicas:SegmentBytes' is 0", Refused(o => o.SegmentBytes = 0), StringComparison.Ordinal);
+        Assert.Contains("'Replicas:MaxBytes' is 0", Refused(o => o.MaxBytes = 0), StringComparison.Ordinal);
         Assert.Contains("'Replicas:RetainBytes' is -1", Refused(o => o.RetainBytes = -1), StringComparison.Ordinal);
         Assert.Contains("'Replicas:Fsync' is 7; it must be Always, Interval, Never", Refused(o => o.Fsync = (ReplicaFsync)7), StringComparison.Ordinal);
     }

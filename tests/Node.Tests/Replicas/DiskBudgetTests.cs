@@ -1,0 +1,82 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Node.Tests.Harness;
+
+namespace Baton.Node.Tests.Replicas;
+
+/// <summary>A whole node whose channels hold more than its disk budget.</summary>
+public sealed class DiskBudgetTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    private const long Budget = 1024 * 1024;
+
+    private static readonly (string, string) SmallBudget = ("Replicas:MaxBytes", Budget.ToString(CultureInfo.InvariantCulture));
+
+    [Fact]
+    public async Task Replicas_follow_within_the_budget_and_then_lead_with_every_message()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await scene.LeadAsync();
+        string[] channels = [scene.Channel, .. Enumerable.Range(0, 7).Select(_ => NodeFixture.NewChannel())];
+        scene.Plane.Assign(leader.Id, [.. channels.Select(c => new Assignment(c, Assignments.Leader, 1, null))]);
+        scene.Plane.Assign(
+            ReplicaScene.Follower, [.. channels.Select(c => new Assignment(c, Assignments.Replica, 1, ReplicaScene.AddressOf(leader)))]);
+        await using var follower = await scene.StartFollowerAsync(SmallBudget);
+        string[] messages = [.. Enumerable.Range(0, 12).Select(i => new string((char)('a' + i), 30_000))];
+
+        await Task.WhenAll(channels.Select(async channel =>
+        {
+            await leader.LeadsAsync(channel, 1);
+            var lastLsn = 0L;
+            foreach (var message in messages)
+            {
+                lastLsn = (await leader.AppendAsync(channel, message)).LastLsn;
+            }
+
+            await Eventually.HoldsAsync(
+                async () => await follower.StatusAsync(channel) is { Following: FollowState.Following } s && s.LastLsn == lastLsn,
+                $"the replica of {channel} has caught up");
+        }));
+
+        var onDisk = new DirectoryInfo(scene.Folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(f => f.Length);
+        Assert.InRange(onDisk, Budget / 4, Budget);
+        Assert.Equal(Budget, await GaugeAsync(follower, "baton_replica_disk_budget_bytes"));
+        Assert.InRange(await GaugeAsync(follower, "baton_replica_disk_bytes"), onDisk, Budget);
+        var local = follower.Client.GetAsync($"channels/{scene.Channel}/messages?local=true&from=1");
+        await TestNode.ProblemAsync(local, ApiErrorCode.RangeNotSatisfiable);
+
+        scene.Plane.Assign(leader.Id);
+        scene.Plane.Assign(follower.Id, [.. channels.Select(c => new Assignment(c, Assignments.Leader, 2, null))]);
+        foreach (var channel in channels)
+        {
+            await follower.LeadsAsync(channel, 2);
+            Assert.Equal(messages, await follower.TextsAsync(channel));
+        }
+    }
+
+    [Fact]
+    public async Task A_replica_that_cannot_store_a_batch_reports_disconnected_and_only_what_it_has()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await scene.LeadAsync();
+        scene.AssignFollower(leader);
+        await using var follower = await scene.StartFollowerAsync(SmallBudget);
+        var stored = (await leader.AppendAsync(scene.Channel, "small")).LastLsn;
+        await scene.FollowsAsync(follower, stored);
+
+        await leader.AppendAsync(scene.Channel, new string('x', 600_000), new string('y', 600_000));
+
+        await Eventually.HoldsAsync(
+            () => scene.Plane.Heartbeats.GetValueOrDefault(follower.Id)?.Channels is [{ State: FollowState.Disconnected } replica]
+                && replica.FlushedLsn == stored,
+            "a heartbeat reports it");
+        Assert.Equal(stored, (await follower.StatusAsync(scene.Channel)).LastLsn);
+    }
+
+    private static async Task<double> GaugeAsync(TestNode node, string name)
+    {
+        var lines = (await node.Client.GetStringAsync("metrics")).Split('\n');
+        var line = lines.Single(l => l.StartsWith(name + " ", StringComparison.Ordinal));
+        return double.Parse(line[name.Length..], CultureInfo.InvariantCulture);
+    }
+}
