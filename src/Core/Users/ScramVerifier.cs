@@ -1,0 +1,80 @@
+using System.Security.Cryptography;
+
+namespace Baton.Core.Users;
+
+/// <summary>A SCRAM mechanism. The numbers are Kafka's.</summary>
+public enum ScramMechanism
+{
+    /// <summary>SCRAM-SHA-256.</summary>
+    Sha256 = 1,
+
+    /// <summary>SCRAM-SHA-512.</summary>
+    Sha512 = 2,
+}
+
+/// <summary>What a server stores of one password (RFC 5802), in base64. The password cannot be derived from it.</summary>
+/// <param name="StoredKey">Checks a client's proof.</param>
+/// <param name="ServerKey">Signs the server's last message.</param>
+public sealed record ScramKeys(string StoredKey, string ServerKey)
+{
+    /// <summary>The keys of a password that is already salted, as Kafka's admin clients send it.</summary>
+    public static ScramKeys OfSalted(ScramMechanism mechanism, ReadOnlySpan<byte> saltedPassword)
+    {
+        var hash = ScramVerifier.HashOf(mechanism);
+        var clientKey = CryptographicOperations.HmacData(hash, saltedPassword, "Client Key"u8);
+        return new ScramKeys(
+            Convert.ToBase64String(CryptographicOperations.HashData(hash, clientKey)),
+            Convert.ToBase64String(CryptographicOperations.HmacData(hash, saltedPassword, "Server Key"u8)));
+    }
+
+    /// <summary>Keeps the keys out of logs.</summary>
+    public override string ToString() => nameof(ScramKeys);
+}
+
+/// <summary>
+/// Checks a password for one mechanism. During a rotation it accepts two. They share the salt, since a SCRAM server sends the salt
+/// before it knows which password the client has.
+/// </summary>
+/// <param name="Mechanism">The mechanism.</param>
+/// <param name="Iterations">PBKDF2 iterations.</param>
+/// <param name="Salt">In base64.</param>
+/// <param name="Current">Of the current password.</param>
+/// <param name="Previous">Of the password before it, until the rotation is finished.</param>
+public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, string Salt, ScramKeys Current, ScramKeys? Previous = null)
+{
+    /// <summary>The fewest iterations that Kafka accepts, and what Baton uses: its passwords are random, so more add nothing.</summary>
+    public const int MinIterations = 4_096;
+
+    /// <summary>The most iterations that Kafka accepts.</summary>
+    public const int MaxIterations = 16_384;
+
+    /// <summary>The hash function of a mechanism.</summary>
+    public static HashAlgorithmName HashOf(ScramMechanism mechanism) =>
+        mechanism == ScramMechanism.Sha256 ? HashAlgorithmName.SHA256 : HashAlgorithmName.SHA512;
+
+    /// <summary>The verifier of a password, with a random <paramref name="salt"/> from the caller.</summary>
+    public static ScramVerifier Of(ScramMechanism mechanism, ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt) =>
+        new(mechanism, MinIterations, Convert.ToBase64String(salt), Derive(mechanism, password, salt, MinIterations));
+
+    /// <summary>Accepts <paramref name="password"/>, and the current password as the previous one.</summary>
+    public ScramVerifier RotatedTo(ReadOnlySpan<byte> password) => this with { Current = KeysOf(password), Previous = Current };
+
+    /// <summary>The keys that <paramref name="password"/> matches, compared in constant time; null if it is wrong.</summary>
+    public ScramKeys? Match(ReadOnlySpan<byte> password)
+    {
+        var given = Convert.FromBase64String(KeysOf(password).StoredKey);
+        var (isCurrent, isPrevious) = (Is(Current), Is(Previous));
+        return isCurrent ? Current : isPrevious ? Previous : null;
+
+        bool Is(ScramKeys? keys) =>
+            keys is not null && CryptographicOperations.FixedTimeEquals(given, Convert.FromBase64String(keys.StoredKey));
+    }
+
+    private ScramKeys KeysOf(ReadOnlySpan<byte> password) => Derive(Mechanism, password, Convert.FromBase64String(Salt), Iterations);
+
+    private static ScramKeys Derive(ScramMechanism mechanism, ReadOnlySpan<byte> password, ReadOnlySpan<byte> salt, int iterations)
+    {
+        var length = mechanism == ScramMechanism.Sha256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes;
+        return ScramKeys.OfSalted(mechanism, Rfc2898DeriveBytes.Pbkdf2(password, salt, iterations, HashOf(mechanism), length));
+    }
+}

@@ -1,0 +1,47 @@
+using System.Collections.Concurrent;
+using System.Collections.Frozen;
+
+namespace Baton.Core.Users;
+
+/// <summary>A named user. It exists while it has a verifier.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Verifiers">At most one for each mechanism.</param>
+public sealed record User(string Name, IReadOnlyList<ScramVerifier> Verifiers);
+
+/// <summary>A cluster's users and ACLs at one moment, indexed for the checks of every request. Immutable.</summary>
+public sealed class UserDirectory(IEnumerable<User> users, IEnumerable<Acl> acls)
+{
+    private readonly ILookup<string, Acl> _acls = acls.ToLookup(a => a.User, StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Rights> _rights = new(StringComparer.Ordinal);
+
+    /// <summary>No users and no ACLs.</summary>
+    public static UserDirectory Empty { get; } = new([], []);
+
+    /// <summary>The users by name.</summary>
+    public IReadOnlyDictionary<string, User> Users { get; } = users.ToFrozenDictionary(u => u.Name, StringComparer.Ordinal);
+
+    /// <summary>All ACLs.</summary>
+    public IEnumerable<Acl> Acls => _acls.SelectMany(ofUser => ofUser);
+
+    /// <summary>
+    /// The rights of a user who has authenticated with <paramref name="keys"/>. Null once that password is no longer accepted: the user was
+    /// removed, or the password was replaced. The user's connections must then end.
+    /// </summary>
+    public Rights? RightsOf(string user, ScramKeys keys)
+    {
+        if (!Users.TryGetValue(user, out var known))
+        {
+            return null;
+        }
+
+        foreach (var verifier in known.Verifiers)
+        {
+            if (verifier.Current == keys || verifier.Previous == keys)
+            {
+                return _rights.GetOrAdd(user, static (name, all) => new Rights(all[name].Concat(all[Acl.Wildcard])), _acls);
+            }
+        }
+
+        return null;
+    }
+}
