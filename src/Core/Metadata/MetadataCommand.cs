@@ -25,6 +25,10 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(MirrorTopic), nameof(MirrorTopic))]
 [JsonDerivedType(typeof(RetireTopic), nameof(RetireTopic))]
 [JsonDerivedType(typeof(DropRetiredTopic), nameof(DropRetiredTopic))]
+[JsonDerivedType(typeof(PutUser), nameof(PutUser))]
+[JsonDerivedType(typeof(DeleteUser), nameof(DeleteUser))]
+[JsonDerivedType(typeof(CreateAcls), nameof(CreateAcls))]
+[JsonDerivedType(typeof(DeleteAcls), nameof(DeleteAcls))]
 public abstract record MetadataCommand
 {
     /// <summary>Only the cluster itself may send it: what it says follows from the cluster's state.</summary>
@@ -32,6 +36,10 @@ public abstract record MetadataCommand
     public bool IsInternal =>
         this is RegisterNode or UpdateNodeStatus or RemoveNode or AssignPartition or SetPartitionLeader or UpdateIsr
             or SetHighWatermark or SetGroupMembership or SetMirrorState or MirrorTopic or RetireTopic or DropRetiredTopic;
+
+    /// <summary>It changes users or ACLs.</summary>
+    [JsonIgnore]
+    public bool ChangesUsers => this is PutUser or DeleteUser or CreateAcls or DeleteAcls;
 }
 
 /// <summary>A new topic. Its id is the LSN of this command.</summary>

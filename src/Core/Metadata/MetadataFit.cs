@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Users;
 
 namespace Baton.Core.Metadata;
 
@@ -34,8 +35,21 @@ internal static class MetadataFit
         CommitOffset c => Group(state, c.GroupId, out _) ?? Number(state, c.Topic, c.Partition, c.TopicId, out _),
         DeleteConsumerGroup c => Group(state, c.GroupId, out var group) ?? (group!.Members.IsEmpty ? null
             : ApiError.Conflict($"Consumer group '{c.GroupId}' has {group.Members.Length} members: it can be deleted when they have left.")),
+        PutUser c => Replacement(state.UserTable.Users.GetValueOrDefault(c.Name), c),
+        DeleteUser c => !state.UserTable.Users.TryGetValue(c.Name, out var user) ? NoUser(c.Name)
+            : c.Mechanism is null || user.Verifiers.Any(v => v.Mechanism == c.Mechanism) ? null
+            : new ApiError(ApiErrorCode.NotFound, $"User '{c.Name}' has no verifier of that mechanism."),
         _ => null,
     };
+
+    private static ApiError? Replacement(User? user, PutUser c) =>
+        c.MustBeNew && user is not null ? ApiError.Conflict($"User '{c.Name}' exists. Rotate its password, or remove it first.")
+        : c.IfStoredKey is null ? null
+        : user is null ? NoUser(c.Name)
+        : user.Verifiers.Any(v => v.Current.StoredKey == c.IfStoredKey) ? null
+        : ApiError.Conflict($"The password of user '{c.Name}' has changed since it was read.");
+
+    private static ApiError NoUser(string name) => new(ApiErrorCode.NotFound, $"There is no user '{name}'.");
 
     private static ApiError? Topic(MetadataState state, string name, long? topicId, out TopicState? topic) =>
         !state.Topics.TryGetValue(name, out topic) ? new ApiError(ApiErrorCode.NotFound, $"There is no topic '{name}'.")

@@ -43,6 +43,10 @@ internal static class MetadataForms
                 ?? (t.Generation is < 1 or > MetadataLimits.MaxGeneration ? "generation is out of range." : null),
             RetireTopic c => TopicName(c.Name) ?? Id(c.TopicId),
             DropRetiredTopic c => Id(c.TopicId),
+            PutUser c => UserForms.Check(c),
+            DeleteUser c => UserForms.CheckName(c.Name) ?? (c.Mechanism is { } m && !Enum.IsDefined(m) ? "mechanism is unknown." : null),
+            CreateAcls c => UserForms.Check(c.Acls),
+            DeleteAcls c => UserForms.Check(c.Acls),
             _ => $"Command '{command.GetType().Name}' is unknown.",
         };
         return problem is null ? null : ApiError.InvalidArgument(problem);
@@ -155,7 +159,7 @@ internal static class MetadataForms
             : $"{what} is not valid text: it has half of a surrogate pair.";
     }
 
-    private static bool IsWellFormed(ReadOnlySpan<char> text)
+    public static bool IsWellFormed(ReadOnlySpan<char> text)
     {
         while (text.IndexOfAnyInRange('\uD800', '\uDFFF') is >= 0 and var at)
         {

@@ -63,6 +63,21 @@ public static class MetadataLimits
     /// <summary>Offsets of all groups.</summary>
     public const int MaxOffsets = 1_000_000;
 
+    /// <summary>Named users.</summary>
+    public const int MaxUsers = 1_000;
+
+    /// <summary>ACLs of all users.</summary>
+    public const int MaxAcls = 10_000;
+
+    /// <summary>ACLs of one command: so many fit into a record whatever their names are.</summary>
+    public const int MaxAclsPerCommand = 250;
+
+    /// <summary>Characters of a user's name, and of the name in an ACL.</summary>
+    public const int MaxUserTextLength = 255;
+
+    /// <summary>Bytes of a verifier's salt.</summary>
+    public const int MaxSaltBytes = 256;
+
     /// <summary>Nodes.</summary>
     public const int MaxNodes = 10_000;
 

@@ -64,6 +64,9 @@ public static class MetadataRules
             group.OffsetCount >= MetadataLimits.MaxOffsetsPerGroup ? Full($"{MetadataLimits.MaxOffsetsPerGroup} offsets of a consumer group")
             : state.OffsetCount >= MetadataLimits.MaxOffsets ? Full($"{MetadataLimits.MaxOffsets} offsets of all consumer groups")
             : null,
+        PutUser c when state.UserTable.Users is { Count: >= MetadataLimits.MaxUsers } users && !users.ContainsKey(c.Name) =>
+            Full($"{MetadataLimits.MaxUsers} users"),
+        CreateAcls c when state.UserTable.Acls.Union(c.Acls).Count > MetadataLimits.MaxAcls => Full($"{MetadataLimits.MaxAcls} ACLs"),
         _ => null,
     };
 

@@ -25,6 +25,12 @@ public static class MetadataSnapshot
     /// <summary>Version 2, followed by what mirroring adds as JSON. Written only once topics are mirrored.</summary>
     public const int VersionWithMirror = 3;
 
+    /// <summary>
+    /// Version 3, whose mirror section may be JSON's null, followed by users and ACLs as JSON. Written only once there has been a user or
+    /// an ACL.
+    /// </summary>
+    public const int VersionWithUsers = 4;
+
     private const int ChecksumBytes = sizeof(uint);
 
     /// <summary>The bytes of <paramref name="state"/>.</summary>
@@ -33,7 +39,8 @@ public static class MetadataSnapshot
         ArgumentNullException.ThrowIfNull(state);
         var writer = new SnapshotWriter();
         var mirror = MirrorSection.Of(state);
-        var version = mirror is not null ? VersionWithMirror
+        var version = state.UsersLsn > 0 ? VersionWithUsers
+            : mirror is not null ? VersionWithMirror
             : state.Groups.Values.Any(g => g.Name is not null) ? Version
             : VersionBeforeKafka;
         writer.Number(version);
@@ -76,9 +83,14 @@ public static class MetadataSnapshot
             writer.Number(state.Deleted[name].Generation);
         }
 
-        if (mirror is not null)
+        if (version >= VersionWithMirror)
         {
             writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(mirror, BatonJson.Options));
+        }
+
+        if (version >= VersionWithUsers)
+        {
+            writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(state.UserTable.ToView(), BatonJson.Options));
         }
 
         var encoded = new byte[writer.Written.Length + ChecksumBytes];
@@ -94,7 +106,7 @@ public static class MetadataSnapshot
         try
         {
             var version = new SnapshotReader(content).Number("version");
-            if (version is not (VersionWithMirror or Version or VersionBeforeKafka))
+            if (version is not (VersionWithUsers or VersionWithMirror or Version or VersionBeforeKafka))
             {
                 problem = $"version {version} is unknown";
                 return null;

@@ -55,6 +55,7 @@ internal ref struct MetadataSnapshotReader
         var mirror = version < MetadataSnapshot.VersionWithMirror
             ? null
             : JsonSerializer.Deserialize<MirrorSection>(_reader.Bytes("mirroring"), BatonJson.RequestOptions);
+        var users = version < MetadataSnapshot.VersionWithUsers ? UserTable.Empty : Users();
         var state = _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
         {
             LastLsn = lsn,
@@ -62,6 +63,7 @@ internal ref struct MetadataSnapshotReader
             Topics = topics,
             Nodes = nodes,
             Groups = groups,
+            UserTable = users,
             Deleted = deleted.ToImmutable(),
             DeletedOrder = order.ToImmutable(),
             UnassignedTopics = ImmutableSortedSet.CreateRange(StringComparer.Ordinal, _unassigned),
@@ -71,6 +73,11 @@ internal ref struct MetadataSnapshotReader
         };
         return mirror?.AddTo(state) ?? state;
     }
+
+    private UserTable Users() =>
+        JsonSerializer.Deserialize<UsersView>(_reader.Bytes("users"), BatonJson.RequestOptions) is { Lsn: > 0 } view
+            ? UserTable.Of(view)
+            : throw _reader.Wrong("the users have no LSN");
 
     private ImmutableSortedDictionary<string, TopicState> Topics()
     {

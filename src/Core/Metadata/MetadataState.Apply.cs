@@ -27,6 +27,10 @@ public sealed partial record MetadataState
         MirrorTopic c => Mirrored(lsn, at, c.Topic),
         RetireTopic c => WithRetired(lsn, at, Topics[c.Name]),
         DropRetiredTopic c => this with { Retired = Retired.Remove(c.TopicId) },
+        PutUser c => this with { UserTable = UserTable.Put(lsn, c) },
+        DeleteUser c => this with { UserTable = UserTable.Delete(lsn, c) },
+        CreateAcls c => this with { UserTable = UserTable.Add(lsn, c.Acls) },
+        DeleteAcls c => this with { UserTable = UserTable.Remove(lsn, c.Acls) },
         _ => throw new UnknownMetadataCommandException(command.GetType().Name, MetadataCodec.Version),
     };
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Security.Cryptography;
+using Baton.Core.Users;
 
 namespace Baton.Core.Metadata;
 
@@ -45,6 +46,14 @@ public sealed partial record MetadataState
 
     /// <summary>Offsets of all groups.</summary>
     public int OffsetCount { get; internal init; }
+
+    /// <summary>The users and ACLs: the same object for as long as they do not change.</summary>
+    public UserDirectory Users => UserTable.Directory;
+
+    /// <summary>LSN of the last change of <see cref="Users"/>; 0 if there never was a user or an ACL.</summary>
+    public long UsersLsn => UserTable.Lsn;
+
+    internal UserTable UserTable { get; init; } = UserTable.Empty;
 
     /// <summary>The names of <see cref="Deleted"/> by the LSN of the deletion: the first is forgotten first.</summary>
     internal ImmutableSortedDictionary<long, string> DeletedOrder { get; init; } = ImmutableSortedDictionary<long, string>.Empty;

@@ -5,6 +5,13 @@ namespace Baton.Core.Metadata;
 /// <summary>The catalogue as the API shows it. Lists are pages: the rows above <c>after</c> in the order of names, at most <c>max</c>.</summary>
 public static class MetadataViews
 {
+    /// <summary>All users and ACLs.</summary>
+    public static UsersView Users(MetadataState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return state.UserTable.ToView();
+    }
+
     /// <summary>A page of topics; shorter where they have more than <see cref="MetadataLimits.MaxPartitionsPerPage"/> partitions together.</summary>
     public static MetadataPage<TopicView> Topics(MetadataState state, string? after = null, int max = MetadataLimits.MaxPage)
     {

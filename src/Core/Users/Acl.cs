@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Baton.Core.Users;
 
 /// <summary>What an ACL is about. The numbers are Kafka's.</summary>
@@ -70,6 +72,7 @@ public enum AclOperation
 /// <param name="Pattern">How <paramref name="Name"/> is matched.</param>
 /// <param name="Operation">What is allowed or denied.</param>
 /// <param name="Deny">A matching ACL that denies wins over all that allow.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record Acl(string User, AclResource Resource, string Name, AclPattern Pattern, AclOperation Operation, bool Deny = false)
 {
     /// <summary>Every user, or every resource of a kind.</summary>

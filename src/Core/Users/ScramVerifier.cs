@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Json.Serialization;
 
 namespace Baton.Core.Users;
 
@@ -40,6 +41,7 @@ public sealed record ScramKeys(string StoredKey, string ServerKey)
 /// <param name="Salt">In base64.</param>
 /// <param name="Current">Of the current password.</param>
 /// <param name="Previous">Of the password before it, until the rotation is finished.</param>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ScramVerifier(ScramMechanism Mechanism, int Iterations, string Salt, ScramKeys Current, ScramKeys? Previous = null)
 {
     /// <summary>The fewest iterations that Kafka accepts, and what Baton uses: its passwords are random, so more add nothing.</summary>

@@ -24,6 +24,7 @@ internal static class MetadataEndpoints
     {
         routes.MapPost("/metadata/commands", WriteAsync).Takes(Caller.Client);
         routes.MapGet("/metadata/status", Status).Takes(Caller.Client).TakesQuery("hash");
+        routes.MapUsers();
         Lists(
             routes,
             "topics",

@@ -58,6 +58,19 @@ internal sealed class MetadataReader(
             aborted);
     }
 
+    /// <exception cref="ApiException">Unavailable: this node follows the metadata log, and has stopped applying it.</exception>
+    public void ThrowIfStalled()
+    {
+        if (follower.Problem is { } problem && channels.Find(MetadataChannel.Name) is null)
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable, $"the metadata of node {node.Value.Id} is stalled at LSN {copy.State.LastLsn}: {problem}")
+            {
+                RetryAfterSeconds = 1,
+            };
+        }
+    }
+
     private static long? MinLsnOf(IQueryCollection query)
     {
         var text = query["minLsn"].ToString();
@@ -85,13 +98,9 @@ internal sealed class MetadataReader(
 
     private IResult Here(LedChannel? led, Func<MetadataState, MetadataAnswer, MetadataAnswer> look)
     {
-        if (led is null && follower.Problem is { } problem)
+        if (led is null)
         {
-            throw new ApiException(
-                ApiErrorCode.Unavailable, $"the metadata of node {node.Value.Id} is stalled at LSN {copy.State.LastLsn}: {problem}")
-            {
-                RetryAfterSeconds = 1,
-            };
+            ThrowIfStalled();
         }
 
         var state = copy.State;
