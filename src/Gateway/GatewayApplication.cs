@@ -105,6 +105,8 @@ internal static partial class GatewayApplication
 
         // Started before the door is opened and stopped after it is closed, so that requests that are finished meanwhile still see the route.
         services.AddHostedService<RouteFollower>();
+        services.AddSingleton<UserCache>();
+        services.AddHostedService(s => s.GetRequiredService<UserCache>());
         services.AddSingleton<FailureReports>();
         services.AddHostedService(s => s.GetRequiredService<FailureReports>());
     }

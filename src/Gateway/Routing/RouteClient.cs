@@ -71,6 +71,41 @@ internal sealed class RouteClient : IDisposable
             : throw new RouteException($"node {node.NodeId} returned the route of another cluster");
     }
 
+    /// <summary>
+    /// A node's users and ACLs once their LSN is above <paramref name="since"/>. Null if that is not so within <paramref name="wait"/>, or
+    /// if the node is of a release without users.
+    /// </summary>
+    /// <exception cref="RouteException">The node refused, or another server has its address.</exception>
+    /// <exception cref="HttpRequestException">The node is unreachable.</exception>
+    /// <exception cref="OperationCanceledException">The request timed out.</exception>
+    public async Task<UsersView?> UsersAsync(RouteEntry node, string? clusterId, long since, TimeSpan wait, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(wait + CallTimeout);
+        var address = new Uri(node.Endpoint.AsFolder(), $"metadata/users?{Above(since, wait)}");
+        using var response = await _nodes.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, limit.Token);
+        if (response.StatusCode is HttpStatusCode.NotModified or HttpStatusCode.NotFound)
+        {
+            return null;
+        }
+
+        if (response.StatusCode != HttpStatusCode.OK)
+        {
+            throw new RouteException($"node {node.NodeId} responded {(int)response.StatusCode}");
+        }
+
+        var stranger = await AnswerOrigin.StrangerAsync(
+            response,
+            node.Endpoint,
+            node.NodeId,
+            clusterId,
+            (r, end) => _nodes.SendAsync(r, HttpCompletionOption.ResponseHeadersRead, end),
+            limit.Token);
+        return stranger is null
+            ? await response.Content.ReadFromJsonAsync<UsersView>(BatonJson.Options, limit.Token)
+            : throw new RouteException($"the address of node {node.NodeId} is served by {stranger}");
+    }
+
     public void Dispose()
     {
         _controlPlane.Dispose();

@@ -43,6 +43,9 @@ internal sealed class FakeNode : IAsyncDisposable
     /// <summary>The queries with which it was asked for the route.</summary>
     public ConcurrentQueue<string> RouteQueries { get; } = new();
 
+    /// <summary>Serves <c>GET /metadata/users</c>, which does not count as received. By default 404, as an old node does.</summary>
+    public Func<HttpContext, Task> Users { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
+
     public static async Task<FakeNode> StartAsync(string id)
     {
         var node = new FakeNode(id);
@@ -120,6 +123,12 @@ internal sealed class FakeNode : IAsyncDisposable
             if (Name is not null)
             {
                 context.Response.Headers[BatonHeaders.Node] = Name;
+            }
+
+            if (context.Request.Path == "/metadata/users")
+            {
+                await Users(context);
+                return;
             }
 
             var received = new ReceivedRequest(

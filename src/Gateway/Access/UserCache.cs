@@ -1,0 +1,180 @@
+using System.Net;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Retries;
+using Baton.Core.Users;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Routing;
+using Baton.Gateway.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Access;
+
+/// <summary>
+/// The cluster's users and ACLs, followed by a long poll at the metadata leader. It never goes back in LSN, and keeps the last view while
+/// no node responds. The poll bypasses the <see cref="Forwarder"/>, whose retries make nodes read the route from storage.
+/// </summary>
+internal sealed partial class UserCache(
+    RouteClient nodes,
+    RouteTable routes,
+    Forwarder forwarder,
+    IOptions<GatewaySettings> settings,
+    TimeProvider time,
+    ILogger<UserCache> log) : BackgroundService
+{
+    private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(20);
+
+    /// <summary>Short: a follower may lag, so the leader is soon tried again.</summary>
+    private static readonly TimeSpan FollowerWait = TimeSpan.FromSeconds(2);
+
+    /// <summary>Between the starts of two current reads. Anyone who reaches the gateway can ask for one, with a wrong password.</summary>
+    private static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(50);
+
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 2_000);
+
+    private readonly Lock _lock = new();
+    private volatile View _view = new(0, UserDirectory.Empty);
+    private Task _reading = Task.CompletedTask;
+    private Task? _nextRead;
+    private long? _readAt;
+
+    /// <summary>The last view; empty before the first.</summary>
+    public UserDirectory Current => _view.Directory;
+
+    /// <summary>Completes at the next change. Take it before <see cref="Current"/>, so as not to miss one.</summary>
+    public Task Changed => _view.Replaced.Task;
+
+    /// <summary>As <see cref="ReadAsync"/>, but the last view if the metadata leader does not respond.</summary>
+    public async Task<UserDirectory> RefreshAsync(CancellationToken ct)
+    {
+        try
+        {
+            return await ReadAsync(ct);
+        }
+        catch (ApiException e)
+        {
+            LogFailed(log, e.Message);
+            return Current;
+        }
+    }
+
+    /// <summary>A view with every change that was acknowledged before this call. Concurrent callers share one read.</summary>
+    /// <exception cref="ApiException">The metadata leader did not respond within <c>Gateway:HoldMs</c>.</exception>
+    public async Task<UserDirectory> ReadAsync(CancellationToken ct)
+    {
+        Task read;
+        lock (_lock)
+        {
+            read = _nextRead ??= ReadAfterAsync(_reading);
+        }
+
+        await read.WaitAsync(ct);
+        return Current;
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var failures = 0;
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var newer = routes.Superseded;
+            var leader = failures % 2 == 0 && routes.Find(MetadataChannel.Name) is { Leader: not null } led ? led : null;
+            if ((leader ?? routes.AnyNode(Random.Shared.Next())) is not { } asked)
+            {
+                using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, newer);
+                await Task.Delay(Timeout.InfiniteTimeSpan, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else if (await PollAsync(asked, leader is null ? FollowerWait : LeaderWait, stoppingToken))
+            {
+                failures = 0;
+            }
+            else
+            {
+                await Task.Delay(Backoff.Delay(failures++, Random.Shared), time, stoppingToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>Whether the next poll may follow at once.</summary>
+    private async Task<bool> PollAsync(Destination asked, TimeSpan wait, CancellationToken ct)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, asked.Left);
+        var began = time.GetTimestamp();
+        try
+        {
+            return Take(await nodes.UsersAsync(asked.Leader!, routes.ClusterId, _view.Lsn, wait, end.Token))
+                || time.GetElapsedTime(began) >= wait / 2;
+        }
+        catch (Exception) when (end.IsCancellationRequested)
+        {
+            return true;
+        }
+        catch (Exception e) when (e is RouteException or HttpRequestException or IOException or OperationCanceledException)
+        {
+            // RouteFollower warns of nodes that do not respond.
+            LogFailed(log, e.Message);
+            return false;
+        }
+        catch (Exception e)
+        {
+            // The poll must go on, or removed users would keep their access.
+            LogFault(log, e);
+            return false;
+        }
+    }
+
+    // A read that is in flight may have missed the caller's change, so callers share the one after it.
+    private async Task ReadAfterAsync(Task running)
+    {
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
+        if (_readAt is { } at && ReadInterval - time.GetElapsedTime(at) is { Ticks: > 0 } early)
+        {
+            await Task.Delay(early, time);
+        }
+
+        lock (_lock)
+        {
+            (_reading, _nextRead, _readAt) = (_nextRead!, null, time.GetTimestamp());
+        }
+
+        var request = new ForwardedRequest(
+            HttpMethod.Get, null, "/metadata/users", QueryString.Empty, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null));
+        using var response = await forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), CancellationToken.None);
+
+        // A node of an earlier release has no such route, and no users.
+        if (response.Status != HttpStatusCode.NotFound)
+        {
+            response.ThrowIfRefused();
+            Take(JsonSerializer.Deserialize<UsersView>((await response.BodyAsync(CancellationToken.None)).Span, BatonJson.Options));
+        }
+    }
+
+    private bool Take(UsersView? view)
+    {
+        lock (_lock)
+        {
+            var old = _view;
+            if (view is null || view.Lsn <= old.Lsn)
+            {
+                return false;
+            }
+
+            _view = new View(view.Lsn, new UserDirectory(view.Users, view.Acls));
+            old.Replaced.SetResult();
+            return true;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to read users and ACLs; the last known ones stay in force: {Reason}")]
+    private static partial void LogFailed(ILogger log, string reason);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while polling for users and ACLs; will retry")]
+    private static partial void LogFault(ILogger log, Exception exception);
+
+    private sealed record View(long Lsn, UserDirectory Directory)
+    {
+        public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+}
