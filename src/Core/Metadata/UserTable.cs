@@ -20,7 +20,9 @@ internal sealed class UserTable
     }
 
     public static UserTable Empty { get; } = new(
-        0, ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal), ImmutableSortedSet.Create(Comparer<Acl>.Create(Compare)));
+        0,
+        ImmutableSortedDictionary.Create<string, User>(StringComparer.Ordinal),
+        ImmutableSortedSet<Acl>.Empty.WithComparer(Comparer<Acl>.Create(Compare)));
 
     /// <summary>The LSN of the last change; 0 before the first.</summary>
     public long Lsn { get; }
