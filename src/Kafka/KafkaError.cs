@@ -63,6 +63,12 @@ public enum KafkaError : short
     /// <summary>The members share partitions anew.</summary>
     RebalanceInProgress = 27,
 
+    /// <summary>The user lacks a right on the topic, which may or may not exist.</summary>
+    TopicAuthorizationFailed = 29,
+
+    /// <summary>The user lacks a right on the group.</summary>
+    GroupAuthorizationFailed = 30,
+
     /// <summary>The client may not do that.</summary>
     ClusterAuthorizationFailed = 31,
 
@@ -117,9 +123,6 @@ public enum KafkaError : short
     /// <summary>Transactions are refused.</summary>
     TransactionalIdAuthorizationFailed = 53,
 
-    /// <summary>There is no authorizer, and so there are no ACLs.</summary>
-    SecurityDisabled = 54,
-
     /// <summary>A wrong secret.</summary>
     SaslAuthenticationFailed = 58,
 
@@ -152,6 +155,15 @@ public enum KafkaError : short
 
     /// <summary>A batch that is wrong in itself; clients do not send it again.</summary>
     InvalidRecord = 87,
+
+    /// <summary>There is no such user or credential.</summary>
+    ResourceNotFound = 91,
+
+    /// <summary>The request names a user or a credential twice.</summary>
+    DuplicateResource = 92,
+
+    /// <summary>The user name, the salt or the iteration count is invalid.</summary>
+    UnacceptableCredential = 93,
 
     /// <summary>No topic has that id.</summary>
     UnknownTopicId = 100,

@@ -53,6 +53,8 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<GroupRequests>();
         builder.Services.AddSingleton<ElectLeadersHandler>();
         builder.Services.AddSingleton<DescribeLogDirsHandler>();
+        builder.Services.AddSingleton<AclsHandler>();
+        builder.Services.AddSingleton<ScramCredentialsHandler>();
         builder.Services.AddSingleton<RequestAnswers>();
         builder.WebHost.ConfigureKestrel(kestrel =>
         {

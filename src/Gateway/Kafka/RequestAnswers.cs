@@ -1,4 +1,5 @@
 using Baton.Gateway.Kafka.Admin;
+using Baton.Gateway.Kafka.Authorization;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Messages;
@@ -7,6 +8,7 @@ using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Status;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka;
 
@@ -28,6 +30,9 @@ internal sealed class RequestAnswers(
     GroupRequests groups,
     ElectLeadersHandler elections,
     DescribeLogDirsHandler logDirs,
+    AclsHandler acls,
+    ScramCredentialsHandler credentials,
+    IOptions<KafkaSettings> settings,
     GatewayMetrics metrics)
 {
     private static readonly ApiVersionsResponse Versions = new(KafkaError.None, [.. KafkaApi.All.Select(RangeOf)]);
@@ -58,14 +63,27 @@ internal sealed class RequestAnswers(
         }
 
         var request = MessageCodec.ReadRequest(api, header.Version, body);
+        if (header.Version == 0 && request is MetadataRequest { Topics.Count: 0 } forAll)
+        {
+            // The first version has no null: there an empty list stands for all topics.
+            request = forAll with { Topics = null };
+        }
+
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest;
         var order = call.Client.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
-        var answer = await order.RunAsync(request, footprint, call, r => HandleAsync(r, call));
+        var answer = await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call));
         return answer is null ? [] : MessageCodec.WriteResponse(api, header.Version, header.CorrelationId, answer);
     }
 
     private static ApiVersionRange RangeOf(KafkaApi api) => new(api.Key, api.LowestTold, api.Highest);
+
+    // When the request starts, not when it arrives: one that has waited for earlier ones meets the ACLs that they left.
+    private Task<object?> AuthorizeAsync(object request, KafkaCall call) =>
+        call.Client.Login.UserName is null ? HandleAsync(request, call) : AuthorizeUserAsync(request, call);
+
+    private async Task<object?> AuthorizeUserAsync(object request, KafkaCall call) =>
+        await new Authorizer(call, directory, settings.Value.CreatesTopics, allowed => HandleAsync(allowed, call)).HandleAsync(request);
 
     private async Task<object?> HandleAsync(object request, KafkaCall call)
     {
@@ -99,9 +117,11 @@ internal sealed class RequestAnswers(
         DescribeClusterRequest r => Described(r, await brokers.ReadAsync(call.Aborted), call.Client.HasWritten),
         ElectLeadersRequest r => await elections.HandleAsync(r, call.Aborted),
         DescribeLogDirsRequest r => await logDirs.HandleAsync(r, call.Aborted),
-        DescribeAclsRequest => AclsHandler.Describe(),
-        CreateAclsRequest r => AclsHandler.Create(r),
-        DeleteAclsRequest r => AclsHandler.Delete(r),
+        DescribeAclsRequest r => await acls.HandleAsync(r, call.Header.Version, call.Aborted),
+        CreateAclsRequest r => await acls.HandleAsync(r, call.Header.Version, call.Aborted),
+        DeleteAclsRequest r => await acls.HandleAsync(r, call.Header.Version, call.Aborted),
+        DescribeUserScramCredentialsRequest r => await credentials.HandleAsync(r, call.Aborted),
+        AlterUserScramCredentialsRequest r => await credentials.HandleAsync(r, call.Aborted),
 
         // No partition ever moves between brokers, and no client has a quota.
         ListPartitionReassignmentsRequest => new ListPartitionReassignmentsResponse(0, KafkaError.None, null, []),

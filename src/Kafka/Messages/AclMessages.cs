@@ -5,10 +5,10 @@ public sealed record DescribeAclsRequest(
     sbyte ResourceType, string? Name, [Since(1)] sbyte PatternType, string? Principal, string? Host, sbyte Operation, sbyte Permission);
 
 /// <summary>The ACLs, by resource.</summary>
-public sealed record DescribeAclsResponse(int ThrottleMs, KafkaError Error, string? ErrorMessage, IReadOnlyList<AclResource> Resources);
+public sealed record DescribeAclsResponse(int ThrottleMs, KafkaError Error, string? ErrorMessage, IReadOnlyList<ResourceAcls> Resources);
 
 /// <summary>A resource and its ACLs.</summary>
-public sealed record AclResource(sbyte ResourceType, string Name, [Since(1)] sbyte PatternType, IReadOnlyList<AclEntry> Acls);
+public sealed record ResourceAcls(sbyte ResourceType, string Name, [Since(1)] sbyte PatternType, IReadOnlyList<AclEntry> Acls);
 
 /// <summary>What a principal may do, or may not.</summary>
 public sealed record AclEntry(string Principal, string Host, sbyte Operation, sbyte Permission);

@@ -124,7 +124,7 @@ public class JavaChecks {
         expect("by id", "inspected", () ->
             admin.describeTopics(TopicCollection.ofTopicIds(List.of(id))).allTopicIds().get().get(id).name());
         expect("reassignments", Map.of(), () -> admin.listPartitionReassignments().reassignments().get());
-        expectError("ACLs", "SecurityDisabledException", admin.describeAcls(AclBindingFilter.ANY).values());
+        expect("ACLs", 0, () -> admin.describeAcls(AclBindingFilter.ANY).values().get().size());
 
         var partition = new TopicPartition("inspected", 0);
         try (var producer = producer(Map.of())) {

@@ -40,28 +40,6 @@ public sealed class AdminRequestTests : ConfluentTests
     }
 
     [Fact]
-    public async Task Acl_requests_are_told_that_security_is_disabled()
-    {
-        using var admin = Clients.Admin();
-        var acl = new AclBinding
-        {
-            Pattern = new() { Type = ResourceType.Topic, Name = Topic, ResourcePatternType = ResourcePatternType.Literal },
-            Entry = new() { Principal = "User:a", Host = "*", Operation = AclOperation.Read, PermissionType = AclPermissionType.Allow },
-        };
-
-        var created = await Assert.ThrowsAsync<CreateAclsException>(() => admin.CreateAclsAsync([acl]));
-        var deleted = await Assert.ThrowsAsync<DeleteAclsException>(() => admin.DeleteAclsAsync([acl.ToFilter()]));
-
-        Assert.Equal(ErrorCode.SecurityDisabled, created.Results.Single().Error.Code);
-        Assert.Equal(ErrorCode.SecurityDisabled, deleted.Results.Single().Error.Code);
-
-        // Confluent.Kafka does not show the error of DescribeAcls.
-        using var client = await RawClient.ConnectAsync(Scene.Port);
-        var described = await client.AskAsync<DescribeAclsRequest, DescribeAclsResponse>(new(1, null, 1, null, null, 1, 1));
-        Assert.Equal(KafkaError.SecurityDisabled, described.Error);
-    }
-
-    [Fact]
     public async Task No_partition_is_being_reassigned_or_needs_an_election()
     {
         using var client = await RawClient.ConnectAsync(Scene.Port);

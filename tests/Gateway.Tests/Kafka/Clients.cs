@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text;
 using Confluent.Kafka;
+using Confluent.Kafka.Admin;
 
 namespace Baton.Gateway.Tests.Kafka;
 
@@ -14,6 +15,27 @@ internal sealed class Clients(string servers)
 
     /// <summary>A message of a text, without a key.</summary>
     public static Message<byte[]?, byte[]?> Message(string text) => new() { Value = Encoding.UTF8.GetBytes(text) };
+
+    public static T LogIn<T>(T config, SaslMechanism mechanism, string user, string password)
+        where T : ClientConfig
+    {
+        (config.SecurityProtocol, config.SaslMechanism) = (SecurityProtocol.SaslPlaintext, mechanism);
+        (config.SaslUsername, config.SaslPassword) = (user, password);
+        return config;
+    }
+
+    public static UserScramCredentialUpsertion Credential(string user, string password) => new()
+    {
+        User = user,
+        Password = Encoding.UTF8.GetBytes(password),
+        ScramCredentialInfo = new() { Mechanism = ScramMechanism.ScramSha512, Iterations = 8_192 },
+    };
+
+    public static AclBinding Allow(string user, ResourceType type, string name, AclOperation operation) => new()
+    {
+        Pattern = new() { Type = type, Name = name, ResourcePatternType = ResourcePatternType.Literal },
+        Entry = new() { Principal = $"User:{user}", Host = "*", Operation = operation, PermissionType = AclPermissionType.Allow },
+    };
 
     public IProducer<byte[]?, byte[]?> Producer(Action<ProducerConfig>? configure = null)
     {

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Gateway.Access;
 using Baton.Gateway.Kafka;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
@@ -17,6 +19,8 @@ internal sealed class KafkaScene : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly ScriptedControlPlane _plane;
     private MetadataState _catalogue = MetadataState.Empty;
+    private volatile bool _stallsUserPolls;
+    private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private KafkaScene(ScriptedControlPlane plane, FakeNode node, TestGateway gateway) => (_plane, Node, Gateway) = (plane, node, gateway);
 
@@ -42,6 +46,7 @@ internal sealed class KafkaScene : IAsyncDisposable
         node.Route = plane.AnswerAsNodeAsync;
         plane.Lead("__metadata", node, term: 1);
         var scene = new KafkaScene(plane, node, await TestGateway.StartAsync(plane, [("Kafka:Port", "0"), .. settings]));
+        node.Users = scene.ServeUsersAsync;
         node.Answer = async (context, request, _) =>
         {
             if (!await scene.Fault(context, request))
@@ -60,6 +65,35 @@ internal sealed class KafkaScene : IAsyncDisposable
         var port = Port;
         await Gateway.DisposeAsync();
         Gateway = await TestGateway.StartAsync(_plane, ("Kafka:Port", $"{port}"));
+    }
+
+    /// <summary>Changes users or ACLs at the node, and waits until the gateway's long poll has brought the change.</summary>
+    public async Task ChangeUsersAsync(params MetadataCommand[] commands)
+    {
+        var changed = Gateway.Services.GetRequiredService<UserCache>().Changed;
+        Change(commands);
+        await Eventually.HoldsAsync(() => changed.IsCompleted, "the gateway has the change");
+    }
+
+    /// <summary>From now on the gateway learns of users only by a current read.</summary>
+    public void StallUserPolls() => _stallsUserPolls = true;
+
+    /// <summary>Serves <c>GET /metadata/users</c> as a node does.</summary>
+    public async Task ServeUsersAsync(HttpContext context)
+    {
+        long Number(string name) => long.Parse(context.Request.Query[name].FirstOrDefault() ?? "-1", CultureInfo.InvariantCulture);
+        var since = Number("since");
+        var wait = Task.Delay((int)Math.Max(0, Number("waitMs")), context.RequestAborted);
+        for (var changed = _changed.Task; since >= 0 && (_stallsUserPolls || _catalogue.UsersLsn <= since); changed = _changed.Task)
+        {
+            if (await Task.WhenAny(wait, changed) == wait)
+            {
+                context.Response.StatusCode = StatusCodes.Status304NotModified;
+                return;
+            }
+        }
+
+        await context.Response.WriteAsJsonAsync(MetadataViews.Users(_catalogue), BatonJson.Options);
     }
 
     public async ValueTask DisposeAsync()
@@ -109,7 +143,7 @@ internal sealed class KafkaScene : IAsyncDisposable
 
     private MetadataAnswer Answer() => new(_catalogue.LastLsn, 1, Node.Id, true, 0);
 
-    private MetadataCommandsResponse Change(IReadOnlyList<MetadataCommand> commands)
+    public MetadataCommandsResponse Change(IReadOnlyList<MetadataCommand> commands)
     {
         lock (_lock)
         {
@@ -124,7 +158,9 @@ internal sealed class KafkaScene : IAsyncDisposable
                 _plane.Delete(gone.Channel);
             }
 
-            _catalogue = after;
+            var changed = _changed;
+            (_catalogue, _changed) = (after, new(TaskCreationOptions.RunContinuationsAsynchronously));
+            changed.SetResult();
             var created = MetadataViews.Created(after, commands, first, after.LastLsn);
             foreach (var channel in (created ?? []).SelectMany(t => t.Partitions).Select(p => p.Channel))
             {

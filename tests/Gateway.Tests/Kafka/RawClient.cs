@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Sockets;
+using System.Text;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Tests.Kafka;
@@ -32,6 +33,10 @@ internal sealed class RawClient : IDisposable
         await _connection.GetStream().WriteAsync((byte[])[.. header, .. body]);
     }
 
+    /// <summary>A short SASL token without a request around it.</summary>
+    public async Task SendBareAsync(byte[] token) =>
+        await _connection.GetStream().WriteAsync((byte[])[0, 0, 0, checked((byte)token.Length), .. token]);
+
     /// <summary>Whether Fetch names topics by id, and so has its highest version.</summary>
     public bool FetchesById { get; set; }
 
@@ -50,6 +55,25 @@ internal sealed class RawClient : IDisposable
     {
         await SendAsync(request);
         return await ReadAsync<TRequest, TResponse>();
+    }
+
+    /// <summary>Any request in the given version, by default its highest; null where the connection ends instead of a response.</summary>
+    public async Task<object?> CallAsync(object request, short? version = null)
+    {
+        var api = KafkaApi.All.Single(a => a.Request == request.GetType());
+        api = api with { BodyVersion = version ?? api.Highest };
+        byte[] tags = api.BodyVersion >= api.Flexible ? [NoTags] : [];
+        await SendAsync(api.Key, api.BodyVersion, 1, [.. tags, .. MessageCodec.WriteBody(api, request).Span]);
+        return await ReadAsync() is { } response
+            ? MessageCodec.ReadAnswer(api, response.AsMemory(sizeof(int) + (api.Key == KafkaApi.ApiVersionsKey ? 0 : tags.Length)))
+            : null;
+    }
+
+    /// <summary>Starts a login with this token.</summary>
+    public async Task<SaslAuthenticateResponse?> AuthenticateAsync(string mechanism, string token)
+    {
+        await CallAsync(new SaslHandshakeRequest(mechanism));
+        return (SaslAuthenticateResponse?)await CallAsync(new SaslAuthenticateRequest(Encoding.UTF8.GetBytes(token)));
     }
 
     /// <summary>The next answer, without its length; null where the connection has ended.</summary>

@@ -89,6 +89,20 @@ public sealed class SecondaryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Acls_are_described_here_and_a_change_of_acls_or_credentials_gets_NOT_CONTROLLER()
+    {
+        await _scene.ChangeUsersAsync(new CreateAcls([TestUsers.OnTopic("a", Core.Users.AclOperation.Read, Topic)]));
+
+        var created = await _client.CallAsync(new CreateAclsRequest([new(2, Topic, 3, "User:b", "*", 3, 3)]));
+        var deleted = await _client.CallAsync(new DeleteAclsRequest([new(1, null, 1, null, null, 1, 1)]));
+        var altered = await _client.CallAsync(new AlterUserScramCredentialsRequest([new("a", 1)], []));
+        var described = await _client.AskAsync<DescribeAclsRequest, DescribeAclsResponse>(new(1, null, 1, null, null, 1, 1));
+
+        Assert.All([created, deleted, altered], r => Assert.Equal([KafkaError.NotController], TestUsers.ErrorsOf(r)));
+        Assert.Single(described.Resources);
+    }
+
+    [Fact]
     public async Task A_superseded_cluster_sends_readers_to_the_primary_too()
     {
         _role = _role with { IsSuperseded = true };

@@ -33,6 +33,12 @@ internal sealed partial class KafkaConnections(
     /// </summary>
     private const int MaxBytesUnderWay = 16 * 1024 * 1024;
 
+    /// <summary>
+    /// For responses in flight when a password is revoked, such as to the request that replaced it. No request starts meanwhile, and a
+    /// fetch returns nothing.
+    /// </summary>
+    private static readonly TimeSpan RevocationGrace = TimeSpan.FromSeconds(1);
+
     public override async Task OnConnectedAsync(ConnectionContext connection)
     {
         // What a client has sent before it went is still read: a producer that wants no answers does not wait for any.
@@ -42,9 +48,11 @@ internal sealed partial class KafkaConnections(
         var underWay = Channel.CreateBounded<Task<KafkaCall>>(MaxUnderWay);
         metrics.KafkaClients(1);
         var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, broken, gone.Token);
+        using var noMoreRequests = CancellationTokenSource.CreateLinkedTokenSource(broken.Token);
+        var watching = CloseWhenRevokedAsync(connection, client, noMoreRequests, broken.Token);
         try
         {
-            await ReceiveAsync(connection, underWay.Writer, client, broken.Token, gone.Token);
+            await ReceiveAsync(connection, underWay.Writer, client, noMoreRequests.Token, gone.Token);
         }
         catch (KafkaFormatException e)
         {
@@ -57,29 +65,50 @@ internal sealed partial class KafkaConnections(
 
         underWay.Writer.Complete();
         await sending;
+        await broken.CancelAsync();
+        await watching;
         metrics.KafkaClients(-1);
+    }
+
+    private async Task CloseWhenRevokedAsync(
+        ConnectionContext connection, KafkaClient client, CancellationTokenSource noMoreRequests, CancellationToken closing)
+    {
+        try
+        {
+            var reason = await client.Login.RevokedAsync(closing);
+            LogRefused(log, client.Host, reason);
+            await noMoreRequests.CancelAsync();
+            await Task.Delay(RevocationGrace, closing);
+            connection.Abort();
+        }
+        catch (OperationCanceledException) when (closing.IsCancellationRequested)
+        {
+            // The connection ends anyway.
+        }
     }
 
     private async Task ReceiveAsync(
         ConnectionContext connection,
         ChannelWriter<Task<KafkaCall>> underWay,
         KafkaClient client,
-        CancellationToken broken,
+        CancellationToken noMoreRequests,
         CancellationToken gone)
     {
         // When the gateway stops it takes no more requests, and answers those that it has.
         var stopping =
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(broken, stopping);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(noMoreRequests, stopping);
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
         while (await RequestBuffer.ReadAsync(connection.Transport.Input, client.Login.IsDone, budget, end.Token) is { } request)
         {
+            var isLoginStep = client.Login.IsInProgress;
+
             // Begun here, so that it takes its place in the order before the next one is read.
             var answered = AnswerAsync(request, client, gone);
             await underWay.WriteAsync(answered, CancellationToken.None);
             begun.Enqueue((answered, request.Bytes.Length));
             bytes += request.Bytes.Length;
-            while (begun.TryPeek(out var oldest) && (oldest.Answered.IsCompleted || bytes > MaxBytesUnderWay))
+            while (begun.TryPeek(out var oldest) && (oldest.Answered.IsCompleted || isLoginStep || bytes > MaxBytesUnderWay))
             {
                 // Whoever sends its answer sees its failure.
                 await oldest.Answered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -96,7 +125,7 @@ internal sealed partial class KafkaConnections(
             if (client.Login.TakesBareTokens)
             {
                 call = new KafkaCall(new RequestHeader(0, 0, 0, null), client, request, gone);
-                call.Answer = [client.Login.TakeBare(request.Bytes)];
+                call.Answer = [await client.Login.TakeBareAsync(request.Bytes, gone)];
                 return call;
             }
 

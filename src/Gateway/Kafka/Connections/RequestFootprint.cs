@@ -20,7 +20,10 @@ internal enum State
     /// <summary>A group's members and generation.</summary>
     Members = 8,
 
-    All = Topics | Records | Offsets | Members,
+    /// <summary>Users and ACLs.</summary>
+    Users = 16,
+
+    All = Topics | Records | Offsets | Members | Users,
 }
 
 /// <summary>
@@ -64,9 +67,12 @@ internal readonly record struct RequestFootprint(State Reads, State Writes = Sta
         ListGroupsRequest => new(State.Members | State.Offsets),
         DeleteGroupsRequest r => new(State.None, Writes: State.Members | State.Offsets, Only(r.Groups)),
 
+        // A change may be to the connection's own rights, which every request depends on.
+        CreateAclsRequest or DeleteAclsRequest or AlterUserScramCredentialsRequest => new(State.None, Writes: State.All),
+        DescribeAclsRequest or DescribeUserScramCredentialsRequest => new(State.Users),
+
         ApiVersionsRequest or SaslHandshakeRequest or SaslAuthenticateRequest or FindCoordinatorRequest or InitProducerIdRequest
-            or DescribeClusterRequest or DescribeAclsRequest or CreateAclsRequest or DeleteAclsRequest or DescribeClientQuotasRequest
-            or ListPartitionReassignmentsRequest => new(State.None),
+            or DescribeClusterRequest or DescribeClientQuotasRequest or ListPartitionReassignmentsRequest => new(State.None),
         _ => new(State.None, Writes: State.All),
     };
 

@@ -1,32 +1,59 @@
 using System.Security.Cryptography;
+using System.Text;
+using Baton.Core.Users;
 using Baton.Edge.Access;
+using Baton.Gateway.Access;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Login;
 
-/// <summary>The cluster's client secret, in the forms in which Kafka's clients prove that they know it. The user's name is free.</summary>
-internal sealed class LoginSecrets(IOptions<ClusterSettings> cluster, IOptions<KafkaSettings> settings)
+/// <summary>The passwords that SASL accepts: a named user's own, and the cluster's client secret with any other user name.</summary>
+internal sealed class LoginSecrets(IOptions<ClusterSettings> cluster, IOptions<KafkaSettings> settings, UserCache users)
 {
-    private readonly BearerSecret _plain = new(cluster.Value.ClientSecret);
-    private readonly Dictionary<string, Lazy<ScramKeys>> _scram = new(StringComparer.Ordinal)
-    {
-        ["SCRAM-SHA-256"] = new(() => ScramKeys.Of(cluster.Value.ClientSecret, HashAlgorithmName.SHA256)),
-        ["SCRAM-SHA-512"] = new(() => ScramKeys.Of(cluster.Value.ClientSecret, HashAlgorithmName.SHA512)),
-    };
-
-    /// <summary>The mechanism that sends the secret itself.</summary>
+    /// <summary>The mechanism that sends the password itself.</summary>
     public const string Plain = "PLAIN";
 
-    /// <summary>The ways of logging in.</summary>
-    public IReadOnlyList<string> Mechanisms => [Plain, .. _scram.Keys];
+    private const int SaltKeyIterations = 100_000;
+
+    private readonly BearerSecret _clientSecret = new(cluster.Value.ClientSecret);
+
+    // Every gateway must derive the same salts, and only the client secret is common to them. Anyone can get a salt, so the key is
+    // stretched: a guess at the secret is then expensive to check offline.
+    private readonly Lazy<byte[]> _saltKey = new(() => Rfc2898DeriveBytes.Pbkdf2(
+        cluster.Value.ClientSecret, "baton-scram-salt"u8, SaltKeyIterations, HashAlgorithmName.SHA256, SHA256.HashSizeInBytes));
+
+    /// <summary>The SASL mechanisms.</summary>
+    public static IReadOnlyList<string> Mechanisms { get; } = [Plain, "SCRAM-SHA-256", "SCRAM-SHA-512"];
+
+    /// <summary>The SCRAM mechanism with this SASL name.</summary>
+    public static ScramMechanism ScramOf(string name) => name == "SCRAM-SHA-256" ? ScramMechanism.Sha256 : ScramMechanism.Sha512;
 
     /// <summary>A client that has just connected.</summary>
-    public ClientLogin NewClient() => new(this, !settings.Value.NeedsLogin);
+    public ClientLogin NewClient() => new(this, users, !settings.Value.NeedsLogin);
 
-    /// <summary>Whether <paramref name="secret"/> is the one, in a time that does not tell.</summary>
-    public bool Is(ReadOnlySpan<byte> secret) => _plain.Is(SHA256.HashData(secret));
+    /// <summary>Whether <paramref name="password"/> is the client secret, compared in constant time.</summary>
+    public bool IsClientSecret(ReadOnlySpan<byte> password) => _clientSecret.Is(SHA256.HashData(password));
 
-    /// <summary>What <paramref name="mechanism"/> of the SCRAM kind needs.</summary>
-    public ScramKeys Scram(string mechanism) => _scram[mechanism].Value;
+    /// <summary>
+    /// What a SCRAM client is told before it has proved anything. A name without a verifier gets a salt of its own that never changes,
+    /// so that the response does not show which users exist.
+    /// </summary>
+    public (string Salt, int Iterations) ChallengeOf(UserDirectory directory, string name, ScramMechanism mechanism)
+    {
+        var derived = Convert.ToBase64String(SaltOf(name, mechanism));
+        return directory.Users.GetValueOrDefault(name)?.Verifiers.FirstOrDefault(v => v.Mechanism == mechanism) is { } own
+            ? (own.Salt, own.Iterations)
+            : (derived, ScramVerifier.MinIterations);
+    }
+
+    /// <summary>What checks the proof for that challenge; null for a named user that has no password for this mechanism.</summary>
+    public ScramVerifier? VerifierOf(UserDirectory directory, string name, ScramMechanism mechanism) =>
+        directory.Users.TryGetValue(name, out var user)
+            ? user.Verifiers.FirstOrDefault(v => v.Mechanism == mechanism)
+            : ScramVerifier.Of(mechanism, Encoding.UTF8.GetBytes(cluster.Value.ClientSecret), SaltOf(name, mechanism));
+
+    // 32 bytes, like the salt of a password that Baton generates.
+    private byte[] SaltOf(string name, ScramMechanism mechanism) =>
+        HMACSHA256.HashData(_saltKey.Value, Encoding.UTF8.GetBytes($"{mechanism} {name}"));
 }

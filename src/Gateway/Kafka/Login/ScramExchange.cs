@@ -1,55 +1,81 @@
 using System.Security.Cryptography;
 using System.Text;
+using Baton.Core.Users;
 
 namespace Baton.Gateway.Kafka.Login;
 
-/// <summary>The two steps by which a client proves that it knows the secret, and the server that it does too (RFC 5802).</summary>
-internal sealed class ScramExchange(ScramKeys keys)
+/// <summary>The two steps by which a client proves that it knows a password, and the server that it has its verifier (RFC 5802).</summary>
+internal sealed class ScramExchange
 {
     private const int NonceBytes = 18;
 
-    private string _soFar = "";
-    private string? _nonce;
+    private readonly string _nonce;
+    private string _soFar;
 
-    /// <summary>Answers the client's first message; null where it is none.</summary>
-    public byte[]? Begin(ReadOnlySpan<byte> first)
+    private ScramExchange(string user, string nonce, string first) => (User, _nonce, _soFar) = (user, nonce, first);
+
+    /// <summary>The name that the client gave, unescaped.</summary>
+    public string User { get; }
+
+    /// <summary>Reads the client's first message; null if it is malformed, or asks to act as another user.</summary>
+    public static ScramExchange? Begin(ReadOnlySpan<byte> first)
     {
-        // Two fields about channel binding and another user come before what counts.
-        if (Encoding.UTF8.GetString(first).Split(',', 3) is not [_, _, var bare] || Field(bare, 'r') is not { Length: > 0 } nonce)
+        // The fields are: channel binding, the authorization id, and the part that the proof covers.
+        if (Encoding.UTF8.GetString(first).Split(',', 3) is not [_, var actAs, var bare]
+            || Field(bare, 'r') is not { Length: > 0 } nonce
+            || Field(bare, 'n') is not { } name
+            || (actAs is not ("" or "a=") && actAs != $"a={name}"))
         {
             return null;
         }
 
-        _nonce = nonce + Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes));
-        var answer = $"r={_nonce},s={Convert.ToBase64String(keys.Salt)},i={ScramKeys.Iterations}";
-        _soFar = $"{bare},{answer}";
-        return Encoding.UTF8.GetBytes(answer);
+        var user = name.Replace("=2C", ",", StringComparison.Ordinal).Replace("=3D", "=", StringComparison.Ordinal);
+        return new ScramExchange(user, nonce + Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes)), bare);
     }
 
-    /// <summary>Answers the proof; null where it proves nothing.</summary>
-    public byte[]? End(ReadOnlySpan<byte> last)
+    /// <summary>The server's first message.</summary>
+    public byte[] Challenge(string salt, int iterations)
+    {
+        var challenge = $"r={_nonce},s={salt},i={iterations}";
+        _soFar += $",{challenge}";
+        return Encoding.UTF8.GetBytes(challenge);
+    }
+
+    /// <summary>The keys of the password that the client has proved, and the server's last message; null if it has proved none.</summary>
+    public (ScramKeys Keys, byte[] Response)? End(ReadOnlySpan<byte> last, ScramVerifier verifier)
     {
         var text = Encoding.UTF8.GetString(last);
         var end = text.LastIndexOf(",p=", StringComparison.Ordinal);
-        var proof = new byte[keys.StoredKey.Length];
+        var proof = new byte[Convert.FromBase64String(verifier.Current.StoredKey).Length];
 
         // librdkafka before 2.6.1, such as Debian's kcat has it, puts its own part before the whole once more.
-        if (end < 0 || _nonce is null || Field(text, 'r')?.EndsWith(_nonce, StringComparison.Ordinal) != true
+        if (end < 0 || Field(text, 'r')?.EndsWith(_nonce, StringComparison.Ordinal) != true
             || !Convert.TryFromBase64String(text[(end + 3)..], proof, out var length) || length != proof.Length)
         {
             return null;
         }
 
-        var all = Encoding.UTF8.GetBytes($"{_soFar},{text[..end]}");
-        var clientKey = CryptographicOperations.HmacData(keys.Hash, keys.StoredKey, all);
-        for (var i = 0; i < proof.Length; i++)
+        var (hash, all) = (ScramVerifier.HashOf(verifier.Mechanism), Encoding.UTF8.GetBytes($"{_soFar},{text[..end]}"));
+        var (isCurrent, isPrevious) = (Proves(verifier.Current), verifier.Previous is { } previous && Proves(previous));
+        if ((isCurrent ? verifier.Current : isPrevious ? verifier.Previous : null) is not { } proved)
         {
-            clientKey[i] ^= proof[i];
+            return null;
         }
 
-        return CryptographicOperations.FixedTimeEquals(CryptographicOperations.HashData(keys.Hash, clientKey), keys.StoredKey)
-            ? Encoding.UTF8.GetBytes($"v={Convert.ToBase64String(CryptographicOperations.HmacData(keys.Hash, keys.ServerKey, all))}")
-            : null;
+        var signature = CryptographicOperations.HmacData(hash, Convert.FromBase64String(proved.ServerKey), all);
+        return (proved, Encoding.UTF8.GetBytes($"v={Convert.ToBase64String(signature)}"));
+
+        bool Proves(ScramKeys keys)
+        {
+            var storedKey = Convert.FromBase64String(keys.StoredKey);
+            var clientKey = CryptographicOperations.HmacData(hash, storedKey, all);
+            for (var i = 0; i < proof.Length; i++)
+            {
+                clientKey[i] ^= proof[i];
+            }
+
+            return CryptographicOperations.FixedTimeEquals(CryptographicOperations.HashData(hash, clientKey), storedKey);
+        }
     }
 
     private static string? Field(string text, char name) =>

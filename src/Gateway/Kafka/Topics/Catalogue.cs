@@ -34,8 +34,12 @@ internal sealed class Catalogue(LeaderCalls leader)
 
     /// <summary>Changes the catalogue.</summary>
     /// <exception cref="ApiException">As above.</exception>
-    public Task<MetadataCommandsResponse> WriteAsync(MetadataCommand command, CancellationToken ct) =>
-        leader.PostAsync<MetadataCommandsResponse>(null, "/metadata/commands", new MetadataCommandsRequest([command]), isAppend: true, ct);
+    public Task<MetadataCommandsResponse> WriteAsync(MetadataCommand command, CancellationToken ct) => WriteAsync([command], ct);
+
+    /// <summary>Makes all of the changes, or none.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public Task<MetadataCommandsResponse> WriteAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct) =>
+        leader.PostAsync<MetadataCommandsResponse>(null, "/metadata/commands", new MetadataCommandsRequest(commands), isAppend: true, ct);
 
     /// <summary>Has this secondary's primary create a topic, unless it has it.</summary>
     /// <exception cref="ApiException">As above.</exception>

@@ -22,10 +22,8 @@ internal sealed class TopicAnswers(TopicDirectory topics, Brokers brokers, Catal
 
     public async Task<MetadataResponse> AnswerAsync(MetadataRequest request, KafkaCall call)
     {
-        // The first version has no null: there no names stand for all.
-        var asksForAll = request.Topics is null || (call.Header.Version == 0 && request.Topics.Count == 0);
         var (reading, ct) = (brokers.ReadAsync(call.Aborted), call.Aborted);
-        var found = asksForAll ? [.. (await topics.AllAsync(ct)).Select(Described)] : await FindAsync(request, ct);
+        var found = request.Topics is null ? [.. (await topics.AllAsync(ct)).Select(Described)] : await FindAsync(request, ct);
         var (view, hasWritten) = (await reading, call.Client.HasWritten);
         var operations = request.IncludeTopicOperations ? AllowedOperations.OfTopic : AllowedOperations.NotAsked;
         return new MetadataResponse(

@@ -138,6 +138,9 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     /// <summary>The topic as last seen, without a lookup; null where it was not.</summary>
     public KnownTopic? Cached(string name) => _known.GetValueOrDefault(name);
 
+    /// <summary>The same by its id.</summary>
+    public KnownTopic? Cached(Guid id) => _byId.GetValueOrDefault(id);
+
     // Nodes have no index by id, and all consumers of a deleted topic ask for its id at once. They share one listing, which starts after
     // they asked so that it cannot miss a new topic. Every call of it ends within Gateway:HoldMs.
     private Task ListAgainAsync()

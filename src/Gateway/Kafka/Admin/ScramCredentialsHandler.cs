@@ -1,0 +1,101 @@
+using System.Security.Cryptography;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Users;
+using Baton.Gateway.Access;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>
+/// DescribeUserScramCredentials and AlterUserScramCredentials, version 0. The changes of one user are made all or not at all, and this
+/// gateway enforces them before it responds.
+/// </summary>
+internal sealed class ScramCredentialsHandler(Catalogue catalogue, UserCache users)
+{
+    public async Task<DescribeUserScramCredentialsResponse> HandleAsync(DescribeUserScramCredentialsRequest request, CancellationToken ct)
+    {
+        try
+        {
+            var known = (await users.ReadAsync(ct)).Users;
+            var asked = request.Users is { Count: > 0 } named ? named.Select(u => u.Name) : known.Keys.Order(StringComparer.Ordinal);
+            var results = asked.CountBy(name => name, StringComparer.Ordinal).Select(DescribedScramUser (one) =>
+                one.Value > 1 ? new(one.Key, KafkaError.DuplicateResource, AdminResult.Duplicate.Message, [])
+                : known.TryGetValue(one.Key, out var user) ? new(one.Key, KafkaError.None, null, [.. user.Verifiers.Select(Described)])
+                : new(one.Key, KafkaError.ResourceNotFound, $"There is no user '{Names.Shown(one.Key)}'.", []));
+            return new(0, KafkaError.None, null, [.. results]);
+        }
+        catch (ApiException e)
+        {
+            return new(0, e.ToKafka(), e.Message, []);
+        }
+    }
+
+    public async Task<AlterUserScramCredentialsResponse> HandleAsync(AlterUserScramCredentialsRequest request, CancellationToken ct)
+    {
+        var deletions = request.Deletions.ToLookup(d => d.Name, d => (ScramMechanism)d.Mechanism, StringComparer.Ordinal);
+        var upsertions = request.Upsertions.ToLookup(u => u.Name, StringComparer.Ordinal);
+        var results = await ConfigResources.HandleAsync(
+            request.Users(),
+            async (name, end) =>
+            {
+                var result = await AlterAsync(name, [.. deletions[name]], [.. upsertions[name]], end);
+                return new AlteredScramUser(name, result.Error, result.Message);
+            },
+            ct);
+        if (results.Any(r => r.Error == KafkaError.None))
+        {
+            await users.RefreshAsync(ct);
+        }
+
+        return new(0, results);
+    }
+
+    private static ScramCredential Described(ScramVerifier verifier) => new((sbyte)verifier.Mechanism, verifier.Iterations);
+
+    private static ScramVerifier VerifierOf(ScramUpsertion u) => new(
+        (ScramMechanism)u.Mechanism,
+        u.Iterations,
+        Convert.ToBase64String(u.Salt.Span),
+        ScramKeys.OfSalted((ScramMechanism)u.Mechanism, u.SaltedPassword.Span));
+
+    // No password could ever match a salted password of another length.
+    private static string? Check(ScramUpsertion u) =>
+        u.SaltedPassword.Length == ((ScramMechanism)u.Mechanism == ScramMechanism.Sha256 ? SHA256.HashSizeInBytes : SHA512.HashSizeInBytes)
+            ? UserForms.Check(VerifierOf(u))
+            : "The salted password must be as long as the mechanism's hash.";
+
+    private async Task<AdminResult> AlterAsync(string name, ScramMechanism[] deletions, ScramUpsertion[] upsertions, CancellationToken ct)
+    {
+        ScramMechanism[] mechanisms = [.. deletions, .. upsertions.Select(u => (ScramMechanism)u.Mechanism)];
+        if (!mechanisms.All(m => Enum.IsDefined(m)))
+        {
+            return new(KafkaError.UnsupportedSaslMechanism, "Unknown mechanism: give SCRAM-SHA-256 or SCRAM-SHA-512.");
+        }
+
+        if (mechanisms.Distinct().Count() < mechanisms.Length || (deletions.Length > 0 && upsertions.Length > 0))
+        {
+            return new(KafkaError.DuplicateResource, "A request may either delete or set a user's credentials, and each mechanism once.");
+        }
+
+        if ((UserForms.CheckName(name) ?? upsertions.Select(Check).FirstOrDefault(p => p is not null)) is { } problem)
+        {
+            return new(KafkaError.UnacceptableCredential, problem);
+        }
+
+        MetadataCommand[] commands = upsertions.Length > 0
+            ? [new PutUser(name, [.. upsertions.Select(VerifierOf)])]
+            : [.. deletions.Select(m => new DeleteUser(name, m))];
+        try
+        {
+            await catalogue.WriteAsync(commands, ct);
+            return AdminResult.Ok;
+        }
+        catch (ApiException e)
+        {
+            return e.Error.Code == ApiErrorCode.NotFound ? new(KafkaError.ResourceNotFound, e.Message) : AdminResult.Of(e);
+        }
+    }
+}
