@@ -36,6 +36,25 @@ public sealed class ConfluentUserTests
         Assert.Empty(clients.Errors);
     }
 
+    [Theory]
+    [InlineData(SaslMechanism.Plain)]
+    [InlineData(SaslMechanism.ScramSha256)]
+    [InlineData(SaslMechanism.ScramSha512)]
+    public async Task The_client_secret_and_its_alternate_both_log_in_as_the_superuser(SaslMechanism mechanism)
+    {
+        const string Alternate = "alternate-secret-of-the-test";
+        await using var scene = await KafkaScene.StartAsync(("Kafka:TakesAnyone", "false"), ("Cluster:AlternateClientSecret", Alternate));
+        var clients = new Clients(scene.Servers);
+
+        foreach (var secret in (string[])[Harness.TestGateway.ClientSecret, Alternate])
+        {
+            using var producer = clients.Producer(c => LogIn(c, mechanism, "anyone", secret).MessageTimeoutMs = 60_000);
+            await producer.ProduceAsync("t", Message("in"));
+        }
+
+        Assert.Empty(clients.Errors);
+    }
+
     [Fact]
     public async Task An_admin_client_creates_a_user_that_works_at_once_and_removes_it()
     {

@@ -16,7 +16,7 @@ internal sealed class LoginSecrets(IOptions<ClusterSettings> cluster, IOptions<K
 
     private const int SaltKeyIterations = 100_000;
 
-    private readonly BearerSecret _clientSecret = new(cluster.Value.ClientSecret);
+    private readonly BearerSecret _clientSecret = new(cluster.Value.ClientSecret, cluster.Value.AlternateClientSecret);
 
     // Every gateway must derive the same salts, and only the client secret is common to them. Anyone can get a salt, so the key is
     // stretched: a guess at the secret is then expensive to check offline.
@@ -32,7 +32,7 @@ internal sealed class LoginSecrets(IOptions<ClusterSettings> cluster, IOptions<K
     /// <summary>A client that has just connected.</summary>
     public ClientLogin NewClient() => new(this, users, !settings.Value.NeedsLogin);
 
-    /// <summary>Whether <paramref name="password"/> is the client secret, compared in constant time.</summary>
+    /// <summary>Whether <paramref name="password"/> is the client secret or its alternate, compared in constant time.</summary>
     public bool IsClientSecret(ReadOnlySpan<byte> password) => _clientSecret.Is(SHA256.HashData(password));
 
     /// <summary>
@@ -51,7 +51,15 @@ internal sealed class LoginSecrets(IOptions<ClusterSettings> cluster, IOptions<K
     public ScramVerifier? VerifierOf(UserDirectory directory, string name, ScramMechanism mechanism) =>
         directory.Users.TryGetValue(name, out var user)
             ? user.Verifiers.FirstOrDefault(v => v.Mechanism == mechanism)
-            : ScramVerifier.Of(mechanism, Encoding.UTF8.GetBytes(cluster.Value.ClientSecret), SaltOf(name, mechanism));
+            : SuperuserVerifier(mechanism, SaltOf(name, mechanism));
+
+    private ScramVerifier SuperuserVerifier(ScramMechanism mechanism, byte[] salt)
+    {
+        var secret = Encoding.UTF8.GetBytes(cluster.Value.ClientSecret);
+        return cluster.Value.AlternateClientSecret is { Length: > 0 } alternate
+            ? ScramVerifier.Of(mechanism, Encoding.UTF8.GetBytes(alternate), salt).RotatedTo(secret)
+            : ScramVerifier.Of(mechanism, secret, salt);
+    }
 
     // 32 bytes, like the salt of a password that Baton generates.
     private byte[] SaltOf(string name, ScramMechanism mechanism) =>
