@@ -764,7 +764,7 @@ paths:
       summary: Reads a channel.
       description: 416 with `firstAvailable` below the retained history.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: from, in: query, description: The first LSN., schema: {type: integer, format: int64, minimum: 0, default: 1}}
         - {name: max, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -790,7 +790,7 @@ paths:
         The same producer and sequence again appends nothing and gets the same answer. After 421 the write is not in the
         log and never will be; after 503 it may be.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody: {$ref: '#/components/requestBodies/Messages'}
@@ -809,7 +809,7 @@ paths:
       summary: Begins a transaction.
       description: 429 above 256 open ones of a channel.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/BeginTransactionRequest'}}}
@@ -829,7 +829,7 @@ paths:
       summary: Appends messages that appear with the commit.
       description: 409 with the reason after the transaction's end. 413 above 16 MiB in all.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody: {$ref: '#/components/requestBodies/Messages'}
@@ -848,7 +848,7 @@ paths:
       operationId: commitTransaction
       summary: Shows the transaction's messages.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       responses:
         '200':
           description: It is committed.
@@ -864,7 +864,7 @@ paths:
       operationId: rollBackTransaction
       summary: Gives the transaction's messages up.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       responses:
         '200':
           description: It is rolled back.
@@ -882,7 +882,7 @@ paths:
         404 or 409 where one is refused, 400 where one is malformed. Commands of the cluster itself take its control
         secret.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody:
@@ -901,7 +901,7 @@ paths:
       operationId: listTopics
       summary: Topics by name.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
@@ -917,7 +917,7 @@ paths:
       operationId: readTopic
       summary: One topic.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
@@ -932,7 +932,7 @@ paths:
       operationId: listNodes
       summary: Nodes by id.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
@@ -948,7 +948,7 @@ paths:
       operationId: readNode
       summary: One node.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
@@ -963,7 +963,7 @@ paths:
       operationId: listGroups
       summary: Consumer groups by id. Offsets come with one group only.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
@@ -979,7 +979,7 @@ paths:
       operationId: readGroup
       summary: One consumer group.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
@@ -994,7 +994,7 @@ paths:
       operationId: readCatalogueStatus
       summary: How far a node's copy of the catalogue is.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: hash, in: query, description: Adds the copy's hash., schema: {type: boolean, default: false}}
       responses:
@@ -1009,7 +1009,7 @@ paths:
       operationId: readRole
       summary: The primary and the Kafka addresses of the others.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       responses:
         '200':
           description: The role as one node knows it.
@@ -1115,7 +1115,7 @@ paths:
       summary: A checksum of one chunk of a channel, for `baton verify`.
       description: 'A chunk ends at 8 MiB or 100,000 records: go on behind `throughLsn`. `through=0` reads no record.'
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
         - {name: from, in: query, description: The first LSN., schema: {type: integer, format: int64, minimum: 0, default: 1}}
@@ -1132,7 +1132,7 @@ paths:
       operationId: readChannelStatus
       summary: How a channel stands on a node.
       tags: [status]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
       responses:
@@ -1443,7 +1443,7 @@ paths:
       operationId: fetch
       summary: Record batches of several channels.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       requestBody:
         description: Up to 1,000 channels.
         required: true
@@ -1461,7 +1461,7 @@ paths:
       summary: Where several channels begin and end, or what they had at a time.
       description: A gateway sends it to the leader of the first channel.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       requestBody:
         description: Up to 1,000 channels.
         required: true
@@ -1479,7 +1479,7 @@ paths:
       summary: Has a partition of a topic begin later for its readers.
       description: 404 for a channel that is no topic's, 416 behind its end.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
       requestBody:
@@ -1848,6 +1848,10 @@ components:
       name: x-functions-key
       description: The function app's admin key. It opens all that a function key opens.
     clientSecret: {type: http, scheme: bearer, description: '`Cluster:ClientSecret`.'}
+    user:
+      type: http
+      scheme: basic
+      description: 'A named user and its password. [Users](http-api.md#users) lists the right that each path needs.'
     replicationSecret:
       type: http
       scheme: bearer
@@ -3188,10 +3192,10 @@ components:
         code:
           type: string
           description: >-
-            400 `InvalidArgument`, 401 `Unauthorized`, 403 `FeatureDisabled`, 404 `NotFound`, 408 `RequestTimeout`, 409
-            `Conflict` and `ReplicateViolation`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`, 429
-            `Overloaded`, 500 `Internal`, 503 `Unavailable`.
-          enum: [InvalidArgument, Unauthorized, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
+            400 `InvalidArgument`, 401 `Unauthorized`, 403 `Forbidden` and `FeatureDisabled`, 404 `NotFound`, 408
+            `RequestTimeout`, 409 `Conflict` and `ReplicateViolation`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421
+            `NotLeader`, 429 `Overloaded`, 500 `Internal`, 503 `Unavailable`.
+          enum: [InvalidArgument, Unauthorized, Forbidden, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
             PayloadTooLarge, RangeNotSatisfiable, NotLeader, Overloaded, Internal, Unavailable,
             OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, CorruptMessage]
         leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: where to go.'}

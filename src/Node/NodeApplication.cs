@@ -1,5 +1,6 @@
 using System.Net.Http.Headers;
 using Azure.Core;
+using Baton.Edge.Access;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Channels;
@@ -232,6 +233,9 @@ internal static class NodeApplication
         services.AddSingleton<MetadataWriter>();
         services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
+        services.AddSingleton<MetadataCatchUp>();
+        services.AddSingleton<BasicAuthenticator>();
+        services.AddSingleton<UserAccess>();
 
         services.AddKeyedSingleton(PeerHttp, (s, _) => Http(s, new ConnectFaults(new SocketsHttpHandler
         {

@@ -11,6 +11,9 @@ public enum ApiErrorCode
     /// <summary>401: no key or secret, or a wrong one.</summary>
     Unauthorized,
 
+    /// <summary>403: the user lacks a right.</summary>
+    Forbidden,
+
     /// <summary>403: switched off by a setting.</summary>
     FeatureDisabled,
 
@@ -65,7 +68,7 @@ public static class ApiErrorCodeExtensions
     {
         ApiErrorCode.InvalidArgument or ApiErrorCode.CorruptMessage => 400,
         ApiErrorCode.Unauthorized => 401,
-        ApiErrorCode.FeatureDisabled => 403,
+        ApiErrorCode.Forbidden or ApiErrorCode.FeatureDisabled => 403,
         ApiErrorCode.NotFound => 404,
         ApiErrorCode.RequestTimeout => 408,
         ApiErrorCode.Conflict or ApiErrorCode.ReplicateViolation => 409,
@@ -199,6 +202,7 @@ public sealed record Problem(
     {
         [ApiErrorCode.InvalidArgument] = "Invalid argument",
         [ApiErrorCode.Unauthorized] = "Unauthorized",
+        [ApiErrorCode.Forbidden] = "Forbidden",
         [ApiErrorCode.FeatureDisabled] = "Feature disabled",
         [ApiErrorCode.NotFound] = "Not found",
         [ApiErrorCode.RequestTimeout] = "Request timeout",

@@ -44,6 +44,9 @@ public static class KafkaNames
         return Names.IsValidId(id) && !id.StartsWith(Mark, StringComparison.Ordinal) ? id : Hidden(id);
     }
 
+    /// <summary>Whether the name of a topic or group has the form of those that stand for a Kafka name.</summary>
+    public static bool IsHidden(string name) => name?.StartsWith(Mark, StringComparison.Ordinal) == true;
+
     /// <summary>What Kafka's clients call <paramref name="topic"/>.</summary>
     public static string Of(TopicView topic)
     {

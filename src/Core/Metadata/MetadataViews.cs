@@ -1,8 +1,10 @@
 using Baton.Core.Api;
+using Baton.Core.Users;
 
 namespace Baton.Core.Metadata;
 
 /// <summary>The catalogue as the API shows it. Lists are pages: the rows above <c>after</c> in the order of names, at most <c>max</c>.</summary>
+/// <remarks>With a user's <c>rights</c>, a view omits the topics, configs, groups and offsets that the user may not describe.</remarks>
 public static class MetadataViews
 {
     /// <summary>All users and ACLs.</summary>
@@ -13,17 +15,19 @@ public static class MetadataViews
     }
 
     /// <summary>A page of topics; shorter where they have more than <see cref="MetadataLimits.MaxPartitionsPerPage"/> partitions together.</summary>
-    public static MetadataPage<TopicView> Topics(MetadataState state, string? after = null, int max = MetadataLimits.MaxPage)
+    public static MetadataPage<TopicView> Topics(
+        MetadataState state, string? after = null, int max = MetadataLimits.MaxPage, Rights? rights = null)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return Page(state.Topics, after, max, t => Of(t), t => t.PartitionCount);
+        var topics = state.Topics.Where(t => Allow(rights, AclOperation.Describe, t.Key, state));
+        return Page(topics, after, max, t => Of(t, rights, state), t => t.PartitionCount);
     }
 
     /// <summary>A topic, or null.</summary>
-    public static TopicView? Topic(MetadataState state, string name)
+    public static TopicView? Topic(MetadataState state, string name, Rights? rights = null)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return state.Topics.TryGetValue(name, out var topic) ? Of(topic) : null;
+        return state.Topics.TryGetValue(name, out var topic) ? Of(topic, rights, state) : null;
     }
 
     /// <summary>The topics that records <paramref name="firstLsn"/> to <paramref name="lastLsn"/> created and that are still there, in the commands' order; null where there are none, as an answer leaves them out.</summary>
@@ -54,17 +58,21 @@ public static class MetadataViews
     }
 
     /// <summary>A page of groups, without their offsets.</summary>
-    public static MetadataPage<GroupView> Groups(MetadataState state, string? after = null, int max = MetadataLimits.MaxPage)
+    public static MetadataPage<GroupView> Groups(
+        MetadataState state, string? after = null, int max = MetadataLimits.MaxPage, Rights? rights = null)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return Page(state.Groups, after, max, g => Of(g, withOffsets: false), _ => 0);
+        var groups = state.Groups.Where(g => rights is null || RequiredRight.OnGroup(AclOperation.Describe, g.Key, state).IsIn(rights));
+        return Page(groups, after, max, g => Of(g, withOffsets: false), _ => 0);
     }
 
     /// <summary>A group with its offsets, or null.</summary>
-    public static GroupView? Group(MetadataState state, string groupId)
+    public static GroupView? Group(MetadataState state, string groupId, Rights? rights = null)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return state.Groups.TryGetValue(groupId, out var group) ? Of(group, withOffsets: true) : null;
+        return state.Groups.TryGetValue(groupId, out var group) && Of(group, withOffsets: true) is var view
+            ? view with { Offsets = [.. view.Offsets!.Where(o => Allow(rights, AclOperation.Describe, o.Topic, state))] }
+            : null;
     }
 
     /// <summary>A topic's view.</summary>
@@ -77,6 +85,15 @@ public static class MetadataViews
             Origin = topic.Origin,
         };
     }
+
+    private static bool Allow(Rights? rights, AclOperation operation, string topic, MetadataState state) =>
+        rights is null || RequiredRight.OnTopic(operation, topic, state).IsIn(rights);
+
+    // The Kafka name is stored as a config, but is not one.
+    private static TopicView Of(TopicState topic, Rights? rights, MetadataState state) =>
+        Of(Allow(rights, AclOperation.DescribeConfigs, topic.Name, state)
+            ? topic
+            : topic with { Config = topic.Config.RemoveRange(topic.Config.Keys.Where(key => key != KafkaNames.Setting)) });
 
     private static PartitionView Of(TopicState topic, int number) => topic.Partitions.TryGetValue(number, out var p)
         ? new PartitionView(number, p.Channel, p.Leader, p.Term, p.Replicas, p.Isr, p.HighWatermark)

@@ -51,6 +51,9 @@ public static class PartitionChannels
             : name;
     }
 
+    /// <summary>The Kafka name in an alias such as <c>MyTopic-0</c>; null for any other channel name.</summary>
+    public static string? KafkaTopicIn(string name) => !Names.IsValidId(name) && Meant(name) != name ? Read(name)?.Topic : null;
+
     /// <summary>Reads the channel's name of a first generation, which is what a topic that is not there yet can be created by.</summary>
     public static bool TryParse(string? channel, [NotNullWhen(true)] out string? topic, out int partition)
     {

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Edge.Access;
 
 namespace Baton.Node.Access;
 
@@ -15,6 +16,17 @@ internal static class AccessCheck
     /// <summary>Who is calling, once the check has passed.</summary>
     public static Caller CallerOf(this HttpContext context) => context.Items[typeof(Caller)] is Caller caller ? caller : Caller.Anyone;
 
+    /// <summary>The named user who is calling; null if the caller has one of the cluster's secrets, to which no ACL applies.</summary>
+    public static UserRequest? UserOf(this HttpContext context) => context.Features.Get<UserRequest>();
+
+    /// <summary>The same read, but for a named user it ends with the user's rights: <see cref="UserRequest.WhileAllowedAsync"/>.</summary>
+    public static Func<CancellationToken, Task<IResult>> WhileAllowed(
+        this HttpContext context, Func<CancellationToken, Task<IResult>> readAsync) =>
+        context.UserOf() is { } user ? ct => user.WhileAllowedAsync(readAsync, ct) : readAsync;
+
+    /// <summary>The producer id and sequence as the log records them for this caller: <see cref="UserRequest.Own"/>.</summary>
+    public static ProducerStamp? ProducerOf(this HttpContext context, ProducerStamp? given) => context.UserOf()?.Own(given) ?? given;
+
     /// <summary>Whether a caller may use what is for <paramref name="other"/>: everybody what is for anyone, the control plane everything, and each its own. There is no other order among them.</summary>
     public static bool MayPassFor(this Caller caller, Caller other) => other == Caller.Anyone || caller == Caller.Control || caller == other;
 
@@ -22,17 +34,23 @@ internal static class AccessCheck
     public static IApplicationBuilder UseAccessCheck(this IApplicationBuilder app)
     {
         var secrets = app.ApplicationServices.GetRequiredService<NodeSecrets>();
+        var users = app.ApplicationServices.GetRequiredService<UserAccess>();
         return app.Use((context, next) =>
         {
             var endpoint = context.GetEndpoint();
 
             // Routing's own answers, such as 405, are no endpoints of this node and have no route.
-            if (endpoint is RouteEndpoint)
+            if (endpoint is RouteEndpoint route)
             {
                 var caller = secrets.Identify(context.Request.Headers.Authorization);
                 var required = endpoint.Metadata.GetMetadata<RequiredCaller>()?.Caller ?? Caller.Control;
                 if (!caller.MayPassFor(required))
                 {
+                    if (BasicAuthenticator.IsBasic(context.Request.Headers.Authorization))
+                    {
+                        return users.ServeAsync(context, route.RoutePattern.RawText, next);
+                    }
+
                     throw new ApiException(
                         ApiErrorCode.Unauthorized, $"this path requires the cluster's {SecretOf(required)} secret as a bearer token");
                 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Users;
 using Baton.Edge.Bodies;
 using Baton.Node.Access;
 using Baton.Node.Answers;
@@ -24,22 +25,32 @@ internal static class FetchEndpoints
     {
         var body = await RequestBody.ReadAsync(context.Request);
         var request = JsonBody.Parse<FetchRequest>(body.Span);
-        CheckCount(request.Channels?.Count ?? 0);
+        CheckChannels(request.Channels);
         if (request.WaitMs is < 0 or > RequestLimits.WaitMs)
         {
             throw new ApiException(ApiErrorCode.InvalidArgument, $"waitMs must be 0 to {RequestLimits.WaitMs}");
         }
 
+        if (context.UserOf() is { } user)
+        {
+            await user.RequireOnChannelsAsync(AclOperation.Read, [.. request.Channels!.Select(c => c.Channel)]);
+        }
+
         using var place = request.WaitMs > 0 ? readers.Enter() : null;
         var fetch = new Fetch(request, (channel, term) => Led(channels, channel, term));
-        return await drain.AnswerAsync(context, async ct => await fetch.RunAsync(time, ct));
+        return await drain.AnswerAsync(context, context.WhileAllowed(async ct => await fetch.RunAsync(time, ct)));
     }
 
     private static async Task<IResult> OffsetsAsync(HttpContext context, ChannelTable channels, Drain drain)
     {
         var body = await RequestBody.ReadAsync(context.Request);
         var request = JsonBody.Parse<OffsetsRequest>(body.Span);
-        CheckCount(request.Channels?.Count ?? 0);
+        CheckChannels(request.Channels);
+        if (context.UserOf() is { } user)
+        {
+            await user.RequireOnChannelsAsync(AclOperation.Describe, [.. request.Channels!.Select(c => c.Channel)]);
+        }
+
         return await drain.AnswerAsync(context, async ct =>
         {
             var found = new List<FoundOffset>();
@@ -87,9 +98,9 @@ internal static class FetchEndpoints
     private static LedChannel? Led(ChannelTable channels, string channel, long term) =>
         channels.Find(channel) is { Ended: false } led && led.Term >= term ? led : null;
 
-    private static void CheckCount(int count)
+    private static void CheckChannels(IReadOnlyList<object?>? channels)
     {
-        if (count is < 1 or > FetchRequest.MaxChannels)
+        if (channels is not { Count: >= 1 and <= FetchRequest.MaxChannels } || channels.Contains(null))
         {
             throw new ApiException(ApiErrorCode.InvalidArgument, $"channels must be a list of 1 to {FetchRequest.MaxChannels}");
         }

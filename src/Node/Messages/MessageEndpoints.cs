@@ -42,6 +42,7 @@ internal static class MessageEndpoints
             return await drain.AnswerAsync(request.HttpContext,
                 ct => partitions.AppendAsync(
                     channel,
+                    request.HttpContext,
                     ForwardedRequest.Of(request, body),
                     () => AppendBody.Parse(request, body),
                     (write, own) => AppendHereAsync(AppendBody.Stamped(write, own is null ? null : ProducerHeader.Parse(own))),
@@ -58,7 +59,7 @@ internal static class MessageEndpoints
                 write = write with { Kafka = await validator.ValidateAsync(channel, batch, request.HttpContext.RequestAborted) };
             }
 
-            return Results.Json(await led.AppendAsync(write), BatonJson.Options);
+            return Results.Json(await led.AppendAsync(write.OfCaller(request.HttpContext)), BatonJson.Options);
         }
     }
 
@@ -81,12 +82,12 @@ internal static class MessageEndpoints
         using var place = wait > TimeSpan.Zero ? readers.Enter() : null;
 
         var showTokens = context.CallerOf() == Caller.Control;
-        return await drain.AnswerAsync(context, async ct =>
+        return await drain.AnswerAsync(context, context.WhileAllowed(async ct =>
         {
             var answer = own is null
                 ? await channels.Led(channel).ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
                 : await own.ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, ct);
             return Results.Json(answer, BatonJson.Options);
-        });
+        }));
     }
 }

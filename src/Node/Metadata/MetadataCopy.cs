@@ -16,6 +16,7 @@ internal sealed class MetadataCopy(TimeProvider time)
     private readonly Lock _hashing = new();
     private readonly Queue<MetadataState> _recent = new();
     private readonly DurableProgress _progress = new();
+    private readonly DurableProgress _userChanges = new();
     private MetadataState _state = MetadataState.Empty;
     private long _currentAt = time.GetTimestamp();
     private bool _wasCurrent;
@@ -26,6 +27,9 @@ internal sealed class MetadataCopy(TimeProvider time)
 
     /// <summary>Completes at the next change. Take it before <see cref="State"/>.</summary>
     public Task Moved => _progress.Moved;
+
+    /// <summary>Completes at the next change of users or ACLs. Take it before <see cref="State"/>.</summary>
+    public Task UsersChanged => _userChanges.Moved;
 
     /// <summary>How long ago this copy was known to have all that the leader had; null before the first time.</summary>
     public TimeSpan? Age
@@ -55,7 +59,7 @@ internal sealed class MetadataCopy(TimeProvider time)
                 _recent.Dequeue();
             }
 
-            Volatile.Write(ref _state, state);
+            Set(state);
         }
 
         _progress.Pulse();
@@ -85,7 +89,7 @@ internal sealed class MetadataCopy(TimeProvider time)
 
             _recent.Clear();
             _recent.Enqueue(rebuilt);
-            Volatile.Write(ref _state, rebuilt);
+            Set(rebuilt);
         }
 
         _progress.Pulse();
@@ -142,6 +146,14 @@ internal sealed class MetadataCopy(TimeProvider time)
 
             await moved.WaitAsync(left, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
+        }
+    }
+
+    private void Set(MetadataState state)
+    {
+        if (Interlocked.Exchange(ref _state, state).UsersLsn != state.UsersLsn)
+        {
+            _userChanges.Pulse();
         }
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Users;
 using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Node.Access;
@@ -28,25 +29,39 @@ internal static class MetadataEndpoints
         Lists(
             routes,
             "topics",
-            (s, page, a) =>
-                MetadataViews.Topics(s, page.After, page.Max) is var rows ? a with { Topics = rows.Rows, Next = rows.Next } : a,
-            (s, id, a) => MetadataViews.Topic(s, KafkaNames.Meant(id)) is { } topic ? a with { Topic = topic } : null);
-        Lists(routes, "nodes", (s, page, a) => MetadataViews.Nodes(s, page.After, page.Max) is var rows ? a with { Nodes = rows.Rows, Next = rows.Next } : a, (s, id, a) => MetadataViews.Node(s, id) is { } node ? a with { Node = node } : null);
-        Lists(routes, "groups", (s, page, a) => MetadataViews.Groups(s, page.After, page.Max) is var rows ? a with { Groups = rows.Rows, Next = rows.Next } : a, (s, id, a) => MetadataViews.Group(s, id) is { } group ? a with { Group = group } : null);
+            (s, page, rights, a) =>
+                MetadataViews.Topics(s, page.After, page.Max, rights) is var rows ? a with { Topics = rows.Rows, Next = rows.Next } : a,
+            (s, id, rights, a) => MetadataViews.Topic(s, KafkaNames.Meant(id), rights) is { } topic ? a with { Topic = topic } : null);
+        Lists(
+            routes,
+            "nodes",
+            (s, page, _, a) =>
+                MetadataViews.Nodes(s, page.After, page.Max) is var rows ? a with { Nodes = rows.Rows, Next = rows.Next } : a,
+            (s, id, _, a) => MetadataViews.Node(s, id) is { } node ? a with { Node = node } : null);
+        Lists(
+            routes,
+            "groups",
+            (s, page, rights, a) =>
+                MetadataViews.Groups(s, page.After, page.Max, rights) is var rows ? a with { Groups = rows.Rows, Next = rows.Next } : a,
+            (s, id, rights, a) => MetadataViews.Group(s, id, rights) is { } group ? a with { Group = group } : null);
     }
 
     private static void Lists(
-        IEndpointRouteBuilder routes, string what, Func<MetadataState, PageAsked, MetadataAnswer, MetadataAnswer> list, Func<MetadataState, string, MetadataAnswer, MetadataAnswer?> one)
+        IEndpointRouteBuilder routes,
+        string what,
+        Func<MetadataState, PageAsked, Rights?, MetadataAnswer, MetadataAnswer> list,
+        Func<MetadataState, string, Rights?, MetadataAnswer, MetadataAnswer?> one)
     {
         routes.MapGet($"/metadata/{what}", (HttpContext context, MetadataReader reader, Drain drain) =>
         {
             var page = PageAsked.Of(context.Request.Query);
-            return drain.AnswerAsync(context, ct => reader.ReadAsync(context.Request, (state, answer) => list(state, page, answer), ct));
+            return drain.AnswerAsync(context, ct => reader.ReadAsync(
+                context.Request, (state, answer) => list(state, page, context.UserOf()?.RightsIn(state), answer), ct));
         }).Takes(Caller.Client).TakesQuery("after", "max", "local", "minLsn");
         routes.MapGet($"/metadata/{what}/{{id}}", (string id, HttpContext context, MetadataReader reader, Drain drain) =>
             drain.AnswerAsync(context, ct => reader.ReadAsync(
                 context.Request,
-                (state, answer) => one(state, id, answer)
+                (state, answer) => one(state, id, context.UserOf()?.RightsIn(state), answer)
                     ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no {what[..^1]} {Names.Shown(id)}"),
                 ct))).Takes(Caller.Client).TakesQuery("local", "minLsn");
     }
@@ -66,6 +81,11 @@ internal static class MetadataEndpoints
             throw new ApiException(ApiErrorCode.InvalidArgument, $"commands must be a list of 1 to {MetadataLimits.MaxCommandsPerRequest} commands, each an object with its type");
         }
 
+        if (context.UserOf() is { } user)
+        {
+            await user.RequireAsync(state => given.SelectMany(command => RequiredRight.For(command, state)));
+        }
+
         IReadOnlyList<MetadataCommand> commands = [.. given.Select(KafkaNames.Meant)];
         if (context.CallerOf() != Caller.Control && commands.FirstOrDefault(c => c.IsInternal) is { } inner)
         {
@@ -76,7 +96,11 @@ internal static class MetadataEndpoints
         }
 
         return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(
-            ForwardedRequest.Of(context.Request, body), async (led, own) => Results.Json(await writer.WriteAsync(led, commands, own is null ? stamp : ProducerHeader.Parse(own), ct), BatonJson.Options), ct));
+            ForwardedRequest.Of(context.Request, body),
+            async (led, own) => Results.Json(
+                await writer.WriteAsync(led, commands, context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)), ct),
+                BatonJson.Options),
+            ct));
     }
 
     private static IResult Status(HttpContext context, MetadataCopy copy, MetadataLeader leader, MetadataFollower follower, ChannelTable channels, IOptions<NodeSettings> node)

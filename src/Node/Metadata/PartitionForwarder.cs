@@ -5,7 +5,9 @@ using Baton.Core.Channels;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Time;
+using Baton.Core.Users;
 using Baton.Edge.Producers;
+using Baton.Node.Access;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Mirror;
@@ -52,6 +54,7 @@ internal sealed class PartitionForwarder(
 
     /// <summary>Answers the append.</summary>
     /// <param name="channel">The partition's channel.</param>
+    /// <param name="context">The client's request.</param>
     /// <param name="request">The append.</param>
     /// <param name="read">Reads it; throws where it is not well formed.</param>
     /// <param name="hereAsync">Answers it where this node turns out to lead the channel. Is given the stamp of this node's own that an earlier attempt had, at another leader, who may have carried it out.</param>
@@ -62,6 +65,7 @@ internal sealed class PartitionForwarder(
     /// </exception>
     public async Task<IResult> AppendAsync(
         string channel,
+        HttpContext context,
         ForwardedRequest request,
         Func<AppendRequest> read,
         Func<AppendRequest, string?, Task<IResult>> hereAsync,
@@ -70,7 +74,7 @@ internal sealed class PartitionForwarder(
         var limit = new TimeLimit(TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), time);
         if (copy.State.FindPartition(channel) is null)
         {
-            await CreateAsync(channel, read, limit, aborted);
+            await CreateAsync(channel, context, read, limit, aborted);
         }
 
         PooledProducer? own = null;
@@ -139,7 +143,8 @@ internal sealed class PartitionForwarder(
     private bool MayCreate(string channel, out string topic, out int partition) =>
         PartitionChannels.TryParse(channel, out topic!, out partition) && settings.Value.AutoCreateTopics && partition < settings.Value.DefaultPartitions;
 
-    private async Task CreateAsync(string channel, Func<AppendRequest> read, TimeLimit limit, CancellationToken aborted)
+    private async Task CreateAsync(
+        string channel, HttpContext context, Func<AppendRequest> read, TimeLimit limit, CancellationToken aborted)
     {
         if (!MayCreate(channel, out var topic, out _))
         {
@@ -170,7 +175,10 @@ internal sealed class PartitionForwarder(
                 + "create it again with a CreateTopic command, whose response lists the channels of its partitions");
         }
 
-        if (role.CheckCommands([new CreateTopic(topic)], copy.State) is { } elsewhere)
+        // An append to /channels/MyTopic-0/messages creates MyTopic: ACLs and Kafka clients know the topic by that name.
+        var given = new CreateTopic(PartitionChannels.KafkaTopicIn(context.Request.Path.Value!.Split('/')[2]) ?? topic);
+        var command = KafkaNames.Meant(given);
+        if (role.CheckCommands([command], copy.State) is { } elsewhere)
         {
             throw elsewhere.ToException();
         }
@@ -196,18 +204,13 @@ internal sealed class PartitionForwarder(
             throw new ApiException(ApiErrorCode.NotLeader, $"this node does not lead channel {channel}") { Leader = hints.Find(channel) };
         }
 
-        var create = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest([new CreateTopic(topic)]), BatonJson.Options);
-        var request = new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", create);
-        var result = await metadata.AnswerAsync(request, (led, _) => CreateHereAsync(led, topic, aborted), aborted);
-
-        // Who came first has created it; for all the others that is a conflict, and as good.
-        if (result is ForwardedAnswer { Status: not (StatusCodes.Status200OK or StatusCodes.Status409Conflict) } refused)
+        // Write is enough for a topic that somebody else has just created.
+        var state = context.UserOf() is { } user
+            ? await user.RequireAsync(s => s.Topics.ContainsKey(topic) ? [] : RequiredRight.For(given, s))
+            : null;
+        if (state?.Topics.ContainsKey(topic) != true)
         {
-            throw new ApiException(
-                ApiErrorCode.Unavailable, $"topic {topic} cannot be created at the moment: the metadata leader responded {refused.Status}")
-            {
-                RetryAfterSeconds = 1,
-            };
+            await SendCreateAsync(topic, command, context.Request.Headers.Authorization.ToString(), aborted);
         }
 
         if (!await copy.WaitAsync(s => s.Topics.ContainsKey(topic) && !s.UnassignedTopics.Contains(topic), limit.Left, aborted))
@@ -224,11 +227,28 @@ internal sealed class PartitionForwarder(
         }
     }
 
-    private async Task<IResult> CreateHereAsync(LedChannel led, string topic, CancellationToken aborted)
+    private async Task SendCreateAsync(string topic, MetadataCommand command, string authorization, CancellationToken aborted)
+    {
+        var create = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest([command]), BatonJson.Options);
+        var request = new ForwardedRequest(HttpMethod.Post, "/metadata/commands", authorization, "application/json", create);
+        var result = await metadata.AnswerAsync(request, (led, _) => CreateHereAsync(led, command, aborted), aborted);
+
+        // Who came first has created it; for all the others that is a conflict, and as good.
+        if (result is ForwardedAnswer { Status: not (StatusCodes.Status200OK or StatusCodes.Status409Conflict) } refused)
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable, $"topic {topic} cannot be created at the moment: the metadata leader responded {refused.Status}")
+            {
+                RetryAfterSeconds = 1,
+            };
+        }
+    }
+
+    private async Task<IResult> CreateHereAsync(LedChannel led, MetadataCommand command, CancellationToken aborted)
     {
         try
         {
-            return Results.Json(await writer.WriteAsync(led, [new CreateTopic(topic)], producer: null, aborted), BatonJson.Options);
+            return Results.Json(await writer.WriteAsync(led, [command], producer: null, aborted), BatonJson.Options);
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.Conflict)
         {

@@ -29,7 +29,7 @@ internal static class TransactionEndpoints
     private static async Task<IResult> AppendAsync(string channel, long id, HttpRequest request, ChannelTable channels)
     {
         ChannelNames.Check(channel);
-        var write = await AppendBody.ReadAsync(request);
+        var write = (await AppendBody.ReadAsync(request)).OfCaller(request.HttpContext);
         return Results.Json(await channels.Led(channel).AppendToTransactionAsync(id, write), BatonJson.Options);
     }
 

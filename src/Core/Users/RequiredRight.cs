@@ -1,0 +1,110 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Users;
+
+/// <summary>A right that an HTTP request needs.</summary>
+/// <param name="Operation">What the request does.</param>
+/// <param name="Resource">The kind of resource.</param>
+/// <param name="Name">The resource's Kafka name.</param>
+public sealed record RequiredRight(AclOperation Operation, AclResource Resource, string Name)
+{
+    /// <summary>What the request does, where no ACL can allow it.</summary>
+    private string? ReservedAction { get; init; }
+
+    /// <summary>A right that only the superuser has.</summary>
+    /// <param name="action">Completes "the user may not".</param>
+    public static RequiredRight Reserved(string action) => OnCluster(AclOperation.All) with { ReservedAction = action };
+
+    /// <summary>A right on the cluster.</summary>
+    public static RequiredRight OnCluster(AclOperation operation) => new(operation, AclResource.Cluster, Acl.ClusterName);
+
+    /// <summary>
+    /// A right on a topic, given by its Kafka name or by its own. An internal name (<see cref="KafkaNames.IsHidden"/>) whose Kafka name is
+    /// unknown is reserved: an ACL that denies the Kafka name would not match it.
+    /// </summary>
+    public static RequiredRight OnTopic(AclOperation operation, string name, MetadataState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return OnTopic(operation, name, state.Topics.GetValueOrDefault(name)?.Config);
+    }
+
+    /// <summary>A right on a consumer group. Internal names are treated as those of topics.</summary>
+    public static RequiredRight OnGroup(AclOperation operation, string id, MetadataState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return !KafkaNames.IsHidden(id) ? new RequiredRight(operation, AclResource.Group, id)
+            : state.Groups.GetValueOrDefault(id)?.Name is { } name && KafkaNames.GroupOf(name) == id
+                ? new RequiredRight(operation, AclResource.Group, name)
+            : Reserved($"use the internal name of group '{Names.Shown(id)}'");
+    }
+
+    /// <summary>
+    /// A right on a channel's topic, whether that topic exists, existed or is yet to be created. A channel without a topic counts as a
+    /// topic of its own name.
+    /// </summary>
+    /// <param name="operation">What the request does.</param>
+    /// <param name="given">The channel as the client names it: see <see cref="PartitionChannels.Meant"/>.</param>
+    /// <param name="isStandalone">The channel exists and belongs to no topic. Its name may still look like a partition's.</param>
+    /// <param name="state">The metadata.</param>
+    public static RequiredRight OnChannel(AclOperation operation, string given, bool isStandalone, MetadataState state)
+    {
+        var channel = PartitionChannels.Meant(given);
+        if (Cluster.MetadataChannel.Is(channel))
+        {
+            return Reserved("use the metadata channel");
+        }
+
+        return isStandalone || PartitionChannels.OwnerOf(channel) is not { } owner
+            ? new RequiredRight(operation, AclResource.Topic, channel)
+            : OnTopic(operation, PartitionChannels.KafkaTopicIn(given) ?? owner.Topic, ConfigOf(owner.Topic));
+
+        IReadOnlyDictionary<string, string>? ConfigOf(string topic) => state.FindRetired(channel) is var (retired, _)
+            ? new Dictionary<string, string>(StringComparer.Ordinal) { [KafkaNames.Setting] = retired.KafkaName }
+            : state.Topics.GetValueOrDefault(topic)?.Config;
+    }
+
+    /// <summary>The rights for a command as the client sent it. A kind of command that is not listed here is reserved.</summary>
+    public static IEnumerable<RequiredRight> For(MetadataCommand command, MetadataState state) => command switch
+    {
+        CreateTopic c => [OnTopic(AclOperation.Create, c.Name, c.Config)],
+        GrowTopic c => [OnTopic(AclOperation.Alter, c.Name, state)],
+        DeleteTopic c => [OnTopic(AclOperation.Delete, c.Name, state)],
+        UpdateTopicConfig c => OnTopic(AclOperation.AlterConfigs, c.Name, state) is var right
+            && c.Config.TryGetValue(KafkaNames.Setting, out var name) && name != right.Name
+                ? [right, Reserved($"change {KafkaNames.Setting}, by which ACLs find the topic")]
+                : [right],
+        CreateConsumerGroup c => [OnGroup(AclOperation.Read, c.GroupId, state)],
+        UpdateConsumerGroup c => [OnGroup(AclOperation.Read, c.GroupId, state)],
+        CommitOffset c => [OnGroup(AclOperation.Read, c.GroupId, state), OnTopic(AclOperation.Read, c.Topic, state)],
+        DeleteConsumerGroup c => [OnGroup(AclOperation.Delete, c.GroupId, state)],
+        { ChangesUsers: true } => [OnCluster(AclOperation.Alter)],
+        _ => [Reserved($"send the command {command?.GetType().Name}")],
+    };
+
+    /// <summary>Whether <paramref name="rights"/> include it. As in Kafka, Create on the cluster allows creating any topic.</summary>
+    public bool IsIn(Rights rights)
+    {
+        ArgumentNullException.ThrowIfNull(rights);
+        return ReservedAction is not null
+            ? rights.IsSuperuser
+            : rights.Allow(Operation, Resource, Name) || (Operation == AclOperation.Create && rights.AllowOnCluster(Operation));
+    }
+
+    /// <summary>The 403 for a user who lacks it.</summary>
+    public ApiError DeniedTo(string user) => new(ApiErrorCode.Forbidden, ReservedAction is not null
+        ? $"user {user} may not {ReservedAction}: no ACL allows that"
+        : $"user {user} needs the right {Operation} on " + Resource switch
+        {
+            AclResource.Cluster => "the cluster",
+            AclResource.Group => $"group '{Names.Shown(Name)}'",
+            _ => $"topic '{Names.Shown(Name)}'",
+        });
+
+    // A name that Baton does not accept is a Kafka name already, even if it begins like an internal one.
+    private static RequiredRight OnTopic(AclOperation operation, string name, IReadOnlyDictionary<string, string>? config) =>
+        !KafkaNames.IsHidden(name) || !TopicNames.IsValid(name) ? new RequiredRight(operation, AclResource.Topic, name)
+        : config is not null && KafkaNames.Of(name, config) is var kafka && kafka != name
+            ? new RequiredRight(operation, AclResource.Topic, kafka)
+        : Reserved($"use the internal name of topic '{name}'");
+}
