@@ -1,3 +1,4 @@
+using Baton.Edge.Access;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Channels;
@@ -102,6 +103,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<Stopping>();
         services.AddSingleton<Attempts>();
         services.AddSingleton<Forwarder>();
+        services.AddSingleton<BasicAuthenticator>();
 
         // Started before the door is opened and stopped after it is closed, so that requests that are finished meanwhile still see the route.
         services.AddHostedService<RouteFollower>();

@@ -5,7 +5,9 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Access;
 
-/// <summary>The client secret opens this door as it opens the nodes'. Refuses a call before its body is read.</summary>
+/// <summary>
+/// Accepts the client secret and named users, and rejects anyone else before the body is read. The nodes check a user's rights.
+/// </summary>
 internal static class ClientAccess
 {
     /// <summary>Anyone may call the endpoints of <paramref name="builder"/>.</summary>
@@ -23,11 +25,27 @@ internal static class ClientAccess
                 && endpoint.Metadata.GetMetadata<Anyone>() is null
                 && !secret.Is(BearerSecret.DigestOf(context.Request.Headers.Authorization)))
             {
-                throw new ApiException(ApiErrorCode.Unauthorized, "this path requires the cluster's client secret as a bearer token");
+                return context.Request.UserAuthorization() is { } header
+                    ? ServeUserAsync(context, header, next)
+                    : throw new ApiException(
+                        ApiErrorCode.Unauthorized,
+                        "this path requires the cluster's client secret as a bearer token, or a user's password");
             }
 
             return next(context);
         });
+    }
+
+    /// <summary>The Authorization header of a named user; null for any other caller.</summary>
+    public static string? UserAuthorization(this HttpRequest request) =>
+        request.Headers.Authorization.ToString() is var header && BasicAuthenticator.IsBasic(header) ? header : null;
+
+    private static async Task ServeUserAsync(HttpContext context, string header, RequestDelegate next)
+    {
+        var users = context.RequestServices.GetRequiredService<UserCache>();
+        await context.RequestServices.GetRequiredService<BasicAuthenticator>()
+            .AuthenticateAsync(header, users.Current, users.ReadAsync, context.RequestAborted);
+        await next(context);
     }
 
     internal sealed class Anyone

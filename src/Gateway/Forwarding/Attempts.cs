@@ -182,7 +182,7 @@ internal sealed class Attempts : IDisposable
         {
             Content = request.Body.ForAttempt(),
         };
-        message.Headers.TryAddWithoutValidation("Authorization", _authorization);
+        message.Headers.TryAddWithoutValidation("Authorization", request.UserAuthorization ?? _authorization);
         if (leader.Term > 0)
         {
             message.Headers.TryAddWithoutValidation(BatonHeaders.Term, leader.Term.ToString(CultureInfo.InvariantCulture));

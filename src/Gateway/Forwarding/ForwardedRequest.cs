@@ -23,6 +23,9 @@ internal sealed record ForwardedRequest(HttpMethod Method, string? Channel, stri
     /// <summary>How much longer than at others a node may be at work on it.</summary>
     public TimeSpan Slack { get; init; }
 
+    /// <summary>A named user's Authorization header, which the node gets instead of the gateway's secret. It holds the password.</summary>
+    public string? UserAuthorization { get; init; }
+
     /// <summary>It is an append, which takes a stamp, so that it may be sent again when nobody knows whether it arrived.</summary>
     public bool IsAppend { get; init; }
 
@@ -35,6 +38,9 @@ internal sealed record ForwardedRequest(HttpMethod Method, string? Channel, stri
     /// <summary>The path and query. From the second attempt on a read asks to wait for what is left of its time only.</summary>
     public string Target(TimeSpan waitLeft, bool isFirst) =>
         isFirst || Wait == TimeSpan.Zero || Method != HttpMethod.Get ? Path + Query.Value : Path + WithWait(waitLeft);
+
+    /// <summary>Keeps the password out of logs.</summary>
+    public override string ToString() => $"{Method} {Path}";
 
     private static TimeSpan WaitOf(QueryString query)
     {

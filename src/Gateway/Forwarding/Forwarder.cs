@@ -3,6 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Edge.Producers;
+using Baton.Gateway.Access;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -24,7 +25,10 @@ internal sealed class Forwarder(
     {
         try
         {
-            using var answer = await AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), aborted);
+            // Set here, where every HTTP client's request passes: no route can send a user's request with the gateway's secret.
+            var user = response.HttpContext.Request.UserAuthorization();
+            var ofCaller = user is null ? request : request with { UserAuthorization = user };
+            using var answer = await AnswerAsync(ofCaller, TimeSpan.FromMilliseconds(settings.Value.HoldMs), aborted);
             await answer.PassOnAsync(response, aborted);
         }
         finally
@@ -137,7 +141,10 @@ internal sealed class Forwarder(
     }
 
     /// <summary>Whether any node can do something about a request whose channel the route does not know: answer for the metadata; or, to the first append to a partition, create its topic, or say why not.</summary>
-    private static bool MayBeAnswered(ForwardedRequest request) => request.Channel is not { } channel || (request.IsAppend && PartitionChannels.TryParse(channel, out _, out _));
+    /// <remarks>A node also checks a user's rights first, so that a 404 does not show which channels exist.</remarks>
+    private static bool MayBeAnswered(ForwardedRequest request) =>
+        request.Channel is not { } channel || request.UserAuthorization is not null
+        || (request.IsAppend && PartitionChannels.TryParse(channel, out _, out _));
 
     /// <summary>What an attempt without an answer leads to; the leader to try at once, where the node named one.</summary>
     private RouteEntry? After(Setback setback, RouteEntry to, Destination destination, ForwardedRequest request)
