@@ -1848,15 +1848,15 @@ components:
       name: x-functions-key
       description: The function app's admin key. It opens all that a function key opens.
     clientSecret: {type: http, scheme: bearer, description: '`Cluster:ClientSecret`.'}
-    user:
-      type: http
-      scheme: basic
-      description: 'A named user and its password. [Users](http-api.md#users) lists the right that each path needs.'
     replicationSecret:
       type: http
       scheme: bearer
       description: '`Cluster:ReplicationSecret`: the cluster''s `token` in a replicate configuration.'
     controlSecret: {type: http, scheme: bearer, description: '`Cluster:Secret`. At a node it opens every path.'}
+    user:
+      type: http
+      scheme: basic
+      description: 'A named user and its password. [Users](http-api.md#users) lists the right that each path needs.'
 
   parameters:
     channel: {name: channel, in: path, required: true, schema: {$ref: '#/components/schemas/Channel'}}

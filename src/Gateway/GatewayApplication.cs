@@ -61,7 +61,7 @@ internal static partial class GatewayApplication
         app.UseClientAccess();
         app.MapStatus();
         app.MapStatusPage().TakesAnyone();
-        app.MapForwarding();
+        app.MapGroup("").TakesUsers().MapForwarding();
         app.Lifetime.ApplicationStarted.Register(() =>
             LogListening(app.Logger, app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()));
         KafkaDoor.SayWhere(app);

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Users;
 using Baton.Edge.Access;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
@@ -13,6 +14,10 @@ internal static class ClientAccess
     /// <summary>Anyone may call the endpoints of <paramref name="builder"/>.</summary>
     public static TBuilder TakesAnyone<TBuilder>(this TBuilder builder)
         where TBuilder : IEndpointConventionBuilder => builder.WithMetadata(Anyone.Instance);
+
+    /// <summary>Named users may call the endpoints of <paramref name="builder"/>, which must leave the response to a node.</summary>
+    public static TBuilder TakesUsers<TBuilder>(this TBuilder builder)
+        where TBuilder : IEndpointConventionBuilder => builder.WithMetadata(new AuthorizedByNodes());
 
     /// <summary>Middleware; goes behind routing. An endpoint that does not say that it takes anyone takes clients.</summary>
     public static IApplicationBuilder UseClientAccess(this IApplicationBuilder app)
@@ -43,10 +48,17 @@ internal static class ClientAccess
     private static async Task ServeUserAsync(HttpContext context, string header, RequestDelegate next)
     {
         var users = context.RequestServices.GetRequiredService<UserCache>();
-        await context.RequestServices.GetRequiredService<BasicAuthenticator>()
+        var user = await context.RequestServices.GetRequiredService<BasicAuthenticator>()
             .AuthenticateAsync(header, users.Current, users.ReadAsync, context.RequestAborted);
+        if (context.GetEndpoint()?.Metadata.GetMetadata<AuthorizedByNodes>() is null)
+        {
+            throw RequiredRight.Reserved("call this route").DeniedTo(user.Name).ToException();
+        }
+
         await next(context);
     }
+
+    private sealed class AuthorizedByNodes;
 
     internal sealed class Anyone
     {

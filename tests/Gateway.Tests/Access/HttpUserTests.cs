@@ -4,9 +4,12 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Users;
 using Baton.Gateway.Tests.Harness;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using static Baton.Node.Tests.Access.TestUsers;
 
 namespace Baton.Gateway.Tests.Access;
@@ -69,6 +72,26 @@ public sealed class HttpUserTests
         await using var scene = await StartAsync(new UsersView(1, [Named("alice")], []));
 
         await scene.Gateway.Anonymous.SendAsAsync(Basic("alice"), "GET", "metadata/users").ProblemAsync(ApiErrorCode.Forbidden);
+    }
+
+    [Fact]
+    public async Task A_route_that_the_gateway_serves_itself_is_closed_to_users_by_default()
+    {
+        await using var scene = await StartAsync(new UsersView(1, [Named("alice")], []));
+        await using var gateway = GatewayApplication.Build([], builder =>
+        {
+            builder.Logging.ClearProviders();
+            builder.Configuration.AddInMemoryCollection(TestGateway.Good(scene.Plane.Address));
+        });
+        gateway.MapGet("/own", context => Task.CompletedTask);
+        await gateway.StartAsync();
+        using var http = new HttpClient { BaseAddress = new Uri(gateway.Urls.First()) };
+
+        await http.SendAsAsync(Basic("alice"), "GET", "own").ProblemAsync(ApiErrorCode.Forbidden);
+        using var superuser = await http.SendAsAsync($"Bearer {TestGateway.ClientSecret}", "GET", "own");
+
+        Assert.Equal(HttpStatusCode.OK, superuser.StatusCode);
+        await gateway.StopAsync();
     }
 
     [Fact]
