@@ -766,7 +766,7 @@ paths:
       summary: Reads a channel.
       description: 416 with `firstAvailable` below the retained history.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: from, in: query, description: The first LSN., schema: {type: integer, format: int64, minimum: 0, default: 1}}
         - {name: max, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
@@ -792,7 +792,7 @@ paths:
         A retry with the same producer id and sequence appends nothing and gets the same response. After 421 the write
         is not in the log and never will be; after 503 it may be.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody: {$ref: '#/components/requestBodies/Messages'}
@@ -811,7 +811,7 @@ paths:
       summary: Begins a transaction.
       description: 429 above 256 open transactions per channel.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       requestBody:
         required: true
         content: {application/json: {schema: {$ref: '#/components/schemas/BeginTransactionRequest'}}}
@@ -831,7 +831,7 @@ paths:
       summary: Appends messages that become visible on commit.
       description: 409 with the reason if the transaction has ended. 413 above 16 MiB in total.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody: {$ref: '#/components/requestBodies/Messages'}
@@ -850,7 +850,7 @@ paths:
       operationId: commitTransaction
       summary: Commits the transaction, which makes its messages visible.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       responses:
         '200':
           description: The transaction is committed.
@@ -866,7 +866,7 @@ paths:
       operationId: rollBackTransaction
       summary: Rolls the transaction back, which discards its messages.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       responses:
         '200':
           description: The transaction is rolled back.
@@ -883,7 +883,7 @@ paths:
       description: >-
         404 or 409 if a command is rejected, 400 if one is malformed. Internal commands require the control secret.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/producer'}
       requestBody:
@@ -902,7 +902,7 @@ paths:
       operationId: listTopics
       summary: Topics by name.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
@@ -918,7 +918,7 @@ paths:
       operationId: readTopic
       summary: One topic.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
@@ -933,7 +933,7 @@ paths:
       operationId: listNodes
       summary: Nodes by id.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
@@ -949,7 +949,7 @@ paths:
       operationId: readNode
       summary: One node.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
@@ -964,7 +964,7 @@ paths:
       operationId: listGroups
       summary: Consumer groups by id. Offsets are returned only for a single group.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
@@ -980,7 +980,7 @@ paths:
       operationId: readGroup
       summary: One consumer group.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: id, in: path, required: true, schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
@@ -995,7 +995,7 @@ paths:
       operationId: readCatalogueStatus
       summary: Returns the status of a node's metadata replica.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {name: hash, in: query, description: Adds the replica's hash., schema: {type: boolean, default: false}}
       responses:
@@ -1010,7 +1010,7 @@ paths:
       operationId: readRole
       summary: Returns the primary and the Kafka addresses of the other clusters.
       tags: [catalogue]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       responses:
         '200':
           description: The role as one node knows it.
@@ -1134,7 +1134,7 @@ paths:
       summary: A checksum of one chunk of a channel, for `baton verify`.
       description: A chunk ends at 8 MiB or 100,000 records; continue after `throughLsn`. `through=0` reads no record.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
         - {name: from, in: query, description: The first LSN., schema: {type: integer, format: int64, minimum: 0, default: 1}}
@@ -1151,7 +1151,7 @@ paths:
       operationId: readChannelStatus
       summary: Returns the status of a channel on a node.
       tags: [status]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
       responses:
@@ -1464,7 +1464,7 @@ paths:
       operationId: fetch
       summary: Fetches record batches from several channels.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       requestBody:
         description: Up to 1,000 channels.
         required: true
@@ -1482,7 +1482,7 @@ paths:
       summary: Returns the start or end of several channels, or their LSNs at a timestamp.
       description: A gateway forwards the request to the leader of the first channel.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       requestBody:
         description: Up to 1,000 channels.
         required: true
@@ -1500,7 +1500,7 @@ paths:
       summary: Advances the start of a topic's partition for readers.
       description: 404 for a channel without a topic, 416 past its end.
       tags: [messages]
-      security: [clientSecret: []]
+      security: [clientSecret: [], user: []]
       parameters:
         - {$ref: '#/components/parameters/channel'}
       requestBody:
@@ -1874,6 +1874,10 @@ components:
       scheme: bearer
       description: '`Cluster:ReplicationSecret`: the cluster''s `token` in a replicate configuration.'
     controlSecret: {type: http, scheme: bearer, description: '`Cluster:Secret`. It is valid on every route of a node.'}
+    user:
+      type: http
+      scheme: basic
+      description: 'A named user and its password. [Users](http-api.md#users) lists the right that each path needs.'
 
   parameters:
     channel: {name: channel, in: path, required: true, schema: {$ref: '#/components/schemas/Channel'}}
@@ -3185,11 +3189,11 @@ components:
         code:
           type: string
           description: >-
-            400 `InvalidArgument` and `CorruptMessage`, 401 `Unauthorized`, 403 `FeatureDisabled`, 404 `NotFound`, 408
+            400 `InvalidArgument` and `CorruptMessage`, 401 `Unauthorized`, 403 `Forbidden` and `FeatureDisabled`, 404 `NotFound`, 408
             `RequestTimeout`, 409 `Conflict`, `ReplicateViolation`, `OutOfOrderSequence`, `DuplicateSequence` and
             `InvalidProducerEpoch`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`, 429 `Overloaded`,
             500 `Internal`, 503 `Unavailable`.
-          enum: [InvalidArgument, Unauthorized, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
+          enum: [InvalidArgument, Unauthorized, Forbidden, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
             PayloadTooLarge, RangeNotSatisfiable, NotLeader, Overloaded, Internal, Unavailable,
             OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, CorruptMessage]
         leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: the node to retry at.'}
