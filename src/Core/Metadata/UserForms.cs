@@ -51,7 +51,8 @@ public static class UserForms
     private static int DecodedLength(string base64)
     {
         Span<byte> bytes = stackalloc byte[MetadataLimits.MaxSaltBytes];
-        return Convert.TryFromBase64String(base64, bytes, out var length) && Convert.ToBase64String(bytes[..length]) == base64 ? length : -1;
+        var isBase64 = Convert.TryFromBase64String(base64, bytes, out var length);
+        return isBase64 && Convert.ToBase64String(bytes[..length]) == base64 ? length : -1;
     }
 
     private static string? Text(string? text, string what) =>

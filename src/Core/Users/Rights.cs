@@ -41,6 +41,6 @@ public sealed class Rights
     public bool AllowOnAny(AclOperation operation, AclResource resource) => IsSuperuser || _acls.Any(acl =>
         !acl.Deny && acl.Resource == resource && acl.Covers(operation)
 
-        // No ACL has a NUL in its name, so only a deny of the whole prefix matches this name.
-        && Allow(operation, resource, acl.Pattern == AclPattern.Prefixed ? acl.Name + '\0' : acl.Name));
+        // No ACL has a NUL in its name, so only a deny of the whole prefix, or of everything, matches such a name.
+        && Allow(operation, resource, acl.Pattern == AclPattern.Prefixed ? acl.Name + '\0' : acl.Name == Acl.Wildcard ? "\0" : acl.Name));
 }

@@ -29,6 +29,8 @@ public sealed class UserDirectory(IEnumerable<User> users, IEnumerable<Acl> acls
     /// </summary>
     public Rights? RightsOf(string user, ScramKeys keys)
     {
+        // A null, as from a failed ScramVerifier.Match, would equal a verifier's missing previous keys.
+        ArgumentNullException.ThrowIfNull(keys);
         if (!Users.TryGetValue(user, out var known))
         {
             return null;

@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Users;
 
 namespace Baton.Core.Tests.Metadata;
 
@@ -65,6 +66,22 @@ public sealed class MetadataCodecTests
         },
         { """{"v":1,"type":"RetireTopic","name":"orders","topicId":7,"mirrorVersion":3}""", new RetireTopic("orders", 7, 3) },
         { """{"v":1,"type":"DropRetiredTopic","topicId":7}""", new DropRetiredTopic(7) },
+        {
+            """{"v":1,"type":"PutUser","name":"ann","verifiers":[{"mechanism":"sha256","iterations":4096,"salt":"AQ==","current":{"sto"""
+                + """redKey":"a","serverKey":"b"},"previous":{"storedKey":"c","serverKey":"d"}}],"mustBeNew":false,"ifStoredKey":"c"}""",
+            new PutUser("ann", [new(ScramMechanism.Sha256, 4_096, "AQ==", new("a", "b"), new("c", "d"))], IfStoredKey: "c")
+        },
+        { """{"v":1,"type":"DeleteUser","name":"ann","mechanism":"sha512"}""", new DeleteUser("ann", ScramMechanism.Sha512) },
+        {
+            """{"v":1,"type":"CreateAcls","acls":[{"user":"ann","resource":"topic","name":"o","pattern":"prefixed","operation":"alterC"""
+                + """onfigs","deny":true}]}""",
+            new CreateAcls([new Acl("ann", AclResource.Topic, "o", AclPattern.Prefixed, AclOperation.AlterConfigs, Deny: true)])
+        },
+        {
+            """{"v":1,"type":"DeleteAcls","acls":[{"user":"*","resource":"group","name":"g","pattern":"literal","operation":"read","de"""
+                + """ny":false}]}""",
+            new DeleteAcls([new Acl("*", AclResource.Group, "g", AclPattern.Literal, AclOperation.Read)])
+        },
     };
 
     [Theory]

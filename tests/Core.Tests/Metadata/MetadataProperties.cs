@@ -186,7 +186,7 @@ public sealed class MetadataProperties
     public void The_drawn_commands_are_accepted_often_enough_to_say_anything()
     {
         var accepted = Series.Sample(800).SelectMany(Accepted).GroupBy(c => c.GetType()).ToDictionary(g => g.Key, g => g.Count());
-        Assert.Equal(16, accepted.Count);
+        Assert.Equal(20, accepted.Count);
         Assert.All(accepted, a => Assert.True(a.Value >= 10, $"{a.Key.Name}: {a.Value}"));
     }
 

@@ -1,5 +1,6 @@
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Tests.Users;
 using FsCheck;
 using FsCheck.Fluent;
 
@@ -52,6 +53,7 @@ internal static class RandomCommands
             from m in Gen.SubListOf("m", "o")
             select (MetadataCommand)new SetGroupMembership(
                 g, "G", Sharing(n, m))),
+        (3, SampleUsers.AnyCommand),
         (1, from g in Group select (MetadataCommand)new DeleteConsumerGroup(g)));
 
     private static GroupMembership Sharing(int generation, IList<string> members) => new(
