@@ -1003,6 +1003,24 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/MetadataStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /metadata/users:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readUsers
+      summary: All users with their verifiers, and all ACLs.
+      description: For the superuser only. Without `since` the metadata leader responds.
+      tags: [catalogue]
+      security: [clientSecret: []]
+      parameters:
+        - {name: since, in: query, description: Waits for an `lsn` above this one., schema: {type: integer, format: int64, minimum: 0}}
+        - {$ref: '#/components/parameters/waitMs'}
+      responses:
+        '200':
+          description: The users and ACLs.
+          content: {application/json: {schema: {$ref: '#/components/schemas/UsersView'}}}
+        '304': {description: They have not changed after `since`.}
+        default: {$ref: '#/components/responses/Problem'}
+
   /metadata/role:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -1909,6 +1927,20 @@ components:
     Id: {type: string, pattern: '^[a-z0-9][a-z0-9._-]{0,62}$'}
     Channel: {type: string, pattern: '^(__metadata|[a-z0-9][a-z0-9._-]{0,62})$'}
     # Each of the others has the name of its type in the code.
+    Acl:
+      description: Allows or denies one operation on some resources, by Kafka's rules.
+      type: object
+      required: [user, resource, name, pattern, operation]
+      additionalProperties: false
+      properties:
+        user: {type: string, description: 'A user, or `*` for all.'}
+        resource: {type: string, enum: [topic, group, cluster, transactionalId]}
+        name: {type: string, description: 'The Kafka name, a prefix, or `*`. The cluster is `kafka-cluster`.'}
+        pattern: {type: string, enum: [literal, prefixed]}
+        operation:
+          type: string
+          enum: [all, read, write, create, delete, alter, describe, clusterAction, describeConfigs, alterConfigs, idempotentWrite]
+        deny: {type: boolean}
     AlterReplicateConfig:
       description: 'A change of the replicate configuration, as a message.'
       type: object
@@ -2302,6 +2334,14 @@ components:
           before a change of configuration.}
         missing: {type: array, items: {$ref: '#/components/schemas/LsnRange'}, description: 'With lastReplicated: what
           that source had deleted before it could be sent; absent where nothing was.'}
+    CreateAcls:
+      description: Adds those of the ACLs that do not exist.
+      type: object
+      required: [type, acls]
+      additionalProperties: false
+      properties:
+        type: {const: CreateAcls}
+        acls: {type: array, minItems: 1, maxItems: 250, items: {$ref: '#/components/schemas/Acl'}}
     CreateBroadcastRequest:
       type: object
       required: [kind, vchannels]
@@ -2360,6 +2400,14 @@ components:
       required: [deleted]
       properties:
         deleted: {type: integer, format: int32}
+    DeleteAcls:
+      description: Removes those of the ACLs that exist.
+      type: object
+      required: [type, acls]
+      additionalProperties: false
+      properties:
+        type: {const: DeleteAcls}
+        acls: {type: array, minItems: 1, maxItems: 250, items: {$ref: '#/components/schemas/Acl'}}
     DeleteConsumerGroup:
       description: 'Ends a consumer group that has no members, with its offsets.'
       type: object
@@ -2390,6 +2438,15 @@ components:
       properties:
         metadataTerm: {type: integer, format: int64}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelOfTopic'}, minItems: 1, maxItems: 1000}
+    DeleteUser:
+      description: Removes a user with its ACLs, or only its verifier of one mechanism.
+      type: object
+      required: [type, name]
+      additionalProperties: false
+      properties:
+        type: {const: DeleteUser}
+        name: {type: string}
+        mechanism: {type: string, enum: [sha256, sha512]}
     DeletedMessages:
       type: object
       required: [firstLsn]
@@ -2749,7 +2806,9 @@ components:
         '#/components/schemas/CommitOffset'}, {$ref: '#/components/schemas/DeleteConsumerGroup'}, {$ref:
         '#/components/schemas/SetGroupMembership'}, {$ref: '#/components/schemas/SetMirrorState'}, {$ref:
         '#/components/schemas/MirrorTopic'}, {$ref: '#/components/schemas/RetireTopic'}, {$ref:
-        '#/components/schemas/DropRetiredTopic'}]
+        '#/components/schemas/DropRetiredTopic'}, {$ref: '#/components/schemas/PutUser'}, {$ref:
+        '#/components/schemas/DeleteUser'}, {$ref: '#/components/schemas/CreateAcls'}, {$ref:
+        '#/components/schemas/DeleteAcls'}]
     MetadataCommandsRequest:
       type: object
       additionalProperties: false
@@ -3149,6 +3208,7 @@ components:
         groups: {type: array, items: {$ref: '#/components/schemas/PortableGroup'}}
         deletedTopics: {type: array, items: {type: string}}
         deletedGroups: {type: array, items: {type: string}}
+        users: {$ref: '#/components/schemas/UsersView'}
     PortableOffset:
       type: object
       required: [topic, partition, offset]
@@ -3234,6 +3294,17 @@ components:
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: The steps with their
           times.}
         topics: {$ref: '#/components/schemas/TopicLoss'}
+    PutUser:
+      description: Creates a user, or replaces its verifiers of the given mechanisms.
+      type: object
+      required: [type, name, verifiers]
+      additionalProperties: false
+      properties:
+        type: {const: PutUser}
+        name: {type: string}
+        verifiers: {type: array, items: {$ref: '#/components/schemas/ScramVerifier'}}
+        mustBeNew: {type: boolean, description: 409 if the user exists.}
+        ifStoredKey: {type: string, description: 409 unless a current password of the user has this key.}
     QueueView:
       type: object
       required: [name, waiting, scheduled, deadLetters]
@@ -3730,6 +3801,24 @@ components:
         to: {type: string}
         at: {type: string, format: date-time}
         scheduledAt: {type: string, format: date-time}
+    ScramKeys:
+      description: What a server stores of one password (RFC 5802), in base64.
+      type: object
+      required: [storedKey, serverKey]
+      properties:
+        storedKey: {type: string}
+        serverKey: {type: string}
+    ScramVerifier:
+      description: Checks a password for one mechanism. During a rotation it accepts the previous one too.
+      type: object
+      required: [mechanism, iterations, salt, current]
+      additionalProperties: false
+      properties:
+        mechanism: {type: string, enum: [sha256, sha512]}
+        iterations: {type: integer, format: int32, minimum: 4096, maximum: 16384}
+        salt: {type: string, description: 1 to 256 bytes in base64.}
+        current: {$ref: '#/components/schemas/ScramKeys'}
+        previous: {$ref: '#/components/schemas/ScramKeys'}
     SetGroupMembership:
       type: object
       required: [type, groupId, name, membership]
@@ -4058,6 +4147,19 @@ components:
         name: {type: string}
         config: {type: object, additionalProperties: {type: [string, 'null']}, description: 'New values; null removes
           the key.'}
+    User:
+      type: object
+      required: [name, verifiers]
+      properties:
+        name: {type: string}
+        verifiers: {type: array, items: {$ref: '#/components/schemas/ScramVerifier'}}
+    UsersView:
+      type: object
+      required: [lsn, users, acls]
+      properties:
+        lsn: {type: integer, format: int64, description: Of their last change; 0 if there never was a user or an ACL.}
+        users: {type: array, items: {$ref: '#/components/schemas/User'}}
+        acls: {type: array, items: {$ref: '#/components/schemas/Acl'}}
     VetoAnswer:
       type: object
       required: [allow]

@@ -229,6 +229,7 @@ internal static class NodeApplication
         services.AddSingleton<MetadataLeader>();
         services.AddSingleton<ForwardStamps>();
         services.AddSingleton<TopicInitializer>();
+        services.AddSingleton<UserSupport>();
         services.AddSingleton<MetadataWriter>();
         services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();

@@ -47,6 +47,8 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
             Add(new SetMirrorState(mirror));
         }
 
+        // Before the topics, so that a user whom the primary does not know never sees one of them.
+        commands.AddRange(primary.Users is { } users ? UserSync.Commands(own.UserTable, users) : []);
         foreach (var topic in primary.Topics.Where(t => !IsSame(state.Topics.GetValueOrDefault(t.Name), t)))
         {
             Add(new MirrorTopic(topic));

@@ -4,7 +4,7 @@ using Baton.Core.Replication;
 
 namespace Baton.Core.Mirror;
 
-/// <summary>Who may change mirrored topics and consumer groups on a cluster.</summary>
+/// <summary>Who may change mirrored topics, consumer groups and users on a cluster.</summary>
 public static class MirrorAccess
 {
     /// <summary>
@@ -43,7 +43,7 @@ public static class MirrorAccess
 
     /// <summary>The error that sends a client to <paramref name="primary"/>.</summary>
     public static ApiError ToPrimary(string primary, string why) =>
-        ApiError.ReplicateViolation($"Cluster {primary} {why}: topics and consumer groups are changed there.") with { Primary = primary };
+        ApiError.ReplicateViolation($"Cluster {primary} {why}: topics, groups and users are changed there.") with { Primary = primary };
 
     /// <summary>Whether <paramref name="command"/> changes something that is mirrored under <paramref name="topics"/>.</summary>
     public static bool ChangesMirrored(MetadataCommand command, MetadataState state, TopicFilter topics)
@@ -58,7 +58,7 @@ public static class MirrorAccess
             UpdateTopicConfig c => IsMirrored(c.Name),
             CommitOffset c => IsMirrored(c.Topic),
             CreateConsumerGroup or UpdateConsumerGroup or DeleteConsumerGroup or SetGroupMembership => true,
-            _ => false,
+            _ => command is { ChangesUsers: true },
         };
 
         // A topic that is not here may be on its way from the primary.

@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 
@@ -52,9 +53,15 @@ public sealed record PortableMetadata(
     IReadOnlyList<string> DeletedTopics,
     IReadOnlyList<string> DeletedGroups)
 {
+    /// <summary>
+    /// All users and ACLs, which replace the secondary's. Null if they have not changed, and from a primary that never had any. So a
+    /// primary that was deployed anew removes no user: their passwords could not be restored.
+    /// </summary>
+    public UsersView? Users { get; init; }
+
     /// <summary>Whether a secondary has nothing to do about it.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
-    public bool IsEmpty => !IsComplete && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
+    public bool IsEmpty => !IsComplete && Users is null && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
 
     /// <summary>What a secondary needs of <paramref name="now"/>.</summary>
     /// <param name="before">The state that it has; null where that is not known.</param>
@@ -79,7 +86,10 @@ public sealed record PortableMetadata(
             [.. groups.Select(g => new PortableGroup(g.GroupId, g.Protocol, g.Name, g.Membership, OffsetsOf(g, now, mirror.Topics)))],
             ReferenceEquals(before.Topics, now.Topics) ? []
                 : [.. before.Topics.Values.Where(t => !now.Topics.ContainsKey(t.Name) && mirror.Topics.Matches(t)).Select(t => t.Name)],
-            ReferenceEquals(before.Groups, now.Groups) ? [] : [.. before.Groups.Keys.Where(id => !now.Groups.ContainsKey(id))]);
+            ReferenceEquals(before.Groups, now.Groups) ? [] : [.. before.Groups.Keys.Where(id => !now.Groups.ContainsKey(id))])
+        {
+            Users = now.UsersLsn == before.UsersLsn ? null : MetadataViews.Users(now),
+        };
     }
 
     /// <summary>The offsets of <paramref name="group"/> on mirrored topics.</summary>

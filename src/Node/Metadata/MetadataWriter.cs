@@ -19,6 +19,7 @@ internal sealed class MetadataWriter(
     LeaderHints hints,
     SecondaryTopicGuard secondary,
     MirrorRole role,
+    UserSupport userSupport,
     MetadataMetrics metrics,
     IOptions<MetadataSettings> settings,
     IOptions<NodeSettings> node)
@@ -34,6 +35,11 @@ internal sealed class MetadataWriter(
         if (TopicConfigRules.CheckCommands(copy.State, whole) is { } invalid)
         {
             throw invalid.ToException();
+        }
+
+        if (whole.Any(c => c.ChangesUsers) && await userSupport.CheckAsync(ct) is { } unsupported)
+        {
+            throw new ApiException(unsupported) { RetryAfterSeconds = unsupported.Code == ApiErrorCode.Unavailable ? 1 : null };
         }
 
         List<string> toPlace = [.. whole.Select(c => (c as CreateTopic)?.Name ?? (c as GrowTopic)?.Name).OfType<string>()];

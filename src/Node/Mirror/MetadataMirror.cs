@@ -152,6 +152,11 @@ internal sealed class MetadataMirror(
                 "Retired topic {Topic}, which differs from cluster {Primary}. `baton salvage` lists it", retired.Name, primary);
         }
 
+        if (commands.OfType<DeleteUser>().Where(c => c.Mechanism is null).Select(c => c.Name).ToList() is { Count: > 0 } removed)
+        {
+            log.LogInformation("Removed users that cluster {Primary} does not have: {Users}", primary, InWords.Few(removed));
+        }
+
         if (commands.Any(c => c is MirrorTopic))
         {
             initializer.Begin(led);

@@ -33,6 +33,9 @@ internal sealed class CataloguePlane : IAsyncDisposable
     /// <summary>The replicate configuration in force.</summary>
     public ReplicateConfiguration? Configuration { get; set; }
 
+    /// <summary>The standing that nodes are told, where a test mirrors topics.</summary>
+    public ReplicateStanding? Mirroring { get; set; }
+
     /// <summary>Requests for channels of topics.</summary>
     public int TopicRequests;
 
@@ -103,6 +106,7 @@ internal sealed class CataloguePlane : IAsyncDisposable
         });
         app.MapPost("/api/nodes/{id}/failed", () => Results.StatusCode(202));
         app.MapGet("/api/route", () => Results.Json(RouteOf(State), BatonJson.Options));
+        app.MapGet("/api/replication/route", () => Results.Json(RouteOf(State), BatonJson.Options));
         app.MapGet("/api/topology", async (long since, int waitMs) =>
         {
             for (var waited = 0; State.Version <= since; waited += 20)
@@ -148,7 +152,7 @@ internal sealed class CataloguePlane : IAsyncDisposable
         app.MapGet("/api/cdc-tasks", () => Results.Json(new CdcTasksView(1, []), BatonJson.Options));
     }
 
-    private ReplicateStanding Standing => new(0, Replicates);
+    private ReplicateStanding Standing => Mirroring ?? new(0, Replicates);
 
     private static RouteView RouteOf(ClusterState state) => new(
         state.Version,

@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Node.Tests.Harness;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
@@ -37,14 +38,19 @@ internal sealed class CatalogueScene : IAsyncDisposable
     public Task<TestNode> AddAsync(string id, params (string Key, string Value)[] settings) => AddAsync(id, time: null, settings);
 
     /// <summary>Adds a node whose clock the test sets.</summary>
-    public async Task<TestNode> AddAsync(string id, TimeProvider? time, params (string Key, string Value)[] settings)
+    public Task<TestNode> AddAsync(string id, TimeProvider? time, params (string Key, string Value)[] settings) =>
+        AddConfiguredAsync(id, time is null ? null : builder => builder.Services.AddSingleton(time), settings);
+
+    /// <summary>Adds a node whose services the test changes.</summary>
+    public async Task<TestNode> AddConfiguredAsync(
+        string id, Action<WebApplicationBuilder>? configure, params (string Key, string Value)[] settings)
     {
         // Small batches of replicas' sessions have nothing to do with the catalogue; the openings need no rehearsal.
         var node = await TestNode.StartAsync(
             _fixture,
             Plane.Address,
             id,
-            time is null ? null : builder => builder.Services.AddSingleton(time),
+            configure,
             [("Storage:ConnectionString", Account), ("Node:RehearseOpening", "false"), ("Follow:RetryDelayMs", "20"), .. settings]);
         _nodes[id] = node;
         return node;

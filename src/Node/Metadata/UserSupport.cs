@@ -1,0 +1,69 @@
+using System.Net;
+using System.Net.Http.Headers;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Edge.Connections;
+using Baton.Node.Leadership;
+using Baton.Node.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Metadata;
+
+/// <summary>
+/// Keeps the first user or ACL out of the metadata log while a node of an earlier version is running. Such a node would stop applying
+/// the log at that command. It is recognized by its 404 for <c>GET /metadata/users</c>.
+/// </summary>
+internal sealed class UserSupport(MetadataCopy copy, PeerAnswers peers, IOptions<ClusterSettings> cluster, IOptions<NodeSettings> self)
+{
+    private const int ProbesInFlight = 32;
+
+    /// <summary>Less than a gateway's attempt timeout, so that the client is told the reason.</summary>
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(1_500);
+
+    /// <summary>Null if users and ACLs may be written. Costs nothing once the cluster has had one.</summary>
+    public async Task<ApiError?> CheckAsync(CancellationToken ct)
+    {
+        var state = copy.State;
+        if (state.UsersLsn > 0)
+        {
+            return null;
+        }
+
+        var others = state.Nodes.Values.Where(n => n.Status != NodeStatus.Failed && n.NodeId != self.Value.Id);
+        foreach (var nodes in others.Chunk(ProbesInFlight))
+        {
+            if (Array.Find(await Task.WhenAll(nodes.Select(n => ProbeAsync(n, ct))), e => e is not null) is { } error)
+            {
+                return error;
+            }
+        }
+
+        return null;
+    }
+
+    private async Task<ApiError?> ProbeAsync(MetadataNode node, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(ProbeTimeout);
+        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node.Endpoint.AsFolder(), "metadata/users?since=0"));
+        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret);
+        try
+        {
+            using var response = await peers.SendAsync(request, new LeaderHint(node.NodeId, node.Endpoint, 0), limit.Token);
+            return response.StatusCode switch
+            {
+                HttpStatusCode.OK or HttpStatusCode.NotModified => null,
+                HttpStatusCode.NotFound => ApiError.Conflict(
+                    $"Node {node.NodeId} runs a version without users and ACLs. Upgrade every node of this cluster first."),
+                var status => Unchecked($"it responded {(int)status}"),
+            };
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            return Unchecked(e is OperationCanceledException ? "it did not respond in time" : e.Message);
+        }
+
+        ApiError Unchecked(string reason) => new(
+            ApiErrorCode.Unavailable, $"Could not check that node {node.NodeId} supports users and ACLs, so nothing was written: {reason}");
+    }
+}

@@ -1,0 +1,78 @@
+using System.Net;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Users;
+using Baton.Node.Tests.Harness;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Node.Tests.Metadata;
+
+/// <summary>Users and ACLs in one cluster.</summary>
+public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    [Fact]
+    public async Task A_change_wakes_a_waiting_read_at_any_node_and_outlives_the_leader()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
+        var (leader, follower) = (scene.Leader, scene.Follower);
+        Assert.Equal(0, (await ReadAsync(follower)).Lsn);
+        var waiting = ReadAsync(follower, "?since=0&waitMs=60000");
+
+        var written = await CatalogueScene.WriteAsync(follower, Put("ann"), Grant("ann"));
+
+        var expected = new UsersView(written.LastLsn, [new("ann", Put("ann").Verifiers)], Grant("ann").Acls);
+        Assert.Equivalent(expected, await waiting, strict: true);
+        await CatalogueScene.WriteAsync(follower, new CreateConsumerGroup("other"));
+        using var unchanged = await follower.Client.GetAsync($"metadata/users?since={written.LastLsn}&waitMs=1");
+        Assert.Equal(HttpStatusCode.NotModified, unchanged.StatusCode);
+        await TestNode.ProblemAsync(follower.Anonymous.GetAsync("metadata/users"), ApiErrorCode.Unauthorized);
+        await scene.EqualAsync();
+        await scene.LoseAsync(leader.Id);
+        Assert.Equivalent(await waiting, await ReadAsync(follower), strict: true);
+    }
+
+    [Fact]
+    public async Task The_first_user_is_rejected_while_a_node_of_an_earlier_version_runs()
+    {
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
+        await scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new WithoutUsersRoute()));
+        await scene.KnownByAllAsync();
+
+        foreach (var command in new MetadataCommand[] { Put("ann"), new DeleteAcls(Grant("ann").Acls) })
+        {
+            var problem = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, command), ApiErrorCode.Conflict);
+            Assert.Contains("Node old runs a version without users", problem.Detail, StringComparison.Ordinal);
+        }
+
+        await CatalogueScene.WriteAsync(scene.Leader, new CreateConsumerGroup("unaffected"));
+
+        // A node that is silent may be an old one that comes back in a moment.
+        await scene.LoseAsync("old", noticed: false);
+        await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, Put("ann")), ApiErrorCode.Unavailable);
+        Assert.Equal(0, (await ReadAsync(scene.Leader)).Lsn);
+
+        scene.Plane.Fail("old");
+        await scene.KnownByAllAsync();
+        await CatalogueScene.WriteAsync(scene.Leader, Put("ann"));
+    }
+
+    internal static PutUser Put(string name) => new(name, [ScramVerifier.Of(ScramMechanism.Sha256, "password"u8, "salt"u8)]);
+
+    internal static CreateAcls Grant(string user) => new([new Acl(user, AclResource.Topic, "t", AclPattern.Literal, AclOperation.Read)]);
+
+    internal static Task<UsersView> ReadAsync(TestNode node, string query = "") =>
+        TestNode.OkAsync<UsersView>(node.Client.GetAsync($"metadata/users{query}"));
+
+    private sealed class WithoutUsersRoute : IStartupFilter
+    {
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+        {
+            app.Use((context, inner) =>
+                context.Request.Path == "/metadata/users" ? Results.NotFound().ExecuteAsync(context) : inner(context));
+            next(app);
+        };
+    }
+}
