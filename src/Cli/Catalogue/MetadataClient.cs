@@ -26,24 +26,29 @@ internal static class MetadataClient
     }
 
     /// <summary>One read. The gateway finds a node by itself; without it, the nodes are asked until one responds.</summary>
-    public static async Task<MetadataAnswer> AskAsync(ClusterApi cluster, string path, CancellationToken cancellationToken) =>
-        (await FirstResponseAsync(cluster, path, cancellationToken)).Response;
+    public static Task<MetadataAnswer> AskAsync(ClusterApi cluster, string path, CancellationToken cancellationToken) =>
+        AskAsync<MetadataAnswer>(cluster, path, cancellationToken);
+
+    /// <summary>The same for a route that has a response of its own.</summary>
+    public static async Task<T> AskAsync<T>(ClusterApi cluster, string path, CancellationToken cancellationToken) =>
+        (await FirstResponseAsync<T>(cluster, path, cancellationToken)).Response;
 
     /// <summary>Writes commands, all or none. They are sent once, to a server that has just responded.</summary>
     public static async Task<MetadataCommandsResponse> WriteAsync(
         ClusterApi cluster, IReadOnlyList<MetadataCommand> commands, CancellationToken cancellationToken)
     {
-        var server = cluster.Cluster.Profile.Gateway ?? (await FirstResponseAsync(cluster, "nodes?max=1", cancellationToken)).Server;
+        var server = cluster.Cluster.Profile.Gateway
+            ?? (await FirstResponseAsync<MetadataAnswer>(cluster, "nodes?max=1", cancellationToken)).Server;
         return await cluster.PostAsync<MetadataCommandsResponse>(
             server, "metadata/commands", new MetadataCommandsRequest(commands), cancellationToken);
     }
 
-    private static async Task<(Uri Server, MetadataAnswer Response)> FirstResponseAsync(
+    private static async Task<(Uri Server, T Response)> FirstResponseAsync<T>(
         ClusterApi cluster, string path, CancellationToken cancellationToken)
     {
         if (cluster.Cluster.Profile.Gateway is { } gateway)
         {
-            return (gateway, await cluster.NodeAsync<MetadataAnswer>(gateway, $"metadata/{path}", cancellationToken));
+            return (gateway, await cluster.NodeAsync<T>(gateway, $"metadata/{path}", cancellationToken));
         }
 
         var nodes = (await cluster.GetAsync<TopologyView>("api/topology", cancellationToken)).Nodes.Where(n => !n.Failed).ToList();
@@ -52,7 +57,7 @@ internal static class MetadataClient
             try
             {
                 var node = nodes[i].Endpoint;
-                return (node, await cluster.NodeAsync<MetadataAnswer>(node, $"metadata/{path}", cancellationToken));
+                return (node, await cluster.NodeAsync<T>(node, $"metadata/{path}", cancellationToken));
             }
             catch (NoAnswerException) when (i + 1 < nodes.Count)
             {
