@@ -7,17 +7,29 @@ namespace Baton.Edge.Access;
 public sealed class BearerSecret
 {
     private const string Scheme = "Bearer ";
-    private readonly byte[] _digest;
+    private readonly byte[]? _digest;
+    private readonly byte[]? _alternate;
 
-    /// <summary>Keeps the digest of <paramref name="secret"/> alone.</summary>
-    public BearerSecret(string secret) => _digest = Digest(secret);
+    /// <summary>Keeps only the digests. A value that is null or empty matches nothing.</summary>
+    /// <param name="secret">The secret.</param>
+    /// <param name="alternate">A second value that is accepted while the secret is rotated.</param>
+    public BearerSecret(string? secret, string? alternate = null)
+    {
+        _digest = string.IsNullOrEmpty(secret) ? null : Digest(secret);
+        _alternate = string.IsNullOrEmpty(alternate) ? null : Digest(alternate);
+    }
 
     /// <summary>What an Authorization header carries, as <see cref="Is"/> takes it; null where it carries no bearer token.</summary>
     public static byte[]? DigestOf(string? authorization) =>
         authorization is not null && authorization.StartsWith(Scheme, StringComparison.OrdinalIgnoreCase) ? Digest(authorization[Scheme.Length..].Trim()) : null;
 
-    /// <summary>Whether <paramref name="digest"/> is that of this secret.</summary>
-    public bool Is(byte[]? digest) => digest is not null && CryptographicOperations.FixedTimeEquals(digest, _digest);
+    /// <summary>Whether <paramref name="digest"/> is that of this secret or of its alternate.</summary>
+    public bool Is(byte[]? digest)
+    {
+        var isSecret = CryptographicOperations.FixedTimeEquals(digest, _digest);
+        var isAlternate = CryptographicOperations.FixedTimeEquals(digest, _alternate);
+        return digest is { Length: > 0 } && (isSecret || isAlternate);
+    }
 
     private static byte[] Digest(string secret) => SHA256.HashData(Encoding.UTF8.GetBytes(secret));
 }

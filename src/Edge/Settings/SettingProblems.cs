@@ -43,6 +43,26 @@ public sealed class SettingProblems
         }
     }
 
+    /// <summary>A secret that may be absent has to be long enough. The parameters are those of <see cref="CheckSecret"/>.</summary>
+    public void CheckOptionalSecret(string setting, string? value, bool sent = true)
+    {
+        if (!string.IsNullOrEmpty(value))
+        {
+            CheckSecret(setting, value, $"give a random secret of at least {SecretForm.MinLength}.", sent);
+        }
+    }
+
+    /// <summary>Two different secrets must not share a value, and neither may their alternates.</summary>
+    /// <param name="one">The settings of one secret.</param>
+    /// <param name="other">Those of the other.</param>
+    /// <param name="risk">What a shared value would allow.</param>
+    public void CheckDistinct((string Setting, string? Value)[] one, (string Setting, string? Value)[] other, string risk) =>
+        _problems.AddRange(
+            from a in one
+            from b in other
+            where !string.IsNullOrEmpty(a.Value) && string.Equals(a.Value, b.Value, StringComparison.Ordinal)
+            select $"{a.Setting} equals {b.Setting}: {risk}; use different secrets.");
+
     /// <summary>What Baton's programs show each other has to fit into a header.</summary>
     public void CheckSendable(string setting, string value)
     {

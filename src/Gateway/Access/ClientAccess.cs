@@ -15,7 +15,8 @@ internal static class ClientAccess
     /// <summary>Middleware; goes behind routing. An endpoint that does not say that it takes anyone takes clients.</summary>
     public static IApplicationBuilder UseClientAccess(this IApplicationBuilder app)
     {
-        var secret = new BearerSecret(app.ApplicationServices.GetRequiredService<IOptions<ClusterSettings>>().Value.ClientSecret);
+        var cluster = app.ApplicationServices.GetRequiredService<IOptions<ClusterSettings>>().Value;
+        var secret = new BearerSecret(cluster.ClientSecret, cluster.AlternateClientSecret);
         return app.Use((context, next) =>
         {
             // Routing's own answers, such as 405, are no endpoints of the gateway and have no route.

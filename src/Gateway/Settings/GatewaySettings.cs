@@ -60,4 +60,7 @@ internal sealed class ClusterSettings
 
     /// <summary>Secret of client calls; the same as on the nodes.</summary>
     public string ClientSecret { get; set; } = "";
+
+    /// <summary>Accepted like <see cref="ClientSecret"/> during a rotation, and never sent.</summary>
+    public string? AlternateClientSecret { get; set; }
 }

@@ -36,6 +36,7 @@ internal sealed class GatewaySettingsCheck : IValidateOptions<GatewaySettings>, 
             "Cluster:ClientSecret",
             options.ClientSecret,
             $"give the client secret of the cluster's nodes, at least {SecretForm.MinLength}.");
+        wrong.CheckOptionalSecret("Cluster:AlternateClientSecret", options.AlternateClientSecret);
         return wrong.Result();
     }
 }

@@ -23,9 +23,9 @@ internal enum Caller
 /// <summary>Tells by the Authorization header who calls.</summary>
 internal sealed class NodeSecrets(IOptions<ClusterSettings> cluster)
 {
-    private readonly BearerSecret _control = new(cluster.Value.Secret);
-    private readonly BearerSecret _client = new(cluster.Value.ClientSecret);
-    private readonly BearerSecret? _replication = cluster.Value.ReplicationSecret is { Length: > 0 } replication ? new(replication) : null;
+    private readonly BearerSecret _control = new(cluster.Value.Secret, cluster.Value.AlternateSecret);
+    private readonly BearerSecret _client = new(cluster.Value.ClientSecret, cluster.Value.AlternateClientSecret);
+    private readonly BearerSecret _replication = new(cluster.Value.ReplicationSecret, cluster.Value.AlternateReplicationSecret);
 
     /// <summary>Whom <paramref name="authorization"/> proves the caller to be. No two secrets are the same; all are looked at, so that the time does not say which it was.</summary>
     public Caller Identify(string? authorization)
@@ -33,7 +33,7 @@ internal sealed class NodeSecrets(IOptions<ClusterSettings> cluster)
         var given = BearerSecret.DigestOf(authorization);
         var isControl = _control.Is(given);
         var isClient = _client.Is(given);
-        var isReplication = _replication?.Is(given) == true;
+        var isReplication = _replication.Is(given);
         return isControl ? Caller.Control : isClient ? Caller.Client : isReplication ? Caller.Replication : Caller.Anyone;
     }
 }

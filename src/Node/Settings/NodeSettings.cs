@@ -132,6 +132,15 @@ internal sealed class ClusterSettings
 
     /// <summary>Secret of other clusters that replicate to this one; what the configurations call this cluster's token. Opens nothing but the taking of replicated records. Without one, only the control secret opens that.</summary>
     public string? ReplicationSecret { get; set; }
+
+    /// <summary>Accepted like <see cref="Secret"/> during a rotation, and never sent.</summary>
+    public string? AlternateSecret { get; set; }
+
+    /// <summary>Accepted like <see cref="ClientSecret"/> during a rotation.</summary>
+    public string? AlternateClientSecret { get; set; }
+
+    /// <summary>Accepted like <see cref="ReplicationSecret"/> during a rotation.</summary>
+    public string? AlternateReplicationSecret { get; set; }
 }
 
 /// <summary>Names the setting, its value (never a secret's) and the fix.</summary>
@@ -211,34 +220,22 @@ internal sealed class NodeSettingsCheck : IValidateOptions<NodeSettings>, IValid
 
         // Clients may do without a gateway, and some send more than ASCII.
         wrong.CheckSecret("Cluster:ClientSecret", options.ClientSecret, SecretFix, sent: false);
-        if (options.Secret.Length > 0 && string.Equals(options.Secret, options.ClientSecret, StringComparison.Ordinal))
-        {
-            wrong.Add("Cluster:ClientSecret equals Cluster:Secret: every client could then send control commands; use different secrets.");
-        }
+        wrong.CheckOptionalSecret("Cluster:ReplicationSecret", options.ReplicationSecret);
+        wrong.CheckOptionalSecret("Cluster:AlternateSecret", options.AlternateSecret);
+        wrong.CheckOptionalSecret("Cluster:AlternateClientSecret", options.AlternateClientSecret, sent: false);
+        wrong.CheckOptionalSecret("Cluster:AlternateReplicationSecret", options.AlternateReplicationSecret);
 
-        if (options.ReplicationSecret is { Length: > 0 } replication)
-        {
-            CheckReplicationSecret(wrong, options, replication);
-        }
-
+        (string, string?)[] control = [("Cluster:Secret", options.Secret), ("Cluster:AlternateSecret", options.AlternateSecret)];
+        (string, string?)[] client =
+            [("Cluster:ClientSecret", options.ClientSecret), ("Cluster:AlternateClientSecret", options.AlternateClientSecret)];
+        (string, string?)[] replication =
+        [
+            ("Cluster:ReplicationSecret", options.ReplicationSecret),
+            ("Cluster:AlternateReplicationSecret", options.AlternateReplicationSecret),
+        ];
+        wrong.CheckDistinct(client, control, "every client could then send control commands");
+        wrong.CheckDistinct(replication, control, "every cluster that replicates to this one could then send control commands");
+        wrong.CheckDistinct(replication, client, "every client could then send records as another cluster");
         return wrong.Result();
-    }
-
-    private static void CheckReplicationSecret(SettingProblems wrong, ClusterSettings options, string secret)
-    {
-        const string Setting = "Cluster:ReplicationSecret";
-        wrong.CheckSecret(Setting, secret, SecretFix);
-        if (string.Equals(secret, options.Secret, StringComparison.Ordinal))
-        {
-            wrong.Add(
-                $"{Setting} equals Cluster:Secret: every cluster that replicates to this one could then send control commands; "
-                + "use different secrets.");
-        }
-
-        if (string.Equals(secret, options.ClientSecret, StringComparison.Ordinal))
-        {
-            wrong.Add(
-                $"{Setting} equals Cluster:ClientSecret: every client could then send records as another cluster; use different secrets.");
-        }
     }
 }
