@@ -32,6 +32,7 @@ IHost Build()
 
     // Behind that, which adds the environment once more.
     builder.Configuration.TrimValues();
+    builder.Configuration.RejectKeyVaultReferences();
     builder.AddWorker();
     builder.Services.AddCapabilities(builder.Configuration);
     var app = builder.Build();

@@ -32,6 +32,7 @@ internal static partial class GatewayApplication
     {
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.Configuration.TrimValues();
+        builder.Configuration.RejectKeyVaultReferences();
         LogOutput.Add(builder, $"{GatewaySettings.Section}:{nameof(GatewaySettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);

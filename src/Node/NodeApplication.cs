@@ -53,6 +53,7 @@ internal static class NodeApplication
     {
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.Configuration.TrimValues();
+        builder.Configuration.RejectKeyVaultReferences();
         LogOutput.Add(builder, $"{NodeSettings.Section}:{nameof(NodeSettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);
