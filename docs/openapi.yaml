@@ -1101,7 +1101,7 @@ paths:
     get:
       operationId: readMetrics
       summary: Metrics in the text format of Prometheus.
-      description: A node asks for the client secret, a gateway for none.
+      description: A node asks for the client secret, a gateway only if `Gateway:AnonymousMetrics` is false.
       tags: [status]
       security: [clientSecret: [], {}]
       responses:

@@ -48,6 +48,9 @@ internal sealed class GatewaySettings
     /// </summary>
     public int ProducersPerChannel { get; set; } = 1_000;
 
+    /// <summary>Whether <c>GET /metrics</c> needs no secret. Turn it off where the gateway faces the internet.</summary>
+    public bool AnonymousMetrics { get; set; } = true;
+
     /// <summary>How logs are printed: <c>text</c>, a line each to read; <c>json</c>, an object a line with every named property, for machines.</summary>
     public string LogFormat { get; set; } = LogOutput.Text;
 }

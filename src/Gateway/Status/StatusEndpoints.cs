@@ -21,11 +21,17 @@ internal sealed record GatewayHealth(string Status, string GatewayId, long Route
 /// <summary>Looking at a gateway changes nothing.</summary>
 internal static class StatusEndpoints
 {
+    private const string MetricsPath = "/metrics";
+
     public static void MapStatus(this IEndpointRouteBuilder routes)
     {
         // Load balancers ask by either.
         routes.MapMethods("/health", [HttpMethods.Get, HttpMethods.Head], Health).TakesAnyone();
-        routes.MapGet("/metrics", (MetricRegistry metrics, CancellationToken ct) => metrics.Scrape(ct)).TakesAnyone();
+        var scrape = routes.MapGet(MetricsPath, (MetricRegistry metrics, CancellationToken ct) => metrics.Scrape(ct));
+        if (routes.ServiceProvider.GetRequiredService<IOptions<GatewaySettings>>().Value.AnonymousMetrics)
+        {
+            scrape.TakesAnyone();
+        }
     }
 
     /// <summary>Middleware; goes outermost, so that it sees the answer that leaves. Looking at the gateway is not counted.</summary>
@@ -42,7 +48,7 @@ internal static class StatusEndpoints
             }
             finally
             {
-                if (context.GetEndpoint()?.Metadata.GetMetadata<ClientAccess.Anyone>() is null)
+                if (context.GetEndpoint()?.Metadata.GetMetadata<ClientAccess.Anyone>() is null && context.Request.Path != MetricsPath)
                 {
                     metrics.Ended(context, time.GetElapsedTime(began));
                 }

@@ -32,6 +32,20 @@ public sealed partial class GatewayMetricsTests
     }
 
     [Fact]
+    public async Task Without_anonymous_metrics_a_scrape_needs_the_client_secret_and_is_not_counted_as_a_request()
+    {
+        await using var scene = await Scene.StartAsync(("Gateway:AnonymousMetrics", "false"));
+        var path = new Uri("metrics", UriKind.Relative);
+
+        await scene.Gateway.Anonymous.GetAsync(path).ProblemAsync(ApiErrorCode.Unauthorized);
+        await scene.Gateway.Client.GetStringAsync(path);
+        var text = await scene.Gateway.Client.GetStringAsync(path);
+
+        Assert.Contains("\nbaton_gateway_route_channels 2\n", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("baton_gateway_requests_total{", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Every_family_is_in_the_page_and_the_page_names_no_other()
     {
         await using var scene = await Scene.StartAsync();
