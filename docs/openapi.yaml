@@ -141,6 +141,22 @@ paths:
         '304': {description: No version above `since` came in that time.}
         default: {$ref: '#/components/responses/Problem'}
 
+  /api/gateway/route:
+    get:
+      operationId: readRouteAsGateway
+      summary: The same for a gateway.
+      tags: [clusters]
+      security: [gatewaySecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/since'}
+        - {$ref: '#/components/parameters/waitMs'}
+      responses:
+        '200':
+          description: The route.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RouteView'}}}
+        '304': {description: No version above `since` came in that time.}
+        default: {$ref: '#/components/responses/Problem'}
+
   /api/channels/{name}:
     put:
       operationId: createChannel
@@ -475,6 +491,25 @@ paths:
       summary: 'Reports that a node is gone, or that it cannot lead some channels.'
       tags: [nodes]
       security: [functionKey: []]
+      parameters:
+        - {$ref: '#/components/parameters/nodeId'}
+      requestBody:
+        description: Up to 32 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedRequest'}}}
+      responses:
+        '202':
+          description: The report is in its queue.
+          content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedAccepted'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /api/gateway/nodes/{nodeId}/failed:
+    post:
+      operationId: reportNodeAsGateway
+      summary: A gateway reports that it cannot reach a node.
+      description: 400 with `leaderships`, or if `observedBy` is `operator` or `heartbeat-sweep`.
+      tags: [nodes]
+      security: [gatewaySecret: []]
       parameters:
         - {$ref: '#/components/parameters/nodeId'}
       requestBody:
@@ -1841,13 +1876,20 @@ paths:
 
 components:
   securitySchemes:
-    functionKey: {type: apiKey, in: header, name: x-functions-key, description: A key of the function app.}
+    functionKey:
+      type: apiKey
+      in: header
+      name: x-functions-key
+      description: >-
+        A key of the function app. With `Cluster:RequireNodeSecret`, joins, heartbeats, the channels of topics, CDC reports and
+        broadcast acks also need `controlSecret`.
     adminKey:
       type: apiKey
       in: header
       name: x-functions-key
       description: The function app's admin key. It opens all that a function key opens.
     clientSecret: {type: http, scheme: bearer, description: '`Cluster:ClientSecret`.'}
+    gatewaySecret: {type: http, scheme: bearer, description: '`Cluster:GatewaySecret`.'}
     replicationSecret:
       type: http
       scheme: bearer

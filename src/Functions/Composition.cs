@@ -1,6 +1,7 @@
 using Azure.Core;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
+using Baton.Functions.Access;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Cdc;
 using Baton.Functions.Channels;
@@ -42,6 +43,7 @@ internal static class Composition
         var clock = new StorageTime(TimeProvider.System);
         services.AddSingleton<TimeProvider>(clock);
         services.AddSingleton(ClusterOptions.From(configuration));
+        services.AddSingleton(new ClusterAccess(configuration));
         services.AddSingleton(ForceUpdateOptions.From(configuration));
         services.AddSingleton(FailoverOptions.From(configuration));
         services.AddSingleton(ReconcileOptions.From(configuration));

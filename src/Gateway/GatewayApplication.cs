@@ -74,6 +74,8 @@ internal static partial class GatewayApplication
         services.AddSettings<GatewaySettings>(GatewaySettings.Section);
         services.AddSettings<ClusterSettings>(ClusterSettings.Section);
         services.AddSettings<ControlPlaneSettings>(ControlPlaneSettings.Section);
+        services.Configure<ControlPlaneSettings>(controlPlane => controlPlane.UseGatewaySecret(
+            builder.Configuration.ReadUncheckedSettings<ClusterSettings>(ClusterSettings.Section).GatewaySecret));
         services.AddSingleton<IValidateOptions<GatewaySettings>, GatewaySettingsCheck>();
         services.AddSingleton<IValidateOptions<ClusterSettings>, GatewaySettingsCheck>();
         services.AddSingleton<IValidateOptions<ControlPlaneSettings>, ControlPlaneSettingsCheck>();

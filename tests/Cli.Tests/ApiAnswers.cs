@@ -119,6 +119,7 @@ internal sealed class ApiAnswers(ApiDocument document, string program, Uri addre
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", secret switch
             {
                 "clientSecret" => secrets.ClientSecret,
+                "gatewaySecret" => secrets.GatewaySecret,
                 "replicationSecret" => secrets.ReplicationSecret,
                 _ => secrets.ControlSecret,
             });

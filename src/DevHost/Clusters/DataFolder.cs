@@ -18,12 +18,26 @@ public sealed record ClusterSecrets(
 {
     private const int SecretBytes = 32;
 
+    /// <summary>What gateways send to the control plane.</summary>
+    public string GatewaySecret { get; init; } = "";
+
     /// <summary>New secrets for a cluster.</summary>
     public static ClusterSecrets Create(string clusterId) =>
-        new(AzuriteAccount.Create("baton" + string.Concat(clusterId.Where(char.IsAsciiLetterOrDigit).Take(16))), Random(), Random(), Random(), Random(), Random(), Random());
+        new ClusterSecrets(
+            AzuriteAccount.Create("baton" + string.Concat(clusterId.Where(char.IsAsciiLetterOrDigit).Take(16))),
+            FunctionKey: Random(),
+            AdminKey: Random(),
+            SystemKey: Random(),
+            ControlSecret: Random(),
+            ClientSecret: Random(),
+            ReplicationSecret: Random()).Completed();
 
     /// <summary>These secrets, and new ones for those that a file of an earlier version does not have.</summary>
-    internal ClusterSecrets Completed() => string.IsNullOrEmpty(ReplicationSecret) ? this with { ReplicationSecret = Random() } : this;
+    internal ClusterSecrets Completed() => this with
+    {
+        ReplicationSecret = string.IsNullOrEmpty(ReplicationSecret) ? Random() : ReplicationSecret,
+        GatewaySecret = string.IsNullOrEmpty(GatewaySecret) ? Random() : GatewaySecret,
+    };
 
     private static string Random() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
 }

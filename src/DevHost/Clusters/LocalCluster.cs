@@ -109,6 +109,7 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Cluster__Id"] = ClusterId,
             ["Cluster__Secret"] = Secrets.ControlSecret,
             ["Cluster__ReplicationSecret"] = Secrets.ReplicationSecret,
+            ["Cluster__GatewaySecret"] = Secrets.GatewaySecret,
             ["Storage__ConnectionString"] = _options.StorageConnectionString,
             ["Placement__LeaderPolicy"] = _options.LeaderPolicy.ToString(),
 
@@ -332,8 +333,8 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Gateway__Id"] = id,
             ["Gateway__ListenPort"] = port.ToString(CultureInfo.InvariantCulture),
             ["Cluster__ClientSecret"] = Secrets.ClientSecret,
+            ["Cluster__GatewaySecret"] = Secrets.GatewaySecret,
             ["ControlPlane__Url"] = ControlPlane.ToString(),
-            ["ControlPlane__Key"] = Secrets.FunctionKey,
             ["ServiceBusConnection"] = ServiceBus.ConnectionString,
             ["ExitWhenStdinCloses"] = "true",
         };

@@ -21,6 +21,7 @@ public sealed class FailureMessages : IDisposable
     private readonly TimeProvider _time;
     private readonly IMessageQueues? _queues;
     private readonly HttpClient _http;
+    private readonly string _apiPath;
 
     /// <summary>Sends by <paramref name="queues"/> where there are any.</summary>
     public FailureMessages(IOptions<ControlPlaneSettings> controlPlane, TimeProvider time, IMessageQueues? queues = null)
@@ -37,7 +38,8 @@ public sealed class FailureMessages : IDisposable
             BaseAddress = controlPlane.Value.Url!.AsFolder(),
             Timeout = CallTimeout,
         };
-        _http.DefaultRequestHeaders.Add("x-functions-key", controlPlane.Value.Key);
+        controlPlane.Value.Authorize(_http);
+        _apiPath = controlPlane.Value.ApiPath;
     }
 
     /// <summary>The message that says what <paramref name="report"/> says of a node.</summary>
@@ -97,7 +99,8 @@ public sealed class FailureMessages : IDisposable
         body.Headers.ContentType = new("application/json");
         try
         {
-            using var answer = await _http.PostAsync(new Uri($"api/nodes/{nodeId}/failed", UriKind.Relative), body, cancellationToken);
+            var path = new Uri($"{_apiPath}/nodes/{nodeId}/failed", UriKind.Relative);
+            using var answer = await _http.PostAsync(path, body, cancellationToken);
             if (!answer.IsSuccessStatusCode)
             {
                 throw NotTaken($"it responded {(int)answer.StatusCode}");

@@ -1,3 +1,4 @@
+using System.Net.Http.Headers;
 using Baton.Edge.Connections;
 using Microsoft.Extensions.Options;
 
@@ -9,11 +10,40 @@ public sealed class ControlPlaneSettings
     /// <summary>Configuration section.</summary>
     public const string Section = "ControlPlane";
 
+    private string? _gatewaySecret;
+
     /// <summary>Base address of the function app.</summary>
     public Uri? Url { get; set; }
 
-    /// <summary>Function key.</summary>
+    /// <summary>Function key. A gateway needs it only while its control plane is too old for the gateway secret.</summary>
     public string Key { get; set; } = "";
+
+    /// <summary>The path, below <see cref="Url"/>, of the routes that this process's credential opens.</summary>
+    public string ApiPath => UsesGatewaySecret ? "api/gateway" : "api";
+
+    /// <summary>Why the process has no credential; null where it has one.</summary>
+    internal string? MissingCredential => Key.Length > 0 || UsesGatewaySecret ? null
+        : _gatewaySecret is null ? "ControlPlane:Key is empty: give a function key of the control plane."
+        : "ControlPlane:Key is empty, and so is Cluster:GatewaySecret: give the control plane's gateway secret.";
+
+    private bool UsesGatewaySecret => Key.Length == 0 && _gatewaySecret is { Length: > 0 };
+
+    /// <summary>Makes these the settings of a gateway, which sends <paramref name="secret"/> if it has no <see cref="Key"/>.</summary>
+    public void UseGatewaySecret(string secret) => _gatewaySecret = secret;
+
+    /// <summary>Has <paramref name="http"/> send this process's credential with every request.</summary>
+    public void Authorize(HttpClient http)
+    {
+        ArgumentNullException.ThrowIfNull(http);
+        if (UsesGatewaySecret)
+        {
+            http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", _gatewaySecret);
+        }
+        else
+        {
+            http.DefaultRequestHeaders.Add("x-functions-key", Key);
+        }
+    }
 }
 
 /// <summary>Checks <see cref="ControlPlaneSettings"/>.</summary>
@@ -29,9 +59,9 @@ public sealed class ControlPlaneSettingsCheck : IValidateOptions<ControlPlaneSet
             wrong.Add("ControlPlane:Url", $"{options.Url}", "give the absolute http(s) base address of the cluster's function app.");
         }
 
-        if (options.Key.Length == 0)
+        if (options.MissingCredential is { } missing)
         {
-            wrong.Add("ControlPlane:Key is empty: give a function key of the control plane.");
+            wrong.Add(missing);
         }
 
         wrong.CheckSendable("ControlPlane:Key", options.Key);

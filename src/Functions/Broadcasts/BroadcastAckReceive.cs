@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
+using Baton.Functions.Access;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
 using Baton.Functions.Requests;
@@ -12,7 +13,7 @@ namespace Baton.Functions.Broadcasts;
 /// the operation that carries the callback out. A crash between the two: the node has no answer and sends the ack again, which changes
 /// nothing but finds the task complete and starts the operation.
 /// </summary>
-internal sealed class BroadcastAckReceive(BroadcastStore broadcasts, OperationStarter starter)
+internal sealed class BroadcastAckReceive(ClusterAccess access, BroadcastStore broadcasts, OperationStarter starter)
 {
     private const int MaxBodyBytes = 4 * 1024 * 1024;
 
@@ -23,6 +24,7 @@ internal sealed class BroadcastAckReceive(BroadcastStore broadcasts, OperationSt
         [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
+        access.RequireNode(request);
         var id = request.RouteInt64("id");
         var body = await RequestBody.ReadAsync<BroadcastAckRequest>(request, MaxBodyBytes, cancellationToken);
         Check(id, body);

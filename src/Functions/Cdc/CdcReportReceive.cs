@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Functions.Access;
 using Baton.Functions.Hosting;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
@@ -23,6 +24,7 @@ namespace Baton.Functions.Cdc;
 /// writes the configuration: a report that comes late meets another task or an ended one, and one that is overtaken loses its write and begins again.
 /// </summary>
 internal sealed class CdcReportReceive(
+    ClusterAccess access,
     CdcTaskStore tasks,
     ReplicateConfigurationStore configurations,
     TimelineStore timeline,
@@ -43,6 +45,7 @@ internal sealed class CdcReportReceive(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "cdc-tasks/{channel}/{targetCluster}/report")] HttpRequest request,
         CancellationToken cancellationToken)
     {
+        access.RequireNode(request);
         var (channel, target) = (request.RouteId("channel"), request.RouteId("targetCluster"));
         var report = await RequestBody.ReadAsync<CdcReport>(request, MaxBodyBytes, cancellationToken);
         var (task, superseded) = await ConditionalWrite.RunAsync(

@@ -1,11 +1,11 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Functions.Access;
 using Baton.Functions.Mirror;
 using Baton.Functions.Nodes;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
-using Baton.Functions.Settings;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Cdc;
@@ -13,7 +13,12 @@ namespace Baton.Functions.Cdc;
 /// <summary>
 /// <c>GET /api/cdc-tasks?state=…</c>: the tasks of the configuration in force, for operators and for nodes. A node shows the cluster's secret and gets the targets' tokens; nobody else sees them.
 /// </summary>
-internal sealed class CdcTasksRead(CdcTaskStore tasks, ReplicateConfigurationStore configurations, ClusterStateStore states, HeartbeatStore heartbeats, ClusterOptions cluster)
+internal sealed class CdcTasksRead(
+    ClusterAccess access,
+    CdcTaskStore tasks,
+    ReplicateConfigurationStore configurations,
+    ClusterStateStore states,
+    HeartbeatStore heartbeats)
 {
     /// <summary>Answers the tasks.</summary>
     [Function("CdcTasksRead")]
@@ -29,7 +34,7 @@ internal sealed class CdcTasksRead(CdcTaskStore tasks, ReplicateConfigurationSto
         var version = (await configurations.ReadStandingAsync(cancellationToken)).Version;
         var rows = await tasks.ListAsync(cancellationToken);
         var (beats, present) = (await others.Beats, (await others.State).State);
-        var withTokens = request.HasBearer(cluster.Secret);
+        var withTokens = access.IsNode(request);
         var shown = rows.Select(r => r.Task).Where(t => t.Version <= version && (state is null || t.State == state));
         return Results.Json(
             new CdcTasksView(version, [.. shown.Select(t => t.ToView(withTokens, t.ProgressIn(present, beats)))]),

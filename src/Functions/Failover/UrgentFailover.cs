@@ -55,7 +55,7 @@ internal sealed class UrgentFailover(
         FailoverMetrics.QueueWait.Record(Math.Max(0, (time.GetUtcNow() - message.ObservedAt).TotalSeconds));
 
         using var span = FailoverTrace.Begin(FastPath.Span, message.Traceparent)?.SetTag("baton.node", message.NodeId);
-        var kind = KindOf(message);
+        var kind = KindOf(message.ObservedBy, message.Leaderships is not null);
         var heardSince = kind == FailureEvidenceKind.HeartbeatLost && await lateReports.HeardSinceAsync(message, cancellationToken);
         var evidence = new FailureEvidence(message.NodeId, kind, message.Incarnation, message.Leaderships, heardSince);
         Orders.Continue(message.Order);
@@ -86,9 +86,9 @@ internal sealed class UrgentFailover(
 
     // Only who watches the rows knows that heartbeats have stopped, and only operators are to be obeyed; every other observer merely
     // suspects.
-    private static FailureEvidenceKind KindOf(UrgentFailoverMessage message) => message.ObservedBy switch
+    internal static FailureEvidenceKind KindOf(string? observedBy, bool hasLeaderships) => observedBy switch
     {
-        _ when message.Leaderships is not null => FailureEvidenceKind.CannotLead,
+        _ when hasLeaderships => FailureEvidenceKind.CannotLead,
         SilenceWatch.Reporter => FailureEvidenceKind.HeartbeatLost,
         "operator" => FailureEvidenceKind.Operator,
         _ => FailureEvidenceKind.Suspicion,

@@ -1,6 +1,9 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Edge.Queues;
+using Baton.Functions.Access;
+using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.Requests;
 
@@ -9,7 +12,7 @@ namespace Baton.Functions.Nodes;
 /// <summary>
 /// <c>POST /api/nodes/{nodeId}/failed</c>: a report that a node is gone, or that it cannot lead some of its channels, becomes one message on the urgent queue. Nothing is read or decided here.
 /// </summary>
-internal sealed class NodeFailed(IMessageQueues queues, TimeProvider time)
+internal sealed class NodeFailed(ClusterAccess access, IMessageQueues queues, TimeProvider time)
 {
     private const int MaxBodyBytes = 32 * 1024;
 
@@ -21,6 +24,27 @@ internal sealed class NodeFailed(IMessageQueues queues, TimeProvider time)
     {
         var nodeId = request.RouteId("nodeId");
         var report = await RequestBody.ReadAsync<NodeFailedRequest>(request, MaxBodyBytes, cancellationToken);
+        return await QueueAsync(nodeId, report, cancellationToken);
+    }
+
+    /// <summary><c>POST /api/gateway/nodes/{nodeId}/failed</c>: the same for a gateway, which may only report a suspicion.</summary>
+    [Function("GatewayNodeFailed")]
+    public async Task<IResult> FromGatewayAsync(
+        [HttpTrigger(AuthorizationLevel.Anonymous, "post", Route = "gateway/nodes/{nodeId}/failed")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        access.RequireGateway(request);
+        var nodeId = request.RouteId("nodeId");
+        var report = await RequestBody.ReadAsync<NodeFailedRequest>(request, MaxBodyBytes, cancellationToken);
+        return UrgentFailover.KindOf(report.ObservedBy, report.Leaderships is not null) == FailureEvidenceKind.Suspicion
+            ? await QueueAsync(nodeId, report, cancellationToken)
+            : throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                "A gateway can only report a node as unreachable: omit 'leaderships', and give the gateway's id as 'observedBy'.");
+    }
+
+    private async Task<IResult> QueueAsync(string nodeId, NodeFailedRequest report, CancellationToken cancellationToken)
+    {
         var message = FailureMessages.MessageOf(nodeId, report, time.GetUtcNow()) with { Order = Orders.Present };
         await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(message, BatonJson.Options), cancellationToken);
         return Results.Json(new NodeFailedAccepted(message.EventId), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);

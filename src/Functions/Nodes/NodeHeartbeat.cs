@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Edge.Telemetry;
+using Baton.Functions.Access;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.ReplicateConfiguration;
@@ -20,6 +21,7 @@ namespace Baton.Functions.Nodes;
 /// </para>
 /// </summary>
 internal sealed class NodeHeartbeat(
+    ClusterAccess access,
     ClusterStateStore states,
     HeartbeatStore heartbeats,
     ReplicateConfigurationStore configurations,
@@ -35,6 +37,7 @@ internal sealed class NodeHeartbeat(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "nodes/{nodeId}/heartbeat")] HttpRequest request,
         CancellationToken cancellationToken)
     {
+        access.RequireNode(request);
         var nodeId = request.RouteId("nodeId");
         var beat = await RequestBody.ReadAsync<HeartbeatRequest>(request, MaxBodyBytes, cancellationToken);
         Check(beat);

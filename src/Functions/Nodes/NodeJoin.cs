@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
+using Baton.Functions.Access;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.Recovery;
@@ -20,6 +21,7 @@ namespace Baton.Functions.Nodes;
 /// Until the state is written, a crash leaves nothing but a heartbeat.
 /// </summary>
 internal sealed class NodeJoin(
+    ClusterAccess access,
     ClusterStateStore states,
     HeartbeatStore heartbeats,
     NodeAdmission admission,
@@ -40,6 +42,7 @@ internal sealed class NodeJoin(
         [HttpTrigger(AuthorizationLevel.Function, "put", Route = "nodes/{nodeId}")] HttpRequest request,
         CancellationToken cancellationToken)
     {
+        access.RequireNode(request);
         var nodeId = request.RouteId("nodeId");
         var join = await RequestBody.ReadAsync<JoinNodeRequest>(request, MaxBodyBytes, cancellationToken);
         Check(join);

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Edge.Access;
 
 namespace Baton.Functions.Requests;
 
@@ -89,8 +88,4 @@ internal static class RequestValues
             : throw new ApiException(
                 ApiErrorCode.InvalidArgument, "'dryRun' differs between the query and the body: omit one of them.");
     }
-
-    /// <summary>Whether the request has <paramref name="secret"/> as its bearer token.</summary>
-    public static bool HasBearer(this HttpRequest request, string? secret) =>
-        secret is not null && new BearerSecret(secret).Is(BearerSecret.DigestOf(request.Headers.Authorization));
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Functions.Access;
 using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.Looks;
@@ -13,7 +14,13 @@ namespace Baton.Functions.Topics;
 /// whoever is not told learns it from its next heartbeat.
 /// </summary>
 internal sealed class TopicChannelsCreate(
-    ClusterStateStore states, OpenHints hints, LookChain looks, PlacementOptions placement, FailoverOptions failover, TimeProvider time)
+    ClusterAccess access,
+    ClusterStateStore states,
+    OpenHints hints,
+    LookChain looks,
+    PlacementOptions placement,
+    FailoverOptions failover,
+    TimeProvider time)
 {
     /// <summary>Creates the channels.</summary>
     [Function("TopicChannelsCreate")]
@@ -21,6 +28,7 @@ internal sealed class TopicChannelsCreate(
         [HttpTrigger(AuthorizationLevel.Function, "post", Route = "topics/channels")] HttpRequest request,
         CancellationToken cancellationToken)
     {
+        access.RequireNode(request);
         var body = await RequestBody.ReadAsync<CreateTopicChannelsRequest>(request, TopicRequests.MaxBodyBytes, cancellationToken);
         TopicRequests.Check(body);
         var suspicions = failover.SuspicionsAt(time.GetUtcNow());

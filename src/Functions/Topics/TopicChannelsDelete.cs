@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Functions.Access;
 using Baton.Functions.Hosting;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Settings;
@@ -11,7 +12,8 @@ namespace Baton.Functions.Topics;
 /// <c>DELETE /api/topics/channels</c>: the leader of the metadata gives up the channels of deleted topics. One conditional write takes them out of the state; their nodes close them at their next
 /// heartbeat. Their logs go later (<see cref="DeletedLogSweep"/>). The same again finds nothing to take out.
 /// </summary>
-internal sealed class TopicChannelsDelete(ClusterStateStore states, ReplicateConfigurationStore configurations, ClusterOptions cluster)
+internal sealed class TopicChannelsDelete(
+    ClusterAccess access, ClusterStateStore states, ReplicateConfigurationStore configurations, ClusterOptions cluster)
 {
     /// <summary>Takes the channels out.</summary>
     [Function("TopicChannelsDelete")]
@@ -19,6 +21,7 @@ internal sealed class TopicChannelsDelete(ClusterStateStore states, ReplicateCon
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "topics/channels")] HttpRequest request,
         CancellationToken cancellationToken)
     {
+        access.RequireNode(request);
         var body = await RequestBody.ReadAsync<DeleteTopicChannelsRequest>(request, TopicRequests.MaxBodyBytes, cancellationToken);
         TopicRequests.Check(body);
         var configuration = (await configurations.ReadAsync(cancellationToken)).Meta.Configuration;

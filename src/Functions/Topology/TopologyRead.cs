@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Functions.Access;
 using Baton.Functions.Nodes;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
@@ -42,19 +43,16 @@ internal sealed class RouteRead(ClusterStateStore states, ClusterStateWatcher wa
     /// <summary>Answers the route.</summary>
     [Function("RouteRead")]
     [KnowsQuery("since", "waitMs")]
-    public async Task<IResult> RunAsync(
+    public Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "get", Route = "route")] HttpRequest request,
-        CancellationToken cancellationToken) =>
-        await StateWait.ReadAsync(request, states, watcher, cancellationToken) is { } state
-            ? Results.Json(Routes.Of(state), BatonJson.Options)
-            : Results.StatusCode(StatusCodes.Status304NotModified);
+        CancellationToken cancellationToken) => StateWait.RouteAsync(request, states, watcher, cancellationToken);
 }
 
 /// <summary>
 /// <c>GET /api/replication/route?since=V&amp;waitMs=</c>: the same for the cluster that replicates to this one. It has no key of this function app, but this cluster's replication secret, which is its token in the replicate
 /// configuration.
 /// </summary>
-internal sealed class ReplicationRouteRead(ClusterStateStore states, ClusterStateWatcher watcher, ClusterOptions cluster)
+internal sealed class ReplicationRouteRead(ClusterStateStore states, ClusterStateWatcher watcher, ClusterAccess access)
 {
     /// <summary>Answers the route.</summary>
     [Function("ReplicationRouteRead")]
@@ -63,23 +61,36 @@ internal sealed class ReplicationRouteRead(ClusterStateStore states, ClusterStat
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "replication/route")] HttpRequest request,
         CancellationToken cancellationToken)
     {
-        if (!request.HasBearer(cluster.ReplicationSecret))
-        {
-            throw new ApiException(
-                ApiErrorCode.Unauthorized,
-                "Send this cluster's replication secret as the bearer token. "
-                + "It is the cluster's token in the replicate configuration, and its setting Cluster:ReplicationSecret.");
-        }
+        access.RequirePeer(request);
+        return await StateWait.RouteAsync(request, states, watcher, cancellationToken);
+    }
+}
 
-        return await StateWait.ReadAsync(request, states, watcher, cancellationToken) is { } state
-            ? Results.Json(Routes.Of(state), BatonJson.Options)
-            : Results.StatusCode(StatusCodes.Status304NotModified);
+/// <summary><c>GET /api/gateway/route?since=V&amp;waitMs=</c>: the same for a gateway, which has the gateway secret and no key.</summary>
+internal sealed class GatewayRouteRead(ClusterStateStore states, ClusterStateWatcher watcher, ClusterAccess access)
+{
+    /// <summary>Returns the route.</summary>
+    [Function("GatewayRouteRead")]
+    [KnowsQuery("since", "waitMs")]
+    public async Task<IResult> RunAsync(
+        [HttpTrigger(AuthorizationLevel.Anonymous, "get", Route = "gateway/route")] HttpRequest request,
+        CancellationToken cancellationToken)
+    {
+        access.RequireGateway(request);
+        return await StateWait.RouteAsync(request, states, watcher, cancellationToken);
     }
 }
 
 /// <summary>The long poll that they share.</summary>
 internal static class StateWait
 {
+    /// <summary>The route of that state, or 304.</summary>
+    public static async Task<IResult> RouteAsync(
+        HttpRequest request, ClusterStateStore states, ClusterStateWatcher watcher, CancellationToken cancellationToken) =>
+        await ReadAsync(request, states, watcher, cancellationToken) is { } state
+            ? Results.Json(Routes.Of(state), BatonJson.Options)
+            : Results.StatusCode(StatusCodes.Status304NotModified);
+
     /// <summary>The state, or null when there is none newer than <c>since</c> within <c>waitMs</c>.</summary>
     public static async Task<ClusterState?> ReadAsync(HttpRequest request, ClusterStateStore states, ClusterStateWatcher watcher, CancellationToken cancellationToken)
     {

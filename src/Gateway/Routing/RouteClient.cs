@@ -19,12 +19,14 @@ internal sealed class RouteClient : IDisposable
 
     private readonly HttpClient _controlPlane;
     private readonly HttpClient _nodes;
+    private readonly string _routePath;
 
     public RouteClient(IOptions<ControlPlaneSettings> controlPlane, IOptions<ClusterSettings> cluster)
     {
         _controlPlane = NewClient(useProxy: true);
         _controlPlane.BaseAddress = controlPlane.Value.Url!.AsFolder();
-        _controlPlane.DefaultRequestHeaders.Add("x-functions-key", controlPlane.Value.Key);
+        controlPlane.Value.Authorize(_controlPlane);
+        _routePath = $"{controlPlane.Value.ApiPath}/route";
         _nodes = NewClient(useProxy: false);
         _nodes.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.ClientSecret);
     }
@@ -36,7 +38,7 @@ internal sealed class RouteClient : IDisposable
     /// <exception cref="RouteException">No answer in time, or not a route.</exception>
     public Task<RouteView?> OfControlPlaneAsync(long? since, TimeSpan wait, CancellationToken ct) => AskAsync(
         _controlPlane,
-        new Uri(since is { } version ? $"api/route?{Above(version, wait)}" : "api/route", UriKind.Relative),
+        new Uri(since is { } version ? $"{_routePath}?{Above(version, wait)}" : _routePath, UriKind.Relative),
         "the control plane",
         since is null ? TimeSpan.Zero : wait,
         static (_, _) => ValueTask.FromResult<string?>(null),

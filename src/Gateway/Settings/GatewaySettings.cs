@@ -66,4 +66,7 @@ internal sealed class ClusterSettings
 
     /// <summary>Accepted like <see cref="ClientSecret"/> during a rotation, and never sent.</summary>
     public string? AlternateClientSecret { get; set; }
+
+    /// <summary>Opens the route and failure reports at the control plane, and nothing else.</summary>
+    public string GatewaySecret { get; set; } = "";
 }

@@ -37,6 +37,11 @@ internal sealed class GatewaySettingsCheck : IValidateOptions<GatewaySettings>, 
             options.ClientSecret,
             $"give the client secret of the cluster's nodes, at least {SecretForm.MinLength}.");
         wrong.CheckOptionalSecret("Cluster:AlternateClientSecret", options.AlternateClientSecret);
+        wrong.CheckOptionalSecret("Cluster:GatewaySecret", options.GatewaySecret);
+        wrong.CheckDistinct(
+            [("Cluster:GatewaySecret", options.GatewaySecret)],
+            [("Cluster:ClientSecret", options.ClientSecret), ("Cluster:AlternateClientSecret", options.AlternateClientSecret)],
+            "every client could then have nodes failed over");
         return wrong.Result();
     }
 }

@@ -129,12 +129,9 @@ internal sealed class ControlPlaneClient
         HttpMethod method, string path, object? body, CancellationToken limit, CancellationToken ct)
     {
         using var request = new HttpRequestMessage(method, new Uri(path, UriKind.Relative));
-        if (path.StartsWith(CdcPath, StringComparison.Ordinal))
-        {
-            // A function key alone is not enough where tokens are shown, or nodes believed.
-            request.Headers.Authorization = _clusterSecret;
-        }
 
+        // Operators have the function key too. The secret proves that the caller is a node.
+        request.Headers.Authorization = _clusterSecret;
         if (body is not null)
         {
             // Buffered, so that a Content-Length goes out: the Functions host loses chunked bodies.

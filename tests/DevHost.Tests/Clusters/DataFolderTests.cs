@@ -36,18 +36,18 @@ public sealed class DataFolderTests : IDisposable
     }
 
     [Fact]
-    public void A_folder_from_before_there_was_a_replication_secret_gets_one_and_keeps_it_and_all_others()
+    public void A_folder_from_before_there_were_replication_and_gateway_secrets_gets_them_and_keeps_them_and_all_others()
     {
         var made = new DataFolder(_folder).Secrets("a");
         var file = new DataFolder(_folder).SecretsFile("a");
         var before = JsonNode.Parse(File.ReadAllText(file))!.AsObject();
-        Assert.True(before.Remove("replicationSecret"));
+        Assert.True(before.Remove("replicationSecret") && before.Remove("gatewaySecret"));
         File.WriteAllText(file, before.ToJsonString());
 
         var completed = new DataFolder(_folder).Secrets("a");
 
-        Assert.True(completed.ReplicationSecret.Length >= 16);
-        Assert.Equal(made with { ReplicationSecret = completed.ReplicationSecret }, completed);
+        Assert.True(completed.ReplicationSecret.Length >= 16 && completed.GatewaySecret.Length >= 16);
+        Assert.Equal(made with { ReplicationSecret = completed.ReplicationSecret, GatewaySecret = completed.GatewaySecret }, completed);
         Assert.Equal(completed, new DataFolder(_folder).Secrets("a"));
         Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(file) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
     }

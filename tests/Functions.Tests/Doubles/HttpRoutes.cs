@@ -60,7 +60,7 @@ internal static class HttpRoutes
                     p.ParameterType == typeof(HttpRequest) ? http
                     : p.ParameterType == typeof(DurableTaskClient) ? plane.Engine
                     : (object)CancellationToken.None);
-                var target = services.GetRequiredService(function.Method.DeclaringType!);
+                var target = function.Method.IsStatic ? null : services.GetRequiredService(function.Method.DeclaringType!);
                 return (Task<IResult>)function.Method.Invoke(
                     target, BindingFlags.DoNotWrapExceptions, binder: null, [.. arguments], culture: null)!;
             },

@@ -54,6 +54,6 @@ public sealed class ApiDocumentTests
     {
         AuthorizationLevel.Function => ["functionKey"],
         AuthorizationLevel.Admin => ["adminKey"],
-        _ => [ApiDocument.Nothing, "replicationSecret"],
+        _ => [ApiDocument.Nothing, "replicationSecret", "gatewaySecret"],
     };
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Edge.Settings;
+using Baton.Functions.Access;
 using Baton.Functions.Cdc;
 using Baton.Functions.Failover;
 using Baton.Functions.ForcedPromotion;
@@ -36,12 +37,27 @@ public sealed class SettingTests
     [Theory]
     [InlineData("Cluster:Secret")]
     [InlineData("Cluster:ReplicationSecret")]
+    [InlineData("Cluster:GatewaySecret")]
+    [InlineData("Cluster:AlternateSecret")]
     public void A_secret_is_never_part_of_a_message(string name)
     {
         var error = Assert.Throws<InvalidSettingException>(() => Read(name, "shortsecret"));
 
         Assert.DoesNotContain("shortsecret", error.Message, StringComparison.Ordinal);
         Assert.DoesNotContain("a-secret-long-enough", ClusterOptions.From(Settings()).ToString(), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Cluster:GatewaySecret")]
+    [InlineData("Cluster:AlternateGatewaySecret")]
+    [InlineData("Cluster:AlternateReplicationSecret")]
+    public void Only_its_own_alternate_may_equal_the_cluster_secret(string name)
+    {
+        Read("Cluster:AlternateSecret", "a-secret-long-enough");
+
+        var error = Assert.Throws<InvalidSettingException>(() => Read(name, "a-secret-long-enough"));
+
+        Assert.Equal($"{name} is \"(hidden)\": it equals Cluster:Secret; use different secrets.", error.Message);
     }
 
     [Fact]
@@ -52,13 +68,13 @@ public sealed class SettingTests
         Assert.Equal(new ReplicationOptions(true), ReplicationOptions.From(Settings()));
         Assert.Equal(LongPollOptions.Default, LongPollOptions.From(Settings()));
         Assert.Equal(new PlacementOptions(LeaderPolicy.PreferCoordinator, true, TimeSpan.FromMinutes(1)), PlacementOptions.From(Settings()));
-        Assert.Null(ClusterOptions.From(Settings()).ReplicationSecret);
     }
 
     private static void Read(string name, string? value)
     {
         var settings = Settings();
         settings[name] = value;
+        _ = new ClusterAccess(settings);
         _ = (ClusterOptions.From(settings), ForceUpdateOptions.From(settings), FailoverOptions.From(settings), ReplicationOptions.From(settings), LongPollOptions.From(settings), PlacementOptions.From(settings));
     }
 

@@ -5,6 +5,7 @@ using Baton.Core.Api;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Gateway.Tests.Harness;
@@ -13,6 +14,7 @@ namespace Baton.Gateway.Tests.Harness;
 internal sealed class ScriptedControlPlane : IAsyncDisposable
 {
     public const string Key = "function-key-of-the-test";
+    public const string GatewaySecret = "gateway-secret-of-the-test";
 
     private readonly WebApplication _app;
     private readonly Lock _lock = new();
@@ -33,6 +35,9 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
 
     /// <summary>While true, every connection is cut without an answer.</summary>
     public bool Away { get; set; }
+
+    /// <summary>False for a released control plane.</summary>
+    public bool HasGatewayRoutes { get; set; } = true;
 
     /// <summary>While true, nodes hear of changes only when they look into the storage.</summary>
     public bool OnlyLooksTell { get; set; }
@@ -189,7 +194,10 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
                 return Task.CompletedTask;
             }
 
-            if (context.Request.Headers["x-functions-key"] != Key || (context.Request.Method != "GET" && context.Request.ContentLength is null))
+            var isAllowed = context.Request.Path.StartsWithSegments("/api/gateway", StringComparison.Ordinal)
+                ? HasGatewayRoutes && context.Request.Headers.Authorization == $"Bearer {GatewaySecret}"
+                : context.Request.Headers["x-functions-key"] == Key;
+            if (!isAllowed || (context.Request.Method != "GET" && context.Request.ContentLength is null))
             {
                 context.Response.StatusCode = 401;
                 return Task.CompletedTask;
@@ -197,7 +205,13 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
 
             return next(context);
         });
-        app.MapGet("/api/route", async (HttpContext context) =>
+        MapRoutes(app.MapGroup("/api"));
+        MapRoutes(app.MapGroup("/api/gateway"));
+    }
+
+    private void MapRoutes(RouteGroupBuilder api)
+    {
+        api.MapGet("/route", async (HttpContext context) =>
         {
             var since = context.Request.Query["since"].ToString() is { Length: > 0 } text ? long.Parse(text, CultureInfo.InvariantCulture) : (long?)null;
             var waitMs = context.Request.Query["waitMs"].ToString() is { Length: > 0 } wait ? int.Parse(wait, CultureInfo.InvariantCulture) : 0;
@@ -220,7 +234,7 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
 
             return Results.Json(Now().View, BatonJson.Options);
         });
-        app.MapPost("/api/nodes/{id}/failed", async (string id, HttpContext context) =>
+        api.MapPost("/nodes/{id}/failed", async (string id, HttpContext context) =>
         {
             if (!TakesReports)
             {

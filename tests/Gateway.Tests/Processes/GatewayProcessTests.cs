@@ -25,7 +25,7 @@ public sealed class GatewayProcessTests
                 "Gateway:HoldMs is 99: give a number from 100 to 600000.",
                 "Cluster:ClientSecret has 11 characters: give the client secret of the cluster's nodes, at least 16.",
                 "ControlPlane:Url is \"/relative\": give the absolute http(s) base address of the cluster's function app.",
-                "ControlPlane:Key is empty: give a function key of the control plane.",
+                "ControlPlane:Key is empty, and so is Cluster:GatewaySecret: give the control plane's gateway secret.",
                 "ServiceBusConnection is \"(hidden)\": it is not a connection string; "
                     + "use the complete one of a Service Bus namespace, from \"Endpoint=sb://\" to the end of its key.",
             ],

@@ -30,6 +30,9 @@ public sealed class GatewaySettingsTests
     [InlineData(
         "Cluster:ClientSecret", "tiny-schlüssel-0123456789", "Cluster:ClientSecret has characters that are not valid in an HTTP header")]
     [InlineData("Cluster:ClientSecret", "tiny-secret", "Cluster:ClientSecret has 11 characters")]
+    [InlineData("Cluster:AlternateClientSecret", "tiny-secret", "Cluster:AlternateClientSecret has 11 characters")]
+    [InlineData("Cluster:GatewaySecret", "tiny-secret", "Cluster:GatewaySecret has 11 characters")]
+    [InlineData("Cluster:GatewaySecret", TestGateway.ClientSecret, "Cluster:GatewaySecret equals Cluster:ClientSecret")]
     [InlineData("ControlPlane:Url", "/relative", "ControlPlane:Url is \"/relative\"")]
     [InlineData("ControlPlane:Key", "", "ControlPlane:Key is empty")]
     [InlineData("Kafka:Certificate", "tiny", "Kafka:Certificate is \"(hidden)\": give a certificate with its key")]

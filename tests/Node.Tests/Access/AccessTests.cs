@@ -114,6 +114,35 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Contains("replication secret", problem.Detail, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("Cluster:AlternateSecret", TestNode.ControlSecret)]
+    [InlineData("Cluster:AlternateClientSecret", TestNode.ClientSecret)]
+    [InlineData("Cluster:AlternateReplicationSecret", ReplicationSecret)]
+    public async Task An_alternate_opens_the_same_routes_as_its_secret(string setting, string secret)
+    {
+        const string Alternate = "an-alternate-of-the-test";
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.StartAsync(
+            fixture, plane, settings: [("Cluster:ReplicationSecret", ReplicationSecret), (setting, Alternate)]);
+
+        var opened = await OpenedAsync(Alternate);
+
+        Assert.NotEmpty(opened);
+        Assert.Equal(await OpenedAsync(secret), opened);
+
+        async Task<List<string>> OpenedAsync(string bearer)
+        {
+            List<string> paths = [];
+            foreach (var path in new[] { "messages", "replicate", "control" })
+            {
+                using var response = await SendAsync(node, HttpMethod.Post, $"channels/c/{path}", bearer, "[]");
+                paths.AddRange(response.StatusCode == HttpStatusCode.Unauthorized ? [] : [path]);
+            }
+
+            return paths;
+        }
+    }
+
     [Fact]
     public async Task The_control_secret_opens_the_client_paths_too()
     {

@@ -142,6 +142,14 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
                 return Task.CompletedTask;
             }
 
+            // As with Cluster:RequireNodeSecret.
+            var isJoinOrAck = context.Request.Method == "PUT" || context.Request.Path.Value!.EndsWith("/acks", StringComparison.Ordinal);
+            if (isJoinOrAck && !Bears(context.Request))
+            {
+                context.Response.StatusCode = 401;
+                return Task.CompletedTask;
+            }
+
             if (Nonsense is { } nonsense && context.Request.Path.StartsWithSegments("/api/nodes", StringComparison.Ordinal))
             {
                 Interlocked.Increment(ref Misled);
