@@ -4078,6 +4078,7 @@ components:
           for the end before answering 202.}
         dryRun: {type: boolean, description: Check only. The query may say it instead.}
         ignoreVeto: {type: boolean}
+        rotateTokens: {type: boolean, description: 'The tokens replace those in force. Not with `forceUpdate`.'}
     UpdateReplicateConfigurationResponse:
       description: How an update ended.
       type: object

@@ -96,6 +96,18 @@ public sealed class AttachTopicsTests
             string.Join("; ", Sent(pair.A).Select(c => $"{c.Edges.Count} edges, topics {c.Topics}, {Listed(c)}")));
     }
 
+    [Fact]
+    public async Task Tokens_are_not_rotated_without_the_replication_secrets()
+    {
+        await using var pair = await StartAsync(p => p.Attached(TopicFilter.All), ["a-ch0"], ["b-ch0"]);
+
+        var run = await RunAsync(pair, "attach b --rotate-tokens");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("replicationSecret of a", run.Error, StringComparison.Ordinal);
+        Assert.Empty(pair.A.Orders);
+    }
+
     [Theory]
     [InlineData(null, "0", 0L)]
     [InlineData(0L, "5000", 5_000L)]

@@ -37,6 +37,11 @@ internal static class AttachCommand
         Description = "Convert a pair that lists partitions in pchannels to mirrored topics. The secondary's topics are copied anew.",
     };
 
+    private static readonly Option<bool> RotateTokens = new("--rotate-tokens")
+    {
+        Description = "Replace both clusters' tokens in the configuration with the replicationSecret of their secrets files.",
+    };
+
     public static Command Create() => ClusterCommand.Create(
         "attach",
         "Attach another cluster as a secondary that mirrors this one's topics, offsets and channels: "
@@ -47,6 +52,7 @@ internal static class AttachCommand
         Exclude,
         PChannels,
         Refill,
+        RotateTokens,
         ClusterCommand.Reason,
         Confirmation.Yes);
 
@@ -56,6 +62,12 @@ internal static class AttachCommand
         var mine = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
         var theirs = await AttachedCluster.ReadAsync(other, cancellationToken);
         CheckRoles(mine, theirs);
+        var rotates = asked.Parsed.GetValue(RotateTokens);
+        if (rotates && new[] { mine, theirs }.FirstOrDefault(c => c.Api.Cluster.Secrets.ReplicationSecret is null) is { } without)
+        {
+            throw new RefusedException($"--rotate-tokens needs the replicationSecret of {without.Id}: connect it with a secrets file.");
+        }
+
         var topics = TopicsOf(asked, mine, theirs);
         var what = topics is null ? ChannelsInWords(mine, theirs) : TopicsInWords(mine, theirs, topics);
         if (!await Confirmation.AskAsync(asked, theirs.Id, what, cancellationToken))
@@ -70,7 +82,7 @@ internal static class AttachCommand
 
         // To the other one first: a former primary must have become a secondary before this one sends to it.
         // One that follows already gets the configuration from here, and would wait for that.
-        var order = new UpdateReplicateConfigurationRequest(Configuration(mine, theirs, topics));
+        var order = new UpdateReplicateConfigurationRequest(Configuration(mine, theirs, topics)) { RotateTokens = rotates };
         if (theirs.View.Role != ClusterRole.Secondary)
         {
             if (topics is not null)
@@ -83,6 +95,12 @@ internal static class AttachCommand
         }
 
         var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
+        if (rotates && theirs.View.Role == ClusterRole.Secondary)
+        {
+            // A secondary responds when the configuration has arrived. Until then it sends the old token.
+            await ConfigurationChange.ApplyAsync(asked with { Cluster = other }, order, cancellationToken);
+        }
+
         var status = topics is null ? null : await MirrorWait.UntilConnectedAsync(asked, theirs.Id, cancellationToken);
         asked.Print(answer, () =>
         {

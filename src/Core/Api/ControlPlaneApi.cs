@@ -22,6 +22,10 @@ public sealed record UpdateReplicateConfigurationRequest(
     /// <summary>A planned promotion is not shown to the hook that may refuse it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IgnoreVeto { get; init; }
+
+    /// <summary>The configuration's tokens replace those in force. Without this, a different token is rejected as a mistake.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RotateTokens { get; init; }
 }
 
 /// <summary>How an update ended.</summary>

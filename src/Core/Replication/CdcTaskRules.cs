@@ -38,6 +38,11 @@ public static class CdcTaskRules
                 // A running one whose direction had been dropped too: it would yet tell the target so, which would end what begins now.
                 changed.Add(task);
             }
+            else if (!string.Equals(row.Token, task.Token, StringComparison.Ordinal))
+            {
+                // The target's secret is being rotated. The task continues where it is.
+                changed.Add(row with { Token = task.Token });
+            }
         }
 
         return [.. changed, .. present.Where(t => t.State == CdcTaskState.Superseded && !wanted.ContainsKey((t.Channel, t.TargetCluster))).Select(t => t with { State = CdcTaskState.Ended })];

@@ -265,7 +265,9 @@ public static class ReplicateConfigurationValidator
             return Invalid($"cluster {after.ClusterId}: uri cannot change");
         }
 
-        return string.Equals(before.Token ?? "", after.Token ?? "", StringComparison.Ordinal) ? null : Invalid($"cluster {after.ClusterId}: token cannot change");
+        return string.Equals(before.Token ?? "", after.Token ?? "", StringComparison.Ordinal)
+            ? null
+            : Invalid($"cluster {after.ClusterId}: token cannot change without rotateTokens (`baton attach --rotate-tokens`)");
     }
 
     private static ApiError? CheckGrowth(ReplicateConfiguration current, ReplicateConfiguration incoming)

@@ -13,6 +13,13 @@ public static class ReplicateTokens
     public static ReplicateConfiguration? Kept(ReplicateConfiguration? incoming, ReplicateConfiguration? current) =>
         Map(incoming, c => c.Token is null ? c with { Token = current?.Find(c.ClusterId)?.Token } : c);
 
+    /// <summary><paramref name="meta"/> with the tokens of <paramref name="incoming"/>: what a rotation is validated against.</summary>
+    public static ReplicateConfigurationMeta Rotated(ReplicateConfigurationMeta meta, ReplicateConfiguration? incoming)
+    {
+        ArgumentNullException.ThrowIfNull(meta);
+        return meta with { Configuration = Map(meta.Configuration, c => c with { Token = (incoming?.Find(c.ClusterId) ?? c).Token }) };
+    }
+
     private static ReplicateConfiguration? Map(ReplicateConfiguration? configuration, Func<ReplicateCluster, ReplicateCluster> change) =>
         configuration?.Clusters is null ? configuration : configuration with { Clusters = [.. configuration.Clusters.Select(c => c is null ? null : change(c))] };
 }

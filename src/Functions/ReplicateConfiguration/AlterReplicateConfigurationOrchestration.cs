@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Operations;
 
@@ -8,7 +9,11 @@ namespace Baton.Functions.ReplicateConfiguration;
 /// <param name="OfSecondary">
 /// It was asked of a secondary, where it means "wait until this arrives". If a promotion comes before it gets the lock, it must not become an order to the new primary.
 /// </param>
-internal sealed record AlterInput(string OperationId, bool OfSecondary = false);
+/// <param name="RotateTokens">Tokens may change. Without it, an update that waited behind a rotation cannot restore the old ones.</param>
+internal sealed record AlterInput(
+    string OperationId,
+    bool OfSecondary = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool RotateTokens = false);
 
 /// <summary>
 /// A normal update of the replicate configuration. Which of the two ways it goes is decided by the role, under the lock.

@@ -90,7 +90,8 @@ internal sealed class BeginAlter(
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
-        if (ReplicateConfigurationValidator.ValidateUpdate(wanted, meta, stored.Superseded, cluster.Id, state) is { } error)
+        var before = input.RotateTokens ? ReplicateTokens.Rotated(meta, wanted) : meta;
+        if (ReplicateConfigurationValidator.ValidateUpdate(wanted, before, stored.Superseded, cluster.Id, state) is { } error)
         {
             return await DecideAsync(input, error, stored.Mirror?.HandoverId == input.OperationId, cancellationToken);
         }

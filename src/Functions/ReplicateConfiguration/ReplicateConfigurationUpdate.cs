@@ -58,16 +58,21 @@ internal sealed class ReplicateConfigurationUpdate(
             throw new ApiException(ApiErrorCode.InvalidArgument, $"'waitMs' must be from 0 to {RequestValues.MaxWaitMs}.");
         }
 
+        if (update is { ForceUpdate: true, RotateTokens: true })
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "A force update cannot rotate tokens: omit 'rotateTokens'.");
+        }
+
         var stored = await configurations.ReadAsync(cancellationToken);
         var wanted = MirrorConfiguration.Kept(update.Configuration, stored.Meta.Configuration);
         update = update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) };
         var unchanged = update.ForceUpdate
             ? IsForceUnchanged(update.Configuration, stored.Meta)
-            : await IsUnchangedAsync(update.Configuration, stored, cancellationToken);
+            : await IsUnchangedAsync(update, stored, cancellationToken);
         var allowed = unchanged || update.ForceUpdate ? null : await veto.AskAsync(update, stored.Meta, dryRun, cancellationToken);
         var operation = unchanged
             ? await AuthorAsync(stored, cancellationToken)
-            : dryRun ? null : await StartAsync(client, update.Configuration!, update.ForceUpdate, stored.Meta);
+            : dryRun ? null : await StartAsync(client, update, stored.Meta);
         if (operation is null || (unchanged && !operation.Running))
         {
             var answer = unchanged
@@ -103,15 +108,18 @@ internal sealed class ReplicateConfigurationUpdate(
         return decision is ForceUpdateDecision.Unchanged;
     }
 
-    private async Task<bool> IsUnchangedAsync(Configuration? configuration, StoredConfiguration stored, CancellationToken cancellationToken)
+    private async Task<bool> IsUnchangedAsync(
+        UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken cancellationToken)
     {
+        var configuration = update.Configuration;
         if (configuration is not null && ReplicateEquality.Same(configuration, stored.Meta.Configuration))
         {
             return true;
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, stored.Meta, stored.Superseded, cluster.Id, state)
+        var before = update.RotateTokens ? ReplicateTokens.Rotated(stored.Meta, configuration) : stored.Meta;
+        var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, before, stored.Superseded, cluster.Id, state)
             ?? (configuration!.Topics is not null && stored.Mirror is null
                 ? await mirror.CheckVersionsAsync(state, cancellationToken)
                 : null);
@@ -124,9 +132,11 @@ internal sealed class ReplicateConfigurationUpdate(
         stored.ChangeId is { } id && await operations.ReadHeadAsync(id, cancellationToken) is { Kind: ForcedPromotionOrchestration.Name } head ? head : null;
 
     // No cancellation token: once the checks have passed, the caller's disconnect changes nothing.
-    private async Task<OperationHead> StartAsync(DurableTaskClient client, Configuration configuration, bool force, ReplicateConfigurationMeta meta)
+    private async Task<OperationHead> StartAsync(
+        DurableTaskClient client, UpdateReplicateConfigurationRequest update, ReplicateConfigurationMeta meta)
     {
-        if (force)
+        var configuration = update.Configuration!;
+        if (update.ForceUpdate)
         {
             var id = PromotionOperationId.For(configuration, meta);
             var input = new PromotionInput(id, time.GetUtcNow(), Orders.Present);
@@ -137,7 +147,7 @@ internal sealed class ReplicateConfigurationUpdate(
         {
             var id = AlterOperationId.For(configuration, meta);
             var ofSecondary = ReplicateRoles.RoleOf(meta.Configuration, cluster.Id) == ClusterRole.Secondary;
-            var input = new AlterInput(id, ofSecondary);
+            var input = new AlterInput(id, ofSecondary, update.RotateTokens);
             await WantedConfiguration.KeepAsync(operations, id, configuration, CancellationToken.None);
             var head = await starter.RequestAsync(
                 client,
