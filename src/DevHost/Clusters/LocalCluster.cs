@@ -18,10 +18,10 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Creations under way at once: each is a conditional write of the one row of the cluster's state, so more only repeat each other's.</summary>
     private const int CreatedAtOnce = 4;
 
-    private readonly LocalClusterOptions _options;
     private readonly List<LogFile> _logs = [];
     private readonly ChildProcess?[] _nodes;
     private readonly Uri?[] _nodeAddresses;
+    private LocalClusterOptions _options;
     private ChildProcess? _host;
     private ChildProcess? _gateway;
     private Uri? _gatewayAddress;
@@ -96,6 +96,14 @@ public sealed class LocalCluster : IAsyncDisposable
             await cluster.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>Gives <see cref="Client"/>, and the processes that start from now on, other secrets.</summary>
+    public void ReplaceSecrets(ClusterSecrets secrets)
+    {
+        _options = _options with { Secrets = secrets };
+        Client.Dispose();
+        Client = new ClusterClient(ControlPlane, secrets);
     }
 
     /// <summary>Starts the control plane, again after it was killed: at the port it had.</summary>
