@@ -138,6 +138,22 @@ paths:
         '200':
           description: The route.
           content: {application/json: {schema: {$ref: '#/components/schemas/RouteView'}}}
+        '304': {description: No version above `since` came in that time.}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /api/gateway/route:
+    get:
+      operationId: readRouteAsGateway
+      summary: The same for a gateway.
+      tags: [clusters]
+      security: [gatewaySecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/since'}
+        - {$ref: '#/components/parameters/waitMs'}
+      responses:
+        '200':
+          description: The route.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RouteView'}}}
         '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -477,6 +493,25 @@ paths:
       summary: Reports that a node is down, or that it cannot lead some channels.
       tags: [nodes]
       security: [functionKey: []]
+      parameters:
+        - {$ref: '#/components/parameters/nodeId'}
+      requestBody:
+        description: Up to 32 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedRequest'}}}
+      responses:
+        '202':
+          description: The report is in its queue.
+          content: {application/json: {schema: {$ref: '#/components/schemas/NodeFailedAccepted'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /api/gateway/nodes/{nodeId}/failed:
+    post:
+      operationId: reportNodeAsGateway
+      summary: A gateway reports that it cannot reach a node.
+      description: 400 with `leaderships`, or if `observedBy` is `operator` or `heartbeat-sweep`.
+      tags: [nodes]
+      security: [gatewaySecret: []]
       parameters:
         - {$ref: '#/components/parameters/nodeId'}
       requestBody:
@@ -1138,7 +1173,7 @@ paths:
     get:
       operationId: readMetrics
       summary: Metrics in Prometheus' text format.
-      description: A node requires the client secret. A gateway requires no secret.
+      description: A node requires the client secret. A gateway requires it if `Gateway:AnonymousMetrics` is false.
       tags: [status]
       security: [clientSecret: [], {}]
       responses:
@@ -1880,13 +1915,20 @@ paths:
 
 components:
   securitySchemes:
-    functionKey: {type: apiKey, in: header, name: x-functions-key, description: A key of the function app.}
+    functionKey:
+      type: apiKey
+      in: header
+      name: x-functions-key
+      description: >-
+        A key of the function app. With `Cluster:RequireNodeSecret`, joins, heartbeats, the channels of topics, CDC reports and
+        broadcast acks also need `controlSecret`.
     adminKey:
       type: apiKey
       in: header
       name: x-functions-key
       description: The function app's admin key. It is also valid wherever a function key is.
     clientSecret: {type: http, scheme: bearer, description: '`Cluster:ClientSecret`.'}
+    gatewaySecret: {type: http, scheme: bearer, description: '`Cluster:GatewaySecret`.'}
     replicationSecret:
       type: http
       scheme: bearer
@@ -4101,6 +4143,7 @@ components:
             completion before responding with 202.'}
         dryRun: {type: boolean, description: Validates only. May be given in the query instead.}
         ignoreVeto: {type: boolean}
+        rotateTokens: {type: boolean, description: 'The tokens replace those in force. Not with `forceUpdate`.'}
     UpdateReplicateConfigurationResponse:
       description: The outcome of an update.
       type: object

@@ -33,6 +33,7 @@ internal static partial class GatewayApplication
     {
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.Configuration.TrimValues();
+        builder.Configuration.RejectKeyVaultReferences();
         LogOutput.Add(builder, $"{GatewaySettings.Section}:{nameof(GatewaySettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);
@@ -74,6 +75,8 @@ internal static partial class GatewayApplication
         services.AddSettings<GatewaySettings>(GatewaySettings.Section);
         services.AddSettings<ClusterSettings>(ClusterSettings.Section);
         services.AddSettings<ControlPlaneSettings>(ControlPlaneSettings.Section);
+        services.Configure<ControlPlaneSettings>(controlPlane => controlPlane.UseGatewaySecret(
+            builder.Configuration.ReadUncheckedSettings<ClusterSettings>(ClusterSettings.Section).GatewaySecret));
         services.AddSingleton<IValidateOptions<GatewaySettings>, GatewaySettingsCheck>();
         services.AddSingleton<IValidateOptions<ClusterSettings>, GatewaySettingsCheck>();
         services.AddSingleton<IValidateOptions<ControlPlaneSettings>, ControlPlaneSettingsCheck>();

@@ -18,10 +18,10 @@ public sealed class LocalCluster : IAsyncDisposable
     /// <summary>Creations under way at once: each is a conditional write of the one row of the cluster's state, so more only repeat each other's.</summary>
     private const int CreatedAtOnce = 4;
 
-    private readonly LocalClusterOptions _options;
     private readonly List<LogFile> _logs = [];
     private readonly ChildProcess?[] _nodes;
     private readonly Uri?[] _nodeAddresses;
+    private LocalClusterOptions _options;
     private ChildProcess? _host;
     private ChildProcess? _gateway;
     private Uri? _gatewayAddress;
@@ -98,6 +98,14 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Gives <see cref="Client"/>, and the processes that start from now on, other secrets.</summary>
+    public void ReplaceSecrets(ClusterSecrets secrets)
+    {
+        _options = _options with { Secrets = secrets };
+        Client.Dispose();
+        Client = new ClusterClient(ControlPlane, secrets);
+    }
+
     /// <summary>Starts the control plane, again after it was killed: at the port it had.</summary>
     /// <param name="crashAt">Where it shall die, for tests of exactly that.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -109,6 +117,7 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Cluster__Id"] = ClusterId,
             ["Cluster__Secret"] = Secrets.ControlSecret,
             ["Cluster__ReplicationSecret"] = Secrets.ReplicationSecret,
+            ["Cluster__GatewaySecret"] = Secrets.GatewaySecret,
             ["Storage__ConnectionString"] = _options.StorageConnectionString,
             ["Placement__LeaderPolicy"] = _options.LeaderPolicy.ToString(),
 
@@ -332,8 +341,8 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Gateway__Id"] = id,
             ["Gateway__ListenPort"] = port.ToString(CultureInfo.InvariantCulture),
             ["Cluster__ClientSecret"] = Secrets.ClientSecret,
+            ["Cluster__GatewaySecret"] = Secrets.GatewaySecret,
             ["ControlPlane__Url"] = ControlPlane.ToString(),
-            ["ControlPlane__Key"] = Secrets.FunctionKey,
             ["ServiceBusConnection"] = ServiceBus.ConnectionString,
             ["ExitWhenStdinCloses"] = "true",
         };
