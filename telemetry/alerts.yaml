@@ -99,3 +99,12 @@ groups:
         annotations:
           summary: A failover in cluster {{ $labels.baton_cluster }} is waiting for the storage account.
           description: Run `baton doctor`. It says why the control plane cannot reach its tables. The failover resumes once it can.
+
+      - alert: BatonCertificateExpires
+        expr: min by (baton_cluster, certificate) (baton_tls_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: The {{ $labels.certificate }} certificate of cluster {{ $labels.baton_cluster }} has less than two weeks left.
+          description: Renew it, or search the logs for "Could not reload". `baton doctor` names servers with a rejected certificate.

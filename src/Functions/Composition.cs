@@ -1,6 +1,7 @@
 using Azure.Core;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
+using Baton.Edge.Tls;
 using Baton.Functions.Access;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Cdc;
@@ -71,7 +72,9 @@ internal static class Composition
         services.AddSingleton<QueueSight>();
 
         // One client for all nodes and the whole life of the process. Every call has a limit of its own.
-        services.AddSingleton(new HttpClient(NodeConnections()) { Timeout = Timeout.InfiniteTimeSpan });
+        services.AddTlsTrust(configuration);
+        services.AddSingleton(
+            s => new HttpClient(NodeConnections(s.GetRequiredService<TlsTrust>())) { Timeout = Timeout.InfiniteTimeSpan });
         services.AddSingleton<NodeClient>();
 
         services.AddSingleton<ReplicateConfigurationStore>();
@@ -144,9 +147,10 @@ internal static class Composition
     }
 
     /// <summary>Connections to nodes. Addresses are looked up again now and then.</summary>
-    internal static HttpMessageHandler NodeConnections() => new ConnectFaults(new SocketsHttpHandler
+    internal static HttpMessageHandler NodeConnections(TlsTrust trust) => new ConnectFaults(new SocketsHttpHandler
     {
-        ConnectTimeout = NodeClient.ConnectTimeout,
+        ConnectCallback = ConnectFaults.ConnectWithin(NodeClient.ConnectTimeout),
+        SslOptions = trust.ClientOptions(),
         PooledConnectionLifetime = TimeSpan.FromMinutes(2),
         AllowAutoRedirect = false,
         UseProxy = false,

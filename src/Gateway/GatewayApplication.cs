@@ -8,6 +8,7 @@ using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.StatusPage;
 using Baton.Edge.Telemetry;
+using Baton.Edge.Tls;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka;
@@ -38,6 +39,8 @@ internal static partial class GatewayApplication
         AddSettings(builder);
         AddServices(builder.Services);
         configure?.Invoke(builder);
+        builder.Services.AddTlsTrust(builder.Configuration);
+        builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration.ReadUncheckedSettings<GatewaySettings>(GatewaySettings.Section).Id;
         builder.Services.AddTelemetryExport(builder.Configuration, new TelemetrySource("baton-gateway", id));
@@ -55,6 +58,7 @@ internal static partial class GatewayApplication
         var settings = Settings(app.Services);
         ListenCheck.Run(GatewaySettings.Section, settings.ListenAddress, settings.ListenPort);
         KafkaDoor.Check(app.Services);
+        app.Services.AddTlsMetrics();
         app.UseRequestMetrics();
         app.UseProblemAnswers();
         app.UseRouting();
@@ -99,6 +103,9 @@ internal static partial class GatewayApplication
         services.AddMetrics();
         services.AddSingleton<MetricRegistry>();
         services.AddSingleton<GatewayMetrics>();
+
+        // For the warm-up, which has no settings. Build replaces it.
+        services.AddSingleton(TlsTrust.Public);
         services.AddSingleton<RouteClient>();
         services.AddSingleton<RouteDemand>();
         services.AddSingleton<RouteTable>();

@@ -11,6 +11,7 @@ using Baton.Edge.Queries;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
+using Baton.Edge.Tls;
 using Baton.Node.Access;
 using Baton.Node.Broadcasts;
 using Baton.Node.Cdc;
@@ -59,6 +60,14 @@ internal static class NodeApplication
         AddSettings(builder);
         AddServices(builder.Services);
         configure?.Invoke(builder);
+        builder.Services.AddTlsTrust(builder.Configuration);
+
+        // The warm-up node inherits all settings, and calls itself on 127.0.0.1 with a client that knows no private CA.
+        if (!builder.Services.Any(s => s.ImplementationInstance is MadeUpCluster))
+        {
+            builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
+        }
+
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration[$"{NodeSettings.Section}:{nameof(NodeSettings.Id)}"];
         var cluster = builder.Configuration[$"{ClusterSettings.Section}:{nameof(ClusterSettings.Id)}"];
@@ -76,6 +85,13 @@ internal static class NodeApplication
         app.Services.GetRequiredService<IStartupValidator>().Validate();
         var settings = app.Services.GetRequiredService<IOptions<NodeSettings>>().Value;
         ListenCheck.Run(NodeSettings.Section, settings.ListenAddress, settings.ListenPort);
+        if (settings.Endpoint is { Scheme: "http" } && app.Services.FindCertificate(TlsSetting.Section) is not null)
+        {
+            throw new InvalidSettingException(
+                "Node:Endpoint", $"{settings.Endpoint}", "a node with a certificate speaks only TLS: give an https address.");
+        }
+
+        app.Services.AddTlsMetrics();
         app.UseNamedAnswers();
         app.Use(app.Services.GetRequiredService<RequestMetrics>().CountAsync);
         app.UseProblemAnswers();
@@ -156,9 +172,7 @@ internal static class NodeApplication
         services.AddSingleton<NodeMetrics>();
         services.AddSingleton<RequestMetrics>();
         services.AddSingleton(s => new ControlPlaneClient(
-            Http(s, new ControlPlaneDates(
-                s.GetRequiredService<AgreedTime>(),
-                new ConnectFaults(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) }))),
+            Http(s, new ControlPlaneDates(s.GetRequiredService<AgreedTime>(), Connections(s))),
             s.GetRequiredService<IOptions<NodeSettings>>(),
             s.GetRequiredService<IOptions<ClusterSettings>>(),
             s.GetRequiredService<IOptions<ControlPlaneSettings>>(),
@@ -184,7 +198,7 @@ internal static class NodeApplication
         services.AddSingleton<CannotLead>();
         services.AddSingleton<ChannelTable>();
         services.AddSingleton(s => new FeedClient(
-            Http(s, new ConnectFaults(new SocketsHttpHandler { PooledConnectionLifetime = TimeSpan.FromMinutes(5) })),
+            Http(s, Connections(s)),
             s.GetRequiredService<IOptions<NodeSettings>>(),
             s.GetRequiredService<IOptions<ClusterSettings>>(),
             s.GetRequiredService<IOptions<FollowSettings>>(),
@@ -246,6 +260,7 @@ internal static class NodeApplication
             AllowAutoRedirect = false,
             UseProxy = false,
             ConnectTimeout = TimeSpan.FromSeconds(2),
+            SslOptions = s.GetRequiredService<TlsTrust>().ClientOptions(),
         })));
         services.AddSingleton<MetadataForwarder>();
         services.AddSingleton<PartitionForwarder>();
@@ -260,6 +275,12 @@ internal static class NodeApplication
         services.AddSingleton<GroupEndpoints.Calls>();
         services.AddSingleton<CommitRelay>();
     }
+
+    private static ConnectFaults Connections(IServiceProvider services) => new(new SocketsHttpHandler
+    {
+        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
+        SslOptions = services.GetRequiredService<TlsTrust>().ClientOptions(),
+    });
 
     /// <summary>A client that says which node calls: who reads another's log sees it there. Each call has a limit of its own.</summary>
     private static HttpClient Http(IServiceProvider services, HttpMessageHandler handler)

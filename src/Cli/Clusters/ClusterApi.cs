@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Settings;
+using Baton.Edge.Connections;
 
 namespace Baton.Cli.Clusters;
 
@@ -13,6 +15,10 @@ namespace Baton.Cli.Clusters;
 /// </summary>
 internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
 {
+    /// <summary>What to do about a rejected TLS handshake.</summary>
+    public const string TlsAdvice =
+        $"Check the server's certificate, or run `baton connect` with {ClusterProfile.CaOption} and {ClusterProfile.ServerNameOption}.";
+
     private const int MostBytes = 256 * 1024 * 1024;
 
     /// <summary>A function app that slept takes some seconds to answer.</summary>
@@ -20,7 +26,9 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
 
     private static readonly TimeSpan Connect = TimeSpan.FromSeconds(5);
 
-    private readonly HttpClient _http = new(Handler()) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MostBytes };
+    private readonly ConcurrentDictionary<string, string> _tlsRejections = new(StringComparer.Ordinal);
+    private readonly HttpClient _http =
+        new(Handler(cluster.Profile)) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MostBytes };
 
     /// <summary>The cluster.</summary>
     public NamedCluster Cluster { get; } = cluster;
@@ -30,6 +38,9 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
 
     /// <summary>Why the operator changes what this changes, if they say so.</summary>
     public string? Reason { get; init; }
+
+    /// <summary>The probes that failed at the TLS handshake: host and port, and the reason.</summary>
+    public IReadOnlyDictionary<string, string> TlsRejections => _tlsRejections;
 
     private string ControlPlane => $"The control plane at {Cluster.Profile.ControlPlane}";
 
@@ -95,6 +106,11 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
+            if (ConnectFaults.IsTlsRejection(e))
+            {
+                _tlsRejections[address.Authority] = Cause(e);
+            }
+
             return null;
         }
     }
@@ -148,7 +164,13 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         };
 
     // Follows nobody to another address than the one that was connected: the key would go along.
-    private static SocketsHttpHandler Handler() => new() { AllowAutoRedirect = false, UseCookies = false, ConnectTimeout = Connect };
+    private static SocketsHttpHandler Handler(ClusterProfile profile) => new()
+    {
+        AllowAutoRedirect = false,
+        UseCookies = false,
+        ConnectTimeout = Connect,
+        SslOptions = profile.LoadTrust().ClientOptions(),
+    };
 
     private void Show(HttpRequestMessage request, string header, string secret, string name)
     {
@@ -178,6 +200,10 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
                 Now = response.Headers.Date ?? Now;
                 return response.IsSuccessStatusCode ? parse(text, who) : throw Refusal(response, text, who, key);
             }
+        }
+        catch (HttpRequestException e) when (ConnectFaults.IsTlsRejection(e))
+        {
+            throw new NoAnswerException($"{who} failed the TLS handshake: {Cause(e)}.", TlsAdvice);
         }
         catch (HttpRequestException e)
         {

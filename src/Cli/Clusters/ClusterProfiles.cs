@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Settings;
+using Baton.Edge.Settings;
+using Baton.Edge.Tls;
 
 namespace Baton.Cli.Clusters;
 
@@ -8,7 +10,46 @@ namespace Baton.Cli.Clusters;
 /// <param name="ControlPlane">Address of its control plane.</param>
 /// <param name="Gateway">Address of its gateway; without one its nodes are asked for the catalogue.</param>
 /// <param name="SecretsFile">The file with its secrets; without one they come from the environment.</param>
-internal sealed record ClusterProfile(Uri ControlPlane, Uri? Gateway = null, string? SecretsFile = null);
+internal sealed record ClusterProfile(Uri ControlPlane, Uri? Gateway = null, string? SecretsFile = null)
+{
+    /// <summary>The options of <c>connect</c> that set <see cref="Ca"/> and <see cref="TlsServerName"/>.</summary>
+    public const string CaOption = "--ca-file", ServerNameOption = "--tls-server-name";
+
+    /// <summary>The CAs to trust beside the public ones, as PEM text.</summary>
+    public string? Ca { get; init; }
+
+    /// <summary>The name in the certificates of nodes that have IP addresses.</summary>
+    public string? TlsServerName { get; init; }
+
+    /// <summary>This profile with the CAs of a file.</summary>
+    /// <exception cref="CannotLookException">The file or the name is invalid.</exception>
+    public ClusterProfile Trusting(TlsSetting caFile, TlsSetting serverName)
+    {
+        using var trust = Load(caFile, "", serverName, "Correct it, and run the command again.");
+        return this with
+        {
+            Ca = caFile.Value.Length > 0 ? trust.AuthoritiesPem : null,
+            TlsServerName = serverName.Value.Length > 0 ? serverName.Value : null,
+        };
+    }
+
+    /// <summary>What verifies the cluster's certificates.</summary>
+    /// <exception cref="CannotLookException">The saved values are invalid.</exception>
+    public TlsTrust LoadTrust() =>
+        Load(new(CaOption, ""), Ca ?? "", new(ServerNameOption, TlsServerName ?? ""), "Run `baton connect` again.");
+
+    private static TlsTrust Load(TlsSetting caFile, string ca, TlsSetting serverName, string advice)
+    {
+        try
+        {
+            return TlsTrust.Load(caFile, new("The saved CA", ca), serverName);
+        }
+        catch (InvalidSettingException e)
+        {
+            throw new CannotLookException(e.Message, advice);
+        }
+    }
+}
 
 /// <summary>The clusters that the operator has connected, by name, and which of them is meant where none is named.</summary>
 internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<string, ClusterProfile> Clusters)

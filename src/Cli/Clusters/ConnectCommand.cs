@@ -30,6 +30,18 @@ internal static class ConnectCommand
 
     private static readonly Option<string?> Name = new("--name") { Description = "Local name for the cluster. Default: its id." };
 
+    private static readonly Option<string?> CaFile = new(ClusterProfile.CaOption)
+    {
+        Description = "PEM file with the private CAs of this cluster and of those that it replicates with. The certificates are saved.",
+        HelpName = "file",
+    };
+
+    private static readonly Option<string?> ServerName = new(ClusterProfile.ServerNameOption)
+    {
+        Description = "The name in the certificates of nodes that have IP addresses: the cluster's Tls:ServerName.",
+        HelpName = "name",
+    };
+
     public static Command Create()
     {
         var command = new Command("connect", "Save a cluster's address and the location of its secrets, and make it the default cluster.");
@@ -37,6 +49,8 @@ internal static class ConnectCommand
         command.Options.Add(Url);
         command.Options.Add(Gateway);
         command.Options.Add(Name);
+        command.Options.Add(CaFile);
+        command.Options.Add(ServerName);
         command.SetAction((parsed, cancellationToken) => ExitCode.OfAsync(() => RunAsync(parsed, cancellationToken)));
         return command;
     }
@@ -47,7 +61,8 @@ internal static class ConnectCommand
         var profile = new ClusterProfile(
             NamedCluster.Address(Url.Name, parsed.GetValue(Url)!),
             gateway is null ? null : NamedCluster.Address(Gateway.Name, gateway),
-            parsed.GetValue(Secrets) is { } file ? Path.GetFullPath(file) : null);
+            parsed.GetValue(Secrets) is { } file ? Path.GetFullPath(file) : null)
+            .Trusting(new(CaFile.Name, parsed.GetValue(CaFile) ?? ""), new(ServerName.Name, parsed.GetValue(ServerName) ?? ""));
         var profiles = ClusterProfiles.Read();
         using var cluster = new ClusterApi(new NamedCluster(string.Empty, profile, ClusterSecrets.Of(profile.SecretsFile)));
         var topology = await cluster.GetAsync<TopologyView>("api/topology", cancellationToken);

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Baton.Core.Settings;
+using Baton.Edge.Tls;
 
 namespace Baton.Cli.Clusters;
 
@@ -23,7 +24,9 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
         if (option is null && string.IsNullOrEmpty(variable)
             && Environment.GetEnvironmentVariable(AddressVariable) is { Length: > 0 } text)
         {
-            return new NamedCluster(string.Empty, new ClusterProfile(Address(AddressVariable, text)), ClusterSecrets.Of(null));
+            var profile = new ClusterProfile(Address(AddressVariable, text))
+                .Trusting(Variable("BATON_CA_FILE"), Variable("BATON_TLS_SERVER_NAME"));
+            return new NamedCluster(string.Empty, profile, ClusterSecrets.Of(null));
         }
 
         return option is not null ? Of(option)
@@ -62,6 +65,8 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
             ? address
             : throw new CannotLookException(
                 SettingText.Line(name, text, "not a valid URL."), "Example: https://<app>.azurewebsites.net.");
+
+    private static TlsSetting Variable(string name) => new(name, Environment.GetEnvironmentVariable(name)?.Trim() ?? "");
 
     private static string Known(ClusterProfiles profiles) =>
         profiles.Clusters.Count == 0 ? "known: none" : $"known: {string.Join(", ", profiles.Clusters.Keys.Order(StringComparer.Ordinal))}";

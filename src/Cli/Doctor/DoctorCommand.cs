@@ -84,6 +84,11 @@ internal static class DoctorCommand
                     "Check that it is running.");
         }
 
+        foreach (var (server, reason) in cluster.TlsRejections.OrderBy(r => r.Key, StringComparer.Ordinal))
+        {
+            yield return new("TLS", Verdict.Wrong, $"{server} failed the handshake: {reason}.", ClusterApi.TlsAdvice);
+        }
+
         yield return await OfQueuesAsync(cluster, cancellationToken);
         if (await WebhookFinding.LookAsync(cluster, cancellationToken) is { } failed)
         {

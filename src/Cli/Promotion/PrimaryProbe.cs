@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Baton.Cli.Clusters;
 using Baton.Cli.Status;
 using Baton.Core.Replication;
+using Baton.Edge.Connections;
 
 namespace Baton.Cli.Promotion;
 
@@ -37,6 +38,10 @@ internal static class PrimaryProbe
         {
             return await probe ? (false, $"{name} is reachable: `baton switchover` loses nothing") : (true, $"{name} is unreachable");
         }
+        catch (HttpRequestException e) when (ConnectFaults.IsTlsRejection(e))
+        {
+            return (false, $"{name} may be running, but failed the TLS handshake: {e.GetBaseException().Message}");
+        }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             return (true, $"{name} did not respond within {timeout.TotalSeconds:0} s");
@@ -68,7 +73,7 @@ internal static class PrimaryProbe
             {
                 return false;
             }
-            catch (Exception e) when (e is HttpRequestException or OperationCanceledException)
+            catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !ConnectFaults.IsTlsRejection(e))
             {
                 // A connection that timed out or was reset proves nothing. Once the limit has passed, the backoff throws.
             }

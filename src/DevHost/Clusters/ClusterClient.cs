@@ -5,6 +5,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
 using Baton.Edge.Connections;
+using Baton.Edge.Tls;
 
 namespace Baton.DevHost.Clusters;
 
@@ -12,13 +13,15 @@ namespace Baton.DevHost.Clusters;
 public sealed class ClusterClient : IDisposable
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
-    private readonly HttpClient _http = new(new ConnectFaults(new SocketsHttpHandler())) { Timeout = TimeSpan.FromSeconds(100) };
+    private readonly HttpClient _http;
     private readonly Uri _controlPlane;
     private readonly ClusterSecrets _secrets;
 
     /// <summary>A client of the control plane at <paramref name="controlPlane"/>.</summary>
-    public ClusterClient(Uri controlPlane, ClusterSecrets secrets)
+    public ClusterClient(Uri controlPlane, ClusterSecrets secrets, TlsTrust? trust = null)
     {
+        var connections = new SocketsHttpHandler { SslOptions = (trust ?? TlsTrust.Public).ClientOptions() };
+        _http = new HttpClient(new ConnectFaults(connections)) { Timeout = TimeSpan.FromSeconds(100) };
         _controlPlane = controlPlane;
         _secrets = secrets;
     }

@@ -69,6 +69,9 @@ public sealed class DataFolder
     /// <summary>The nodes' own copies of channels that they follow, one folder a node.</summary>
     public string Replicas => Path.Combine(_root, "replicas");
 
+    /// <summary>The CA and the certificates of clusters with TLS.</summary>
+    public string Tls => Path.Combine(_root, "tls");
+
     /// <summary>Keeps the folder to this process until disposed: two storage services on one folder would spoil each other's files.</summary>
     /// <exception cref="DataFolderInUseException">Another process has it.</exception>
     public IDisposable Hold()
@@ -102,7 +105,8 @@ public sealed class DataFolder
         return Keep(file, ClusterSecrets.Create(clusterId));
     }
 
-    private static ClusterSecrets Keep(string file, ClusterSecrets secrets)
+    /// <summary>Replaces a file that holds secrets.</summary>
+    internal static void WritePrivate(string file, ReadOnlySpan<byte> content)
     {
         // Written aside and renamed, so that a start that dies here leaves no half file; never readable by others, not for a moment.
         var draft = file + ".new";
@@ -115,10 +119,15 @@ public sealed class DataFolder
 
         using (var stream = new FileStream(draft, options))
         {
-            JsonSerializer.Serialize(stream, secrets, BatonJson.Options);
+            stream.Write(content);
         }
 
         File.Move(draft, file, overwrite: true);
+    }
+
+    private static ClusterSecrets Keep(string file, ClusterSecrets secrets)
+    {
+        WritePrivate(file, JsonSerializer.SerializeToUtf8Bytes(secrets, BatonJson.Options));
         return secrets;
     }
 }

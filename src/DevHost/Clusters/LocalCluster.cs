@@ -78,7 +78,7 @@ public sealed class LocalCluster : IAsyncDisposable
         try
         {
             await cluster.StartControlPlaneAsync(null, cancellationToken);
-            cluster.Client = new ClusterClient(cluster.ControlPlane, options.Secrets);
+            cluster.Client = new ClusterClient(cluster.ControlPlane, options.Secrets, options.Tls?.LoadTrust());
             var gateway = options.Gateway ? cluster.StartGatewayAsync(cancellationToken) : Task.CompletedTask;
             var atFirst = options.NodesAtFirst ?? options.Nodes;
             await Task.WhenAll(Enumerable.Range(0, atFirst).Select(i => cluster.StartNodeAsync(i, cancellationToken)).Append(gateway));
@@ -125,6 +125,7 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Route__LookMs"] = "1000",
             ["ServiceBusConnection"] = ServiceBus.ConnectionString,
         };
+        _options.Tls?.ConfigureServer(settings);
         foreach (var (key, value) in _options.AppSettings)
         {
             settings[key] = value;
@@ -325,6 +326,7 @@ public sealed class LocalCluster : IAsyncDisposable
             // All nodes are stopped together, perhaps without a control plane: none must wait for long to be taken over from.
             ["Node__DrainTimeoutMs"] = "3000",
         };
+        _options.Tls?.ConfigureNode(environment);
         var own = _options.NodeSettingsOf?.Invoke(index) ?? new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in _options.NodeSettings.Concat(own))
         {
@@ -351,6 +353,7 @@ public sealed class LocalCluster : IAsyncDisposable
             environment["Kafka__Port"] = kafka.ToString(CultureInfo.InvariantCulture);
         }
 
+        _options.Tls?.ConfigureGateway(environment);
         foreach (var (key, value) in _options.GatewaySettings)
         {
             environment[key] = value;

@@ -39,6 +39,9 @@ public sealed record LocalClusterOptions
     /// <summary>Port of the gateway for Kafka's clients; 0 = a free one, null = none.</summary>
     public int? KafkaPort { get; init; }
 
+    /// <summary>With certificates, the control plane, the nodes and both listeners of the gateway speak only TLS.</summary>
+    public LocalCertificates? Tls { get; init; }
+
     /// <summary>Number of nodes.</summary>
     public int Nodes { get; init; } = 2;
 

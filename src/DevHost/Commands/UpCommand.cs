@@ -54,9 +54,14 @@ internal static class UpCommand
     private static readonly Option<int> Channels = WholeNumber.Option(
         "--channels", $"Number of channels, 1 to {MostChannels}.", 2, 1, MostChannels);
 
+    private static readonly Option<bool> Tls = new("--tls")
+    {
+        Description = "Use TLS for the control plane, the nodes, the gateway and Kafka, with a CA that is generated in the data folder.",
+    };
+
     public static void AddTo(Command command)
     {
-        foreach (Option option in new Option[] { Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies })
+        foreach (Option option in new Option[] { Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies, Tls })
         {
             command.Options.Add(option);
         }
@@ -79,6 +84,7 @@ internal static class UpCommand
                 .. Enumerable.Range(0, parsed.GetValue(Nodes)).Select(i => new WantedPort(parsed.GetValue(NodePort) + i, $"node {i + 1} of cluster {parsed.GetValue(ClusterId)}", "--node-port")),
             ],
             parsed.GetValue(KafkaPort),
+            parsed.GetValue(Tls),
             cancellationToken)));
     }
 
@@ -116,6 +122,7 @@ internal static class UpCommand
         Func<LocalClusterOptions, LocalClusterOptions> configure,
         IReadOnlyList<WantedPort> ports,
         int? kafkaPort,
+        bool useTls,
         CancellationToken cancellationToken)
     {
         if (kafkaPort is { } kafka)
@@ -136,8 +143,10 @@ internal static class UpCommand
         {
             Terminal.Console.MarkupLine($"[grey]Starting cluster {clusterId}; data in {Markup.Escape(data)}[/]");
             await using var machine = await LocalMachine.StartAsync(data, [clusterId], keepData: true, cancellationToken);
-            var cluster = await machine.StartClusterAsync(clusterId, o => configure(o) with { KafkaPort = kafkaPort }, cancellationToken);
-            await PrintAsync(cluster, new DataFolder(data), cancellationToken);
+            var tls = useTls ? LocalCertificates.Create(new DataFolder(data).Tls) : null;
+            var cluster = await machine.StartClusterAsync(
+                clusterId, o => configure(o) with { KafkaPort = kafkaPort, Tls = tls }, cancellationToken);
+            await PrintAsync(cluster, new DataFolder(data), tls, cancellationToken);
             try
             {
                 await cluster.WaitForControlPlaneExitAsync(cancellationToken);
@@ -162,7 +171,7 @@ internal static class UpCommand
         }
     }
 
-    private static async Task PrintAsync(LocalCluster cluster, DataFolder data, CancellationToken cancellationToken)
+    private static async Task PrintAsync(LocalCluster cluster, DataFolder data, LocalCertificates? tls, CancellationToken cancellationToken)
     {
         var topology = await cluster.Client.TopologyAsync(cancellationToken);
         var table = new Table().Border(TableBorder.Rounded).AddColumns("what", "where");
@@ -181,19 +190,26 @@ internal static class UpCommand
         }
 
         table.AddRow("secrets", Markup.Escape(data.SecretsFile(cluster.ClusterId)));
+        if (tls is not null)
+        {
+            table.AddRow("CA, for HTTP and Kafka clients", Markup.Escape(tls.CaFile));
+        }
+
         table.AddRow("logs", Markup.Escape(data.Logs));
         Terminal.Console.Write(table);
         var secrets = Typed.Path(data.SecretsFile(cluster.ClusterId));
         var messages = $"{cluster.Gateway}channels/{cluster.Channels[0]}/messages";
+        var curl = tls is null ? "curl" : $"curl --cacert {Typed.Path(tls.CaFile)}";
+        var trust = tls is null ? "" : $" --ca-file {Typed.Path(tls.CaFile)} --tls-server-name {LocalCertificates.NodeName}";
         Terminal.Console.MarkupLine("Inspect it from a second terminal:");
-        Terminal.Command($"{Typed.Baton} connect {secrets} --url {cluster.ControlPlane.GetLeftPart(UriPartial.Authority)}");
+        Terminal.Command($"{Typed.Baton} connect {secrets} --url {cluster.ControlPlane.GetLeftPart(UriPartial.Authority)}{trust}");
         Terminal.Command($"{Typed.Baton} status");
         Terminal.Console.MarkupLine("Write a message, and read it:");
         Terminal.Command($$"""CLIENT=$(sed -n 's/.*"clientSecret":"\([^"]*\)".*/\1/p' {{secrets}})""");
         Terminal.Command(
-            """curl -H "Authorization: Bearer $CLIENT" -H "Content-Type: application/json" """
+            $"""{curl} -H "Authorization: Bearer $CLIENT" -H "Content-Type: application/json" """
                 + $$"""-d '{"messages": [{"payload": "aGVsbG8="}]}' {{messages}}""");
-        Terminal.Command($"curl -H \"Authorization: Bearer $CLIENT\" \"{messages}?from=1\"");
+        Terminal.Command($"{curl} -H \"Authorization: Bearer $CLIENT\" \"{messages}?from=1\"");
         Terminal.Console.MarkupLine("[grey]Ctrl-C stops everything; the data stays.[/]");
     }
 

@@ -2,6 +2,7 @@ using Baton.DevHost.FunctionsHost.Http;
 using Baton.DevHost.FunctionsHost.Jobs;
 using Baton.DevHost.FunctionsHost.Queues;
 using Baton.DevHost.FunctionsHost.Worker;
+using Baton.Edge.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Azure.WebJobs;
 using Yarp.ReverseProxy.Forwarder;
@@ -103,6 +104,7 @@ public sealed class FunctionsHost : IAsyncDisposable
         _listener = HostListener.Create(_options.Port, HttpProtocols.Http1, bodyLimit, _loggers, services =>
         {
             services.AddHttpForwarder();
+            services.AddServerCertificate(configuration, TlsSetting.Section);
             JobServices.Add(services, configuration, functions, new JobsOfWorker(functions, calls), () => BaseAddress);
         });
         var keys = new HostKeyCheck(_options.Keys);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using Baton.Edge.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 
 namespace Baton.DevHost.FunctionsHost;
@@ -39,7 +40,11 @@ internal static class HostListener
         {
             kestrel.Limits.MaxRequestBodySize = bodyLimitBytes;
             kestrel.AddServerHeader = false;
-            kestrel.Listen(IPAddress.Loopback, port, listen => listen.Protocols = protocols);
+            kestrel.Listen(IPAddress.Loopback, port, listen =>
+            {
+                listen.Protocols = protocols;
+                listen.UseCertificate(TlsSetting.Section);
+            });
         });
         builder.Services.Configure<HostOptions>(o => o.ShutdownTimeout = StopGrace);
         configure(builder.Services);

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
 
 namespace Baton.Edge.Connections;
 
@@ -9,6 +10,19 @@ namespace Baton.Edge.Connections;
 /// <param name="inner">What connects; disposed of with this.</param>
 public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
+    /// <summary>
+    /// A <see cref="SocketsHttpHandler.ConnectCallback"/> with a timeout for the TCP connection alone. The handler's own timeout includes
+    /// the TLS handshake, and would make a node that is only busy look unreachable.
+    /// </summary>
+    public static Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> ConnectWithin(TimeSpan timeout) =>
+        (context, cancellationToken) => ConnectAsync(context, timeout, cancellationToken);
+
+    /// <summary>
+    /// Whether a live server and this client disagree about TLS, as over a certificate. Nothing was sent. It does not say that the server
+    /// has failed: the fault may be the client's, or that of all servers. A connection that breaks during the handshake is not meant.
+    /// </summary>
+    public static bool IsTlsRejection(Exception fault) => fault is HttpRequestException { InnerException: AuthenticationException };
+
     /// <inheritdoc/>
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -19,6 +33,40 @@ public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(
         catch (SocketException e)
         {
             throw new HttpRequestException(HttpRequestError.ConnectionError, e.Message, e);
+        }
+        catch (HttpRequestException e) when (e is { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } cause })
+        {
+            // The runtime's message is only "see inner exception".
+            throw new HttpRequestException(e.HttpRequestError, $"TLS handshake failed: {cause.GetBaseException().Message}", cause);
+        }
+        catch (HttpRequestException e) when (e.InnerException is TimeoutException timeout)
+        {
+            // As the handler reports its own connect timeout.
+            throw new TaskCanceledException(e.Message, timeout);
+        }
+    }
+
+    private static async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(timeout);
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            await socket.ConnectAsync(context.DnsEndPoint, limit.Token);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch (Exception e)
+        {
+            socket.Dispose();
+            cancellationToken.ThrowIfCancellationRequested();
+            if (e is OperationCanceledException)
+            {
+                throw new TimeoutException("The connection timed out.", e);
+            }
+
+            throw;
         }
     }
 }

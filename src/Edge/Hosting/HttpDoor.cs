@@ -1,5 +1,6 @@
 using System.Net;
 using Baton.Edge.Bodies;
+using Baton.Edge.Tls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
@@ -41,7 +42,7 @@ public static class HttpDoor
             var (text, port) = where();
             if (IPAddress.TryParse(text, out var address) && port is >= IPEndPoint.MinPort and <= IPEndPoint.MaxPort)
             {
-                kestrel.Listen(address, port);
+                kestrel.Listen(address, port, listen => listen.UseCertificate(TlsSetting.Section));
             }
 
             kestrel.Limits.MaxRequestLineSize = HeadBytes;

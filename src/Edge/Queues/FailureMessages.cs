@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
+using Baton.Edge.Tls;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Edge.Queues;
@@ -24,15 +25,17 @@ public sealed class FailureMessages : IDisposable
     private readonly string _apiPath;
 
     /// <summary>Sends by <paramref name="queues"/> where there are any.</summary>
-    public FailureMessages(IOptions<ControlPlaneSettings> controlPlane, TimeProvider time, IMessageQueues? queues = null)
+    public FailureMessages(IOptions<ControlPlaneSettings> controlPlane, TlsTrust trust, TimeProvider time, IMessageQueues? queues = null)
     {
         ArgumentNullException.ThrowIfNull(controlPlane);
+        ArgumentNullException.ThrowIfNull(trust);
         (_time, _queues) = (time, queues);
         _http = new HttpClient(new ConnectFaults(new SocketsHttpHandler
         {
             PooledConnectionLifetime = TimeSpan.FromMinutes(5),
             ConnectTimeout = CallTimeout,
             UseCookies = false,
+            SslOptions = trust.ClientOptions(),
         }))
         {
             BaseAddress = controlPlane.Value.Url!.AsFolder(),

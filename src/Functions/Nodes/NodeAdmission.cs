@@ -35,7 +35,8 @@ internal sealed class NodeAdmission(
         var applicant = new Applicant(cluster.Id, nodeId, join.Endpoint, join.Instance);
         var hasRival = Admission.HasRival(before, join.Instance) && await IsHeardOfAsync(nodeId, cancellationToken);
         var own = CallAsync(join.Endpoint, cancellationToken);
-        var rivals = !hasRival ? null : before!.Endpoint == join.Endpoint ? own : CallAsync(before.Endpoint, cancellationToken);
+        var rivals = !hasRival ? null
+            : IsSameListener(before!.Endpoint, join.Endpoint) ? own : CallAsync(before.Endpoint, cancellationToken);
         var refusal = Admission.Judge(applicant, before, await own, rivals is null ? null : await rivals);
         if (refusal is null)
         {
@@ -52,6 +53,10 @@ internal sealed class NodeAdmission(
 
         throw refusal.ToException();
     }
+
+    // A node that restarts with a certificate keeps its port and changes its scheme.
+    private static bool IsSameListener(Uri one, Uri other) =>
+        one.IdnHost == other.IdnHost && one.Port == other.Port && one.PathAndQuery == other.PathAndQuery;
 
     private async Task<bool> IsHeardOfAsync(string nodeId, CancellationToken cancellationToken) =>
         await heartbeats.ReadOnceAsync(nodeId, cancellationToken) + options.HeartbeatTimeout > time.GetUtcNow();

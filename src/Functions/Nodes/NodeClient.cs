@@ -4,6 +4,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Drill;
+using Baton.Edge.Connections;
 using Baton.Edge.Telemetry;
 using Baton.Functions.Settings;
 
@@ -20,6 +21,9 @@ internal enum NodeCallFailure
 
     /// <summary>Answered with an error.</summary>
     Refused,
+
+    /// <summary>The TLS handshake was rejected, as for an untrusted certificate. Nothing was sent, and the node may be healthy.</summary>
+    Tls,
 }
 
 /// <summary>A call to a node that came to nothing.</summary>
@@ -171,7 +175,8 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         }
         catch (HttpRequestException e)
         {
-            throw new NodeCallException(NodeCallFailure.Unreachable, $"{request.RequestUri}: {e.Message}", innerException: e);
+            var failure = ConnectFaults.IsTlsRejection(e) ? NodeCallFailure.Tls : NodeCallFailure.Unreachable;
+            throw new NodeCallException(failure, $"{request.RequestUri}: {e.Message}", innerException: e);
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {

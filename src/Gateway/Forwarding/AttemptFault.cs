@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Baton.Edge.Connections;
 
 namespace Baton.Gateway.Forwarding;
 
@@ -10,6 +11,7 @@ internal static class AttemptFault
     /// <param name="nodeId">Whom it went to.</param>
     public static AttemptResult Of(Exception fault, string nodeId) => ErrorOf(fault) switch
     {
+        _ when ConnectFaults.IsTlsRejection(fault) => AttemptResult.Of(RetryReason.Tls, $"no connection to node {nodeId}: {fault.Message}"),
         HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError => IsOurs(fault)
             ? AttemptResult.Of(RetryReason.NoSocket, $"this gateway could not open a connection to node {nodeId}: {fault.Message}")
             : AttemptResult.Of(RetryReason.Refused, $"no connection to node {nodeId}: {ErrorOf(fault)}"),

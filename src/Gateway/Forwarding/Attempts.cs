@@ -4,6 +4,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Edge.Access;
 using Baton.Edge.Connections;
+using Baton.Edge.Tls;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -32,6 +33,7 @@ internal sealed class Attempts : IDisposable
         Stopping stopping,
         FailureReports reports,
         GatewayMetrics metrics,
+        TlsTrust trust,
         IOptions<GatewaySettings> settings,
         IOptions<ClusterSettings> cluster)
     {
@@ -41,7 +43,8 @@ internal sealed class Attempts : IDisposable
         _timeout = TimeSpan.FromMilliseconds(settings.Value.AttemptTimeoutMs);
         _http = new HttpMessageInvoker(new ConnectFaults(new SocketsHttpHandler
         {
-            ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.ConnectTimeoutMs),
+            ConnectCallback = ConnectFaults.ConnectWithin(TimeSpan.FromMilliseconds(settings.Value.ConnectTimeoutMs)),
+            SslOptions = trust.ClientOptions(),
 
             // Sooner than a node closes it: a request that met the closing would be taken for the end of the node.
             PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),

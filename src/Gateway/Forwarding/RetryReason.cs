@@ -12,6 +12,9 @@ internal enum RetryReason
     /// <summary>The gateway itself lacks what a connection takes: sockets, ports, its network, the name service. Nothing was sent, and nothing is known of the node.</summary>
     NoSocket,
 
+    /// <summary>The TLS handshake was rejected, as for an untrusted certificate. Nothing was sent, and the node may be healthy.</summary>
+    Tls,
+
     /// <summary>The connection ended before the answer did.</summary>
     Reset,
 
@@ -60,6 +63,7 @@ internal static class RetryReasons
         RetryReason.Refused => "refused",
         RetryReason.ConnectTimeout => "connectTimeout",
         RetryReason.NoSocket => "noSocket",
+        RetryReason.Tls => "tls",
         RetryReason.Reset => "reset",
         RetryReason.Stranger => "stranger",
         RetryReason.Unreadable => "unreadable",

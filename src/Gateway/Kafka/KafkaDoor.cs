@@ -1,6 +1,7 @@
 using System.Net;
 using Baton.Edge.Hosting;
 using Baton.Edge.Settings;
+using Baton.Edge.Tls;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
@@ -25,6 +26,7 @@ internal static partial class KafkaDoor
     {
         builder.Services.AddSettings<KafkaSettings>(KafkaSettings.Section);
         builder.Services.AddSingleton<IValidateOptions<KafkaSettings>, KafkaSettingsCheck>();
+        builder.Services.AddServerCertificate(builder.Configuration, KafkaSettings.Section);
         builder.Services.AddSingleton<AdvertisedBroker>();
         builder.Services.AddSingleton<Brokers>();
         builder.Services.AddSingleton<LoginSecrets>();
@@ -62,7 +64,7 @@ internal static partial class KafkaDoor
             if (settings.Port is >= IPEndPoint.MinPort and <= IPEndPoint.MaxPort
                 && IPAddress.TryParse(settings.ListenAddress, out var address))
             {
-                kestrel.Listen(address, settings.Port.Value, listen => Open(listen, settings));
+                kestrel.Listen(address, settings.Port.Value, Open);
             }
         });
     }
@@ -91,16 +93,10 @@ internal static partial class KafkaDoor
         });
     }
 
-    private static void Open(ListenOptions listen, KafkaSettings settings)
+    private static void Open(ListenOptions listen)
     {
         listen.KestrelServerOptions.ApplicationServices.GetRequiredService<AdvertisedBroker>().Door = listen;
-
-        // What is wrong with it is left to the check, which names it.
-        if (ServerCertificate.Read(settings, new SettingProblems()) is { } certificate)
-        {
-            listen.UseHttps(https => (https.ServerCertificate, https.ServerCertificateChain) = (certificate.Own, certificate.Issuers));
-        }
-
+        listen.UseCertificate(KafkaSettings.Section);
         listen.UseConnectionHandler<KafkaConnections>();
     }
 

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Gateway.Kafka;
 
 /// <summary>Section <c>Kafka</c>: where Kafka's clients come in. Off unless there is a port.</summary>
+/// <remarks><see cref="Edge.Tls.ServerCertificate"/> reads the section's certificate.</remarks>
 internal sealed class KafkaSettings
 {
     /// <summary>Configuration section.</summary>
@@ -26,15 +27,6 @@ internal sealed class KafkaSettings
 
     /// <summary>Whether clients need no secret. Without it that is so on a loopback address, which nobody else reaches.</summary>
     public bool? TakesAnyone { get; set; }
-
-    /// <summary>File with the certificate of the advertised name (PEM). With it connections are encrypted.</summary>
-    public string CertificateFile { get; set; } = "";
-
-    /// <summary>File with the certificate's key (PEM); without it the key is in the certificate's file.</summary>
-    public string KeyFile { get; set; } = "";
-
-    /// <summary>Instead of these files the certificate itself, with its key: a PEM or PFX file in base64.</summary>
-    public string Certificate { get; set; } = "";
 
     /// <summary>Milliseconds that a batch may wait for a leader. Below the 30 s after which kafkajs and Python's client give up.</summary>
     public int HoldMs { get; set; } = 20_000;
@@ -62,7 +54,6 @@ internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
             wrong.Add("Kafka:AdvertisedHost", "", "give the host name to advertise to clients, at which they reach the gateways.");
         }
 
-        ServerCertificate.Read(options, wrong);
         return wrong.Result();
     }
 }

@@ -6,6 +6,7 @@ using Baton.Core.Api;
 using Baton.Edge.Access;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
+using Baton.Edge.Tls;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
@@ -21,13 +22,13 @@ internal sealed class RouteClient : IDisposable
     private readonly HttpClient _nodes;
     private readonly string _routePath;
 
-    public RouteClient(IOptions<ControlPlaneSettings> controlPlane, IOptions<ClusterSettings> cluster)
+    public RouteClient(IOptions<ControlPlaneSettings> controlPlane, IOptions<ClusterSettings> cluster, TlsTrust trust)
     {
-        _controlPlane = NewClient(useProxy: true);
+        _controlPlane = NewClient(trust, useProxy: true);
         _controlPlane.BaseAddress = controlPlane.Value.Url!.AsFolder();
         controlPlane.Value.Authorize(_controlPlane);
         _routePath = $"{controlPlane.Value.ApiPath}/route";
-        _nodes = NewClient(useProxy: false);
+        _nodes = NewClient(trust, useProxy: false);
         _nodes.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.ClientSecret);
     }
 
@@ -114,13 +115,14 @@ internal sealed class RouteClient : IDisposable
         _nodes.Dispose();
     }
 
-    private static HttpClient NewClient(bool useProxy) => new(new ConnectFaults(new SocketsHttpHandler
+    private static HttpClient NewClient(TlsTrust trust, bool useProxy) => new(new ConnectFaults(new SocketsHttpHandler
     {
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),
         ConnectTimeout = CallTimeout,
         AllowAutoRedirect = useProxy,
         UseCookies = false,
         UseProxy = useProxy,
+        SslOptions = trust.ClientOptions(),
     }))
     {
         Timeout = Timeout.InfiniteTimeSpan,

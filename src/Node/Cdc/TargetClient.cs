@@ -4,12 +4,13 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Edge.Connections;
+using Baton.Edge.Tls;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Cdc;
 
 /// <summary>HTTP to other clusters. No proxy, no cookies, and no redirects: a token goes to the address that the configuration gives, and to the nodes that are named there.</summary>
-internal sealed class TargetHttp(IOptions<CdcSettings> settings) : IDisposable
+internal sealed class TargetHttp(IOptions<CdcSettings> settings, TlsTrust trust) : IDisposable
 {
     /// <summary>Bytes of an answer; the routes of a thousand channels take a tenth of it.</summary>
     private const int MaxAnswerBytes = 4 * 1024 * 1024;
@@ -22,6 +23,7 @@ internal sealed class TargetHttp(IOptions<CdcSettings> settings) : IDisposable
         UseCookies = false,
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),
         ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.RequestTimeoutMs),
+        SslOptions = trust.ClientOptions(),
     }))
     {
         Timeout = Timeout.InfiniteTimeSpan,

@@ -5,6 +5,7 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Edge.Connections;
+using Baton.Edge.Tls;
 
 namespace Baton.Node.Mirror;
 
@@ -15,7 +16,7 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
 /// Calls to the nodes of other clusters. Their control plane is asked only when none of the known nodes responds, so it sleeps while
 /// mirroring runs. No proxy and no redirects: a token goes to the configured address and to the nodes that are named there.
 /// </summary>
-internal sealed class PeerClusters(TimeProvider time) : IDisposable
+internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposable
 {
     /// <summary>What a small call may take.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
@@ -39,6 +40,7 @@ internal sealed class PeerClusters(TimeProvider time) : IDisposable
         UseCookies = false,
         PooledConnectionLifetime = TimeSpan.FromMinutes(5),
         ConnectTimeout = ShortTimeout,
+        SslOptions = trust.ClientOptions(),
     }))
     {
         Timeout = Timeout.InfiniteTimeSpan,

@@ -76,6 +76,26 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(second, AllChildren(second));
     }
 
+    [LongFact]
+    public async Task With_TLS_the_commands_that_it_prints_work()
+    {
+        await using var devHost = DevHostProcess.Start([.. SmallCluster(), "--tls"]);
+        await devHost.WaitForLineAsync(l => l.Contains("Ctrl-C stops", StringComparison.Ordinal), Patience, CancellationToken.None);
+        var lines = devHost.LastLines().Split('\n').Select(l => l.Trim()).ToList();
+        var connect = lines.Single(l => l.Contains(" connect ", StringComparison.Ordinal));
+        var curl = lines.Where(l => l.StartsWith("CLIENT=", StringComparison.Ordinal) || l.StartsWith("curl ", StringComparison.Ordinal));
+        var user = new Cli.Tests.Operator(_folder);
+
+        var connected = await user.RunAsync(connect[connect.IndexOf("connect ", StringComparison.Ordinal)..].Split(' '));
+        var topics = await user.RunAsync("topics");
+        var read = await user.TypeAsync(string.Join("; ", curl.Select(l => l.StartsWith('c') ? $"{l} --silent --show-error" : l)), "");
+
+        Assert.Contains("--url https://", connect, StringComparison.Ordinal);
+        Assert.Equal((0, "", 0, ""), (connected.ExitCode, connected.Error, topics.ExitCode, topics.Error));
+        Assert.Contains("aGVsbG8=", read, StringComparison.Ordinal);
+        await KilledAsync(devHost, AllChildren(devHost));
+    }
+
     [Fact]
     public async Task A_port_in_use_is_said_with_the_port_its_purpose_and_the_option_and_nothing_is_started()
     {

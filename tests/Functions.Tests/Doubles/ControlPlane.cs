@@ -8,6 +8,7 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Edge.Queues;
+using Baton.Edge.Tls;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Hosting;
 using Baton.Functions.Operations;
@@ -17,6 +18,7 @@ using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Baton.Storage;
 using Baton.Testing;
+using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -24,7 +26,6 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
-using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Doubles;
 
@@ -106,8 +107,11 @@ internal sealed class ControlPlane : IAsyncDisposable
         services.AddSingleton<IHostApplicationLifetime, ApplicationLifetime>();
         services.Replace(ServiceDescriptor.Singleton(time));
         services.Replace(ServiceDescriptor.Singleton<IMessageQueues>(new SentMessages()));
-        var http = new HttpClient(new JoiningNodes(Composition.NodeConnections())) { Timeout = Timeout.InfiniteTimeSpan };
-        services.Replace(ServiceDescriptor.Singleton(http));
+        services.Replace(ServiceDescriptor.Singleton(s => new HttpClient(
+            new JoiningNodes(Composition.NodeConnections(s.GetRequiredService<TlsTrust>())))
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+        }));
         services.Replace(ServiceDescriptor.Singleton(BatonStorage.Open(
             new StorageOptions { ConnectionString = account },
             o =>

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
@@ -9,19 +10,29 @@ internal sealed class NewCertificate : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-certificate-").FullName;
 
-    public NewCertificate(string host)
+    public NewCertificate(string host, int fromDay = -1, int toDay = 1)
     {
-        var (from, to) = (DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var now = DateTimeOffset.UtcNow;
+        var (from, to) = (now.AddDays(-10), now.AddDays(10));
+        (Expiry, CaExpiry) = (now.AddDays(toDay), to);
         using var rootKey = NewKey();
         using var root = Authority("root", rootKey).CreateSelfSigned(from, to);
         using var issuerKey = NewKey();
-        using var issuer = Authority("issuer", issuerKey).Create(root, from, to, [1]).CopyWithPrivateKey(issuerKey);
+        using var issuer = IssuedBy(root, Authority("issuer", issuerKey)).Create(root, from, to, [1]).CopyWithPrivateKey(issuerKey);
         using var key = NewKey();
         var request = new CertificateRequest($"CN={host}", key, HashAlgorithmName.SHA256);
         var names = new SubjectAlternativeNameBuilder();
-        names.AddDnsName(host);
+        if (IPAddress.TryParse(host, out var address))
+        {
+            names.AddIpAddress(address);
+        }
+        else
+        {
+            names.AddDnsName(host);
+        }
+
         request.CertificateExtensions.Add(names.Build());
-        using var own = request.Create(issuer, from, to, [2]).CopyWithPrivateKey(key);
+        using var own = IssuedBy(issuer, request).Create(issuer, now.AddDays(fromDay), Expiry, [2]).CopyWithPrivateKey(key);
 
         var certificates = $"{own.ExportCertificatePem()}\n{issuer.ExportCertificatePem()}\n";
         System.IO.File.WriteAllText(File, certificates);
@@ -31,6 +42,10 @@ internal sealed class NewCertificate : IDisposable
         using var issuerAlone = X509CertificateLoader.LoadCertificate(issuer.RawData);
         Pfx = Convert.ToBase64String(new X509Certificate2Collection { issuerAlone, own }.Export(X509ContentType.Pkcs12)!);
     }
+
+    public DateTimeOffset Expiry { get; }
+
+    public DateTimeOffset CaExpiry { get; }
 
     /// <summary>With the issuer's behind it.</summary>
     public string File => Path.Combine(_folder, "certificate.pem");
@@ -55,6 +70,14 @@ internal sealed class NewCertificate : IDisposable
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(
             new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
+        request.CertificateExtensions.Add(new X509SubjectKeyIdentifierExtension(request.PublicKey, critical: false));
+        return request;
+    }
+
+    private static CertificateRequest IssuedBy(X509Certificate2 issuer, CertificateRequest request)
+    {
+        request.CertificateExtensions.Add(
+            X509AuthorityKeyIdentifierExtension.CreateFromCertificate(issuer, includeKeyIdentifier: true, includeIssuerAndSerial: false));
         return request;
     }
 }

@@ -39,6 +39,14 @@ public sealed class GatewaySettingsTests
     [InlineData("Kafka:Certificate", "-----BEGIN tiny", "Kafka:Certificate is \"(hidden)\": give a certificate with its key")]
     [InlineData("Kafka:CertificateFile", "nowhere.pem", "Kafka:CertificateFile is \"nowhere.pem\": give the path of an existing PEM file")]
     [InlineData("Kafka:CertificateFile", "xunit.runner.json", "is \"xunit.runner.json\": give a PEM file with a certificate, and its key")]
+    [InlineData("Tls:Certificate", "tiny", "Tls:Certificate is \"(hidden)\": give a certificate with its key")]
+    [InlineData("Tls:CertificateFile", "-----BEGIN tiny", "Tls:CertificateFile is \"(hidden)\": give the path of an existing PEM file")]
+    [InlineData("Tls:KeyFile", "key.pem", "Tls:KeyFile is \"key.pem\": give Tls:CertificateFile too")]
+    [InlineData("Tls:CaFile", "nowhere.pem", "Tls:CaFile is \"nowhere.pem\": give the path of an existing PEM file")]
+    [InlineData("Tls:CaFile", "xunit.runner.json", "give a PEM file with one or more root certificates")]
+    [InlineData("Tls:Ca", "tiny", "Tls:Ca is \"(hidden)\": give root certificates")]
+    [InlineData("Tls:ServerName", "https://node", "Tls:ServerName is \"https://node\": give one DNS name")]
+    [InlineData("Tls:ServerName", "node.internal", "it applies only to certificates of a private CA: give Tls:CaFile too")]
     [InlineData("ServiceBusConnection", "tiny", "ServiceBusConnection is \"(hidden)\": it is not a connection string")]
     [InlineData(
         "ServiceBusConnection",

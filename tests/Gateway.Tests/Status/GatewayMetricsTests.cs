@@ -65,7 +65,10 @@ public sealed partial class GatewayMetricsTests
 
     private static async Task<IReadOnlyList<PrometheusFamily>> ReadAsync(Scene scene) => PrometheusText.Parse(await scene.Gateway.MetricsAsync());
 
-    // | `name`, type | …
-    [GeneratedRegex(@"^\| `(?<name>baton_gateway_[a-z_]+)`, (?<type>counter|gauge|histogram) \|", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    // | `name`, type | …, or as in the table that gateways share with nodes: | `name` | type | …
+    [GeneratedRegex(
+        @"^\| `(?<name>baton_(gateway|tls)_[a-z_]+)`(,| \|) (?<type>counter|gauge|histogram) \|",
+        RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+        1000)]
     private static partial Regex Row();
 }

@@ -57,6 +57,8 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private static readonly Row[] Routes =
     [
+        new("GET /ready", Everyone),
+        new("HEAD /ready", Everyone),
         new("GET /health", Everyone),
         new("HEAD /health", Everyone),
         new("GET /channels/{channel}/messages", With(Topic, Read)),

@@ -1,6 +1,7 @@
 using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Edge.Tls;
 using Baton.Node.Cdc;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -125,7 +126,7 @@ public sealed class TargetClientTests
     [InlineData("http://127.0.0.1:1", "a\r\nb", "wrong")]
     public async Task An_address_or_token_that_does_not_do_is_said(string uri, string token, string kind)
     {
-        using var http = new TargetHttp(Options.Create(new CdcSettings()));
+        using var http = new TargetHttp(Options.Create(new CdcSettings()), TlsTrust.Public);
         var answer = await new TargetClient(http, Cluster.Task(uri) with { Token = token }, "a", TimeSpan.FromSeconds(30))
             .ReplicateAsync([], null, CancellationToken.None);
         Assert.Equal(kind, answer.Kind);
@@ -139,7 +140,7 @@ public sealed class TargetClientTests
     private sealed class Cluster : IAsyncDisposable
     {
         private readonly WebApplication _app;
-        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()));
+        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), TlsTrust.Public);
         private TargetClient? _client;
 
         private Cluster(WebApplication app) => _app = app;

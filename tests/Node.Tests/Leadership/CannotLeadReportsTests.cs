@@ -3,6 +3,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
+using Baton.Edge.Tls;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
 using Baton.Node.Tests.Harness;
@@ -121,7 +122,7 @@ public sealed class CannotLeadReportsTests
         {
             var node = Options.Create(new NodeSettings { Id = "node-1" });
             var controlPlane = Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" });
-            _failures = new FailureMessages(controlPlane, TimeProvider.System, this);
+            _failures = new FailureMessages(controlPlane, TlsTrust.Public, TimeProvider.System, this);
             CannotLead = new CannotLead(_failures, node, NullLogger<CannotLead>.Instance);
         }
 

@@ -1,5 +1,6 @@
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
+using Baton.DevHost.Clusters;
 using Baton.Node.Rehearsal;
 using Baton.Node.Tests.Harness;
 using Baton.Storage;
@@ -27,6 +28,22 @@ public sealed class RehearsalTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.DoesNotContain('~', await node.Client.GetStringAsync("metrics"));
         await node.AppendAsync(channel, "first");
         Assert.Equal(["first"], await node.TextsAsync(channel));
+    }
+
+    [Fact]
+    public async Task The_warm_up_of_a_node_with_a_certificate_finishes()
+    {
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        using var folder = new TempFolder();
+        using var lines = new LogLines();
+        LocalCertificates.Create(folder.Path);
+        var certificate = ("Tls:CertificateFile", Path.Combine(folder.Path, "node.pem"));
+
+        await using var node = await TestNode.StartAsync(
+            fixture, plane.Address, "tls", builder => builder.Logging.AddProvider(lines), Rehearsing, certificate);
+
+        await Eventually.HoldsAsync(() => lines.Of<OpeningRehearsal>().Any(), "it says how it went");
+        Assert.Matches("^Warm-up finished in [0-9]+ ms$", Assert.Single(lines.Of<OpeningRehearsal>()));
     }
 
     [Fact]

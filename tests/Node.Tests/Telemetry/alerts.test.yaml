@@ -59,6 +59,10 @@ tests:
         values: 0+3x40
       - series: baton_failover_storage_retries_total{baton_cluster="b"}
         values: 3x40
+      - series: baton_tls_certificate_expiry_timestamp_seconds{baton_cluster="a",instance="a1",certificate="http"}
+        values: 1000000x40
+      - series: baton_tls_certificate_expiry_timestamp_seconds{baton_cluster="b",instance="b1",certificate="http"}
+        values: 2000000x40
     promql_expr_test:
       - expr: count by (alertname, baton_cluster) (ALERTS{alertstate="firing"})
         eval_time: 18m
@@ -73,3 +77,4 @@ tests:
           - { labels: '{alertname="BatonMirroringStopped", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonCatalogueWithoutLeader", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonFailoverWaits", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonCertificateExpires", baton_cluster="a"}', value: 1 }

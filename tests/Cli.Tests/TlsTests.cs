@@ -1,0 +1,98 @@
+using Baton.Core.Api;
+using Baton.Core.Replication;
+using Baton.DevHost.Clusters;
+using Baton.Testing;
+using Microsoft.AspNetCore.Http;
+
+namespace Baton.Cli.Tests;
+
+/// <summary>Clusters whose certificates come from a private CA.</summary>
+public sealed class TlsTests : IDisposable
+{
+    private const string Name = LocalCertificates.NodeName;
+
+    private static readonly TopologyView Topology = new("a", 1, ClusterRole.Standalone, [], []);
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("baton-cli-").FullName;
+    private readonly Operator _operator;
+    private readonly LocalCertificates _certificates;
+
+    public TlsTests()
+    {
+        _certificates = LocalCertificates.Create(Path.Combine(_folder, "tls"));
+        _operator = new Operator(_folder, ScriptedControlPlane.Key);
+        _operator.Environment["BATON_FUNCTION_KEY"] = ScriptedControlPlane.Key;
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Connect_needs_the_CA_and_saves_it_without_its_key()
+    {
+        await using var server = await ServerAsync("node.pem");
+        var withKey = Path.Combine(_folder, "tls", "ca-key.pem");
+
+        var without = await _operator.RunAsync("connect", "--url", $"{server.Address}");
+        Assert.Equal((2, 0), (without.ExitCode, server.Requests));
+        Assert.Contains("is not from a trusted CA (see --ca-file)", without.Error, StringComparison.Ordinal);
+
+        var with = await _operator.RunAsync("connect", "--url", $"{server.Address}", "--ca-file", withKey, "--tls-server-name", Name);
+        File.Delete(withKey);
+        var later = await _operator.RunAsync("timeline");
+
+        Assert.Equal((0, "", 0, ""), (with.ExitCode, with.Error, later.ExitCode, later.Error));
+        Assert.DoesNotContain("PRIVATE KEY", await File.ReadAllTextAsync(_operator.Configuration), StringComparison.Ordinal);
+    }
+
+    // OpenSSL takes the system's CAs from SSL_CERT_FILE.
+    [Theory]
+    [InlineData("server.pem", 0, "^$")]
+    [InlineData("node.pem", 2, "is not for that address")]
+    public async Task Public_CAs_stay_trusted_beside_a_private_one_but_not_for_the_server_name(string file, int exitCode, string error)
+    {
+        await using var server = await ServerAsync(file);
+        _operator.Environment["SSL_CERT_FILE"] = _certificates.CaFile;
+        _operator.Environment["BATON_URL"] = $"{server.Address}";
+        _operator.Environment["BATON_CA_FILE"] = LocalCertificates.Create(Path.Combine(_folder, "private")).CaFile;
+        _operator.Environment["BATON_TLS_SERVER_NAME"] = Name;
+
+        var run = await _operator.RunAsync("timeline");
+
+        Assert.Matches(error, run.Error);
+        Assert.Equal(exitCode, run.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_primary_with_an_untrusted_certificate_is_not_gone()
+    {
+        await using var primary = await ServerAsync("server.pem");
+        await using var pair = await ScriptedPair.StartAsync();
+        pair.FollowA(primary.Address);
+
+        var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--dry-run");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Matches("FAIL  the primary is gone .*failed the TLS handshake", run.Output);
+    }
+
+    [Fact]
+    public async Task Doctor_says_why_a_server_failed_the_handshake()
+    {
+        await using var gateway = await ServerAsync("server.pem");
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.Show(Topology);
+        await _operator.RunAsync("connect", "--url", $"{plane.Address}", "--gateway", $"{gateway.Address}");
+
+        var run = await _operator.RunAsync("doctor");
+
+        Assert.Contains($"{gateway.Address.Authority} failed the handshake: the certificate of", run.Output, StringComparison.Ordinal);
+    }
+
+    private async Task<TlsServer> ServerAsync(string file)
+    {
+        var server = await TlsServer.StartAsync(("Tls:CertificateFile", Path.Combine(_folder, "tls", file)));
+        server.Respond = context => context.Response.WriteAsJsonAsync<object>(
+            context.Request.Path == "/api/topology" ? Topology : Array.Empty<string>(), BatonJson.Options);
+        return server;
+    }
+}

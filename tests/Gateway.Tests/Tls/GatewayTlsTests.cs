@@ -1,0 +1,181 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using Baton.Core.Api;
+using Baton.Edge.Access;
+using Baton.Edge.Tls;
+using Baton.Gateway.Tests.Harness;
+using Baton.Gateway.Tests.Kafka;
+using Baton.Node.Tests.Status;
+using Baton.Testing;
+
+namespace Baton.Gateway.Tests.Tls;
+
+/// <summary>A gateway's listeners, and what it makes of nodes with TLS.</summary>
+public sealed class GatewayTlsTests : IDisposable
+{
+    private const string NodeName = "node.baton.internal";
+    private const string Expiry = "baton_tls_certificate_expiry_timestamp_seconds";
+
+    private readonly NewCertificate _certificate = new(NodeName);
+
+    public void Dispose() => _certificate.Dispose();
+
+    [Fact]
+    public async Task Nodes_with_and_without_TLS_are_served_side_by_side()
+    {
+        await using var node = await NodeAsync(_certificate);
+        await using var scene = await LedAtAsync(node.Address);
+
+        await scene.Gateway.AppendAsync("ch").AppendedAsync();
+        await scene.Gateway.AppendAsync("ch2").AppendedAsync();
+
+        Assert.Empty(scene.First.Received);
+        Assert.Single(scene.Second.Received);
+    }
+
+    [Fact]
+    public async Task A_node_with_an_untrusted_certificate_gets_no_request_and_is_not_reported()
+    {
+        using var untrusted = new NewCertificate(NodeName);
+        await using var node = await NodeAsync(untrusted);
+        await using var scene = await LedAtAsync(node.Address, ("Gateway:HoldMs", "500"));
+
+        await Eventually.HoldsAsync(
+            async () => (await scene.Gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).Detail
+                .Contains("the certificate of 127.0.0.1 is not from a trusted CA", StringComparison.Ordinal),
+            "the client is told why");
+
+        Assert.True(await scene.HasRetriedAsync("tls"));
+        Assert.Equal(0, node.Requests);
+        Assert.Empty(scene.Plane.Reports);
+    }
+
+    [Theory]
+    [InlineData("refuses")]
+    [InlineData("closes during the handshake")]
+    [InlineData("resets during the handshake")]
+    public async Task A_dead_node_is_reported_as_without_TLS(string how)
+    {
+        using var socket = Bound();
+        if (how != "refuses")
+        {
+            socket.Listen();
+            _ = HangUpAsync(socket, reset: how.StartsWith("resets", StringComparison.Ordinal));
+        }
+
+        await using var scene = await LedAtAsync(new Uri($"https://{socket.LocalEndPoint}"));
+        var append = scene.Gateway.AppendAsync("ch").AppendedAsync();
+
+        await Eventually.HoldsAsync(() => scene.Plane.Reports.Any(r => r.NodeId == "node-3"), "the node is reported");
+        scene.Plane.Lead("ch", scene.Second, term: 3);
+        await append;
+        Assert.False(await scene.HasRetriedAsync("tls"));
+    }
+
+    [Fact]
+    public async Task A_slow_handshake_is_a_slow_node_and_not_a_connect_timeout()
+    {
+        using var silent = Bound();
+        silent.Listen();
+        await using var scene = await LedAtAsync(
+            new Uri($"https://{silent.LocalEndPoint}"), ("Gateway:ConnectTimeoutMs", "1000"), ("Gateway:AttemptTimeoutMs", "2000"));
+        var append = scene.Gateway.AppendAsync("ch").AppendedAsync();
+
+        await Eventually.HoldsAsync(() => scene.HasRetriedAsync("attemptTimeout"), "the attempt times out");
+        scene.Plane.Lead("ch", scene.Second, term: 3);
+        await append;
+        Assert.Empty(scene.Plane.Reports);
+    }
+
+    [Fact]
+    public async Task Both_listeners_reload_their_certificate_and_the_metric_follows()
+    {
+        using NewCertificate first = new("127.0.0.1"), renewed = new("127.0.0.1", toDay: 5);
+        using var trust = TlsTrust.Of(renewed.RootFile, "");
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var gateway = await TestGateway.StartWithoutRouteAsync(
+            plane,
+            ("Tls:CertificateFile", first.File),
+            ("Tls:KeyFile", first.KeyFile),
+            ("Tls:CaFile", first.RootFile),
+            ("Kafka:Port", "0"),
+            ("Kafka:CertificateFile", first.File),
+            ("Kafka:KeyFile", first.KeyFile));
+        var listeners = gateway.Addresses.Select(a => new Uri(a).Port).ToList();
+        var before = await Task.WhenAll(listeners.Select(port => IsTrustedAsync(port, trust)));
+        Assert.Equal([false, false], before);
+
+        File.Copy(renewed.File, first.File, overwrite: true);
+        File.Copy(renewed.KeyFile, first.KeyFile, overwrite: true);
+
+        foreach (var port in listeners)
+        {
+            await Eventually.HoldsAsync(() => IsTrustedAsync(port, trust), $"port {port} has the new certificate");
+        }
+
+        var families = PrometheusText.Parse(await TrustTests.GetAsync(new Uri(gateway.Address, "metrics"), trust));
+        Assert.Equal(renewed.Expiry.ToUnixTimeSeconds(), families.Value(Expiry, ("certificate", "http")));
+        Assert.Equal(renewed.Expiry.ToUnixTimeSeconds(), families.Value(Expiry, ("certificate", "kafka")));
+        Assert.Equal(first.CaExpiry.ToUnixTimeSeconds(), families.Value(Expiry, ("certificate", "ca")));
+        await MetricsPage.HasTheLabelsOfAsync(families);
+    }
+
+    private static async Task<bool> IsTrustedAsync(int port, TlsTrust trust)
+    {
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync(IPAddress.Loopback, port);
+        await using var tls = new SslStream(tcp.GetStream());
+        var options = trust.ClientOptions();
+        options.TargetHost = "127.0.0.1";
+        try
+        {
+            await tls.AuthenticateAsClientAsync(options);
+            return true;
+        }
+        catch (AuthenticationException)
+        {
+            return false;
+        }
+    }
+
+    private static Socket Bound()
+    {
+        var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        return socket;
+    }
+
+    // Ends when the listener is disposed.
+    private static async Task HangUpAsync(Socket listener, bool reset)
+    {
+        var hello = new byte[16 * 1024];
+        while (true)
+        {
+            using var connection = await listener.AcceptAsync();
+            await connection.ReceiveAsync(hello);
+            connection.LingerState = new LingerOption(reset, 0);
+        }
+    }
+
+    private static async Task<TlsServer> NodeAsync(NewCertificate certificate)
+    {
+        var node = await TlsServer.StartAsync(("Tls:Certificate", certificate.Pem));
+        node.Respond = context =>
+        {
+            context.Response.Headers[BatonHeaders.Node] = AnswerOrigin.NameOf("a", "node-3");
+            context.Response.StatusCode = context.Request.Path == "/route" ? 404 : 200;
+            return FakeNode.Appended(context);
+        };
+        return node;
+    }
+
+    private async Task<Scene> LedAtAsync(Uri leader, params (string, string)[] settings)
+    {
+        var scene = await Scene.StartAsync([("Tls:CaFile", _certificate.RootFile), ("Tls:ServerName", NodeName), .. settings]);
+        scene.Plane.Lead("ch", "node-3", leader, term: 2);
+        await Eventually.HoldsAsync(() => scene.Gateway.Routes.Find("ch")?.Leader?.NodeId == "node-3", "the gateway has the route");
+        return scene;
+    }
+}

@@ -1,0 +1,121 @@
+using Baton.Edge.Tls;
+using Baton.Gateway.Tests.Kafka;
+using Baton.Testing;
+using static Baton.Gateway.Tests.Tls.TrustTests;
+
+namespace Baton.Gateway.Tests.Tls;
+
+/// <summary>Files that change while a program runs. Each certificate has its own CA, which tells them apart.</summary>
+public sealed class ReloadTests : IDisposable
+{
+    private readonly NewCertificate _old = new("127.0.0.1");
+    private readonly NewCertificate _new = new("127.0.0.1");
+
+    public void Dispose()
+    {
+        _old.Dispose();
+        _new.Dispose();
+    }
+
+    [Fact]
+    public async Task New_connections_get_a_new_certificate_and_open_ones_continue()
+    {
+        await using var server = await StartAsync();
+        using TlsTrust oldTrust = TlsTrust.Of(_old.RootFile, ""), newTrust = TlsTrust.Of(_new.RootFile, "");
+        using var open = new HttpClient(new SocketsHttpHandler { SslOptions = oldTrust.ClientOptions(), UseProxy = false });
+        await open.GetStringAsync(server.Address);
+
+        File.Copy(_new.File, _old.File, overwrite: true);
+        File.Copy(_new.KeyFile, _old.KeyFile, overwrite: true);
+        server.Poll();
+        server.Poll();
+
+        Assert.Equal("ok", await GetAsync(server.Address, newTrust));
+        await RejectionAsync(server.Address, oldTrust);
+        Assert.Equal("ok", await open.GetStringAsync(server.Address));
+        Assert.Equal([$"Reloaded {_old.File}"], server.Log);
+    }
+
+    [Fact]
+    public async Task A_symlink_to_a_folder_is_swapped_as_Kubernetes_does()
+    {
+        var volume = Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(_new.File)!, "volume")).FullName;
+        var (data, file, key) = (Path.Combine(volume, "..data"), Path.Combine(volume, "tls.crt"), Path.Combine(volume, "tls.key"));
+        Directory.CreateSymbolicLink(data, Path.GetDirectoryName(_old.File)!);
+        File.CreateSymbolicLink(file, $"..data/{Path.GetFileName(_old.File)}");
+        File.CreateSymbolicLink(key, $"..data/{Path.GetFileName(_old.KeyFile)}");
+        await using var server = await TlsServer.StartAsync(("Tls:CertificateFile", file), ("Tls:KeyFile", key));
+        using var trust = TlsTrust.Of(_new.RootFile, "");
+        await RejectionAsync(server.Address, trust);
+
+        Directory.Delete(data);
+        Directory.CreateSymbolicLink(data, Path.GetDirectoryName(_new.File)!);
+        server.Poll();
+
+        Assert.Equal("ok", await GetAsync(server.Address, trust));
+    }
+
+    [Theory]
+    [InlineData("empty")]
+    [InlineData("deleted")]
+    [InlineData("cut in the intermediate")]
+    [InlineData("the old key")]
+    [InlineData("expired")]
+    public async Task An_invalid_file_keeps_the_old_certificate_and_is_logged_once(string fault)
+    {
+        await using var server = await StartAsync();
+        using TlsTrust oldTrust = TlsTrust.Of(_old.RootFile, ""), newTrust = TlsTrust.Of(_new.RootFile, "");
+        using var expired = new NewCertificate("127.0.0.1", fromDay: -2, toDay: -1);
+        var source = fault == "expired" ? expired : _new;
+        var text = await File.ReadAllTextAsync(source.File);
+        await File.WriteAllTextAsync(_old.File, fault switch { "empty" => "", "cut in the intermediate" => text[..^100], _ => text });
+        if (fault != "the old key")
+        {
+            File.Copy(source.KeyFile, _old.KeyFile, overwrite: true);
+        }
+
+        if (fault == "deleted")
+        {
+            File.Delete(_old.File);
+        }
+
+        server.Poll();
+        server.Poll();
+
+        Assert.Equal("ok", await GetAsync(server.Address, oldTrust));
+        Assert.StartsWith($"Could not reload {_old.File}", Assert.Single(server.Log), StringComparison.Ordinal);
+
+        File.Copy(_new.File, _old.File, overwrite: true);
+        File.Copy(_new.KeyFile, _old.KeyFile, overwrite: true);
+        server.Poll();
+        Assert.Equal("ok", await GetAsync(server.Address, newTrust));
+    }
+
+    [Fact]
+    public async Task A_CA_is_added_and_removed_and_a_half_written_file_changes_nothing()
+    {
+        await using var client = await TlsServer.StartAsync(("Tls:CaFile", _old.RootFile));
+        await using var oldServer = await TlsServer.StartAsync(("Tls:Certificate", _old.Pem));
+        await using var newServer = await TlsServer.StartAsync(("Tls:Certificate", _new.Pem));
+        var (oldRoot, newRoot) = (await File.ReadAllTextAsync(_old.RootFile), await File.ReadAllTextAsync(_new.RootFile));
+        await RejectionAsync(newServer.Address, client.Trust);
+
+        await WriteAsync($"{newRoot}\n{oldRoot}");
+        await Task.WhenAll(GetAsync(oldServer.Address, client.Trust), GetAsync(newServer.Address, client.Trust));
+
+        await WriteAsync($"{newRoot}\n{oldRoot[..100]}");
+        Assert.Equal("ok", await GetAsync(oldServer.Address, client.Trust));
+
+        await WriteAsync(newRoot);
+        await RejectionAsync(oldServer.Address, client.Trust);
+        Assert.Equal("ok", await GetAsync(newServer.Address, client.Trust));
+
+        async Task WriteAsync(string roots)
+        {
+            await File.WriteAllTextAsync(_old.RootFile, roots);
+            client.Poll();
+        }
+    }
+
+    private Task<TlsServer> StartAsync() => TlsServer.StartAsync(("Tls:CertificateFile", _old.File), ("Tls:KeyFile", _old.KeyFile));
+}
