@@ -1,24 +1,36 @@
 # yaml-language-server: $schema=https://raw.githubusercontent.com/Azure/azure-dev/main/schemas/v1.0/azure.yaml.json
 # One deployment is one cluster. A disaster-recovery pair is two azd environments in two regions.
 name: baton
+requiredVersions:
+  azd: ">= 1.31.2"
 services:
+  # The only project that is built on this machine. azd builds services in parallel, and two would lock each other's files in obj/.
   control-plane:
     project: ./src/Functions
     language: csharp
     host: function
-  # No Dockerfile: azd has the .NET SDK make these images. A gateway is well only when the control plane has answered it.
+    hooks:
+      postdeploy: { shell: sh, run: bash ../../deploy/hooks/control-plane.sh }
+  # A gateway is ready only when it has a route from the control plane.
   gateway:
     project: ./src/Gateway
-    language: csharp
+    language: docker
     host: containerapp
+    docker: { context: ../.., remoteBuild: true }
     uses: [control-plane]
+  # For AKS, azd builds an image only from a Dockerfile. It waits for Deployments, but not for a StatefulSet: the hook does.
   node:
     project: ./src/Node
-    language: csharp
+    language: docker
     host: aks
+    docker: { context: ../.., remoteBuild: true }
     k8s:
       deploymentPath: ../../deploy/aks
-    uses: [control-plane]
+    uses: [control-plane, gateway]
+    hooks:
+      postdeploy: { shell: sh, run: bash ../../deploy/hooks/nodes.sh }
+hooks:
+  postdeploy: { shell: sh, run: bash deploy/hooks/check.sh, interactive: true }
 infra:
   provider: bicep
   path: infra

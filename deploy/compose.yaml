@@ -3,6 +3,7 @@ name: baton
 services:
   node:
     image: baton-node
+    build: { context: .., dockerfile: src/Node/Dockerfile }
     restart: unless-stopped
     # Node:DrainTimeoutMs, and the half minute in which it finishes what it has.
     stop_grace_period: 45s
@@ -27,6 +28,7 @@ services:
       AZURE_CLIENT_SECRET: ${AZURE_CLIENT_SECRET:?}
   gateway:
     image: baton-gateway
+    build: { context: .., dockerfile: src/Gateway/Dockerfile }
     restart: unless-stopped
     # Gateway:HoldMs, and the half minute in which it finishes what it has.
     stop_grace_period: 40s

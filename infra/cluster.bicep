@@ -2,6 +2,8 @@ param location string
 param tags object
 param clusterId string
 param subnetId string
+param deployerId string
+param zoneRedundant bool
 
 @secure()
 param clusterSecret string
@@ -25,12 +27,40 @@ var queues = [
 var packageContainer = 'app-package'
 var programs = ['nodes', 'gateways']
 
+// All that a node may reach in the storage account, which also holds the function app's package, keys and task hub.
+var nodeContainers = ['wal', 'snapshots']
+var nodeTables = [
+  { name: 'WalManifests', role: roles.tableDataContributor }
+  { name: 'Nodes', role: roles.tableDataContributor }
+  { name: 'ClusterState', role: roles.tableDataReader }
+  { name: 'ReplicateConfig', role: roles.tableDataReader }
+  // For the status page.
+  { name: 'Operations', role: roles.tableDataReader }
+  { name: 'Timeline', role: roles.tableDataReader }
+]
+
+// Queues by their index above. Scaling by the length of a trigger's queue takes the owner's role.
+var controlPlaneQueues = [
+  { queue: 0, role: roles.serviceBusDataOwner }
+  { queue: 1, role: roles.serviceBusDataOwner }
+  { queue: 2, role: roles.serviceBusDataSender }
+  { queue: 2, role: roles.serviceBusDataReceiver }
+  { queue: 3, role: roles.serviceBusDataSender }
+  { queue: 3, role: roles.serviceBusDataReceiver }
+]
+
+// Nodes and gateways report dead nodes. Nodes also report lagging replicas.
+var senders = [{ program: 0, queue: 0 }, { program: 0, queue: 1 }, { program: 1, queue: 0 }]
+
 // Built-in role definitions.
 var roles = {
   blobDataOwner: 'b7e6dc6d-f1e8-4753-8033-0f276bb0955b'
   blobDataContributor: 'ba92f5b4-2d11-453d-a403-e96b0029c9fe'
   queueDataContributor: '974c5e8b-45b9-4653-ba55-5f855dd0fb88'
   tableDataContributor: '0a9a7e1f-b9d0-4cc4-a60d-0319b160aaa3'
+  tableDataReader: '76199698-9eea-4c19-bc75-cec21354c6b6'
+  secretsOfficer: 'b86a8fe4-44ce-4948-aee5-eccb2c155cd7'
+  serviceBusDataReceiver: '4f6d3b9b-027b-4f4c-9142-0e5a2a2247e0'
   serviceBusDataOwner: '090c5cfd-751d-490a-894a-3ce6f1109419'
   serviceBusDataSender: '69a216fc-b8fb-44d8-bc22-1f3c2cd27a39'
 }
@@ -70,6 +100,14 @@ resource storage 'Microsoft.Storage/storageAccounts@2023-05-01' = {
     resource package 'containers' = {
       name: packageContainer
     }
+
+    resource ofNodes 'containers' = [for name in nodeContainers: { name: name }]
+  }
+
+  resource tables 'tableServices' = {
+    name: 'default'
+
+    resource ofNodes 'tables' = [for table in nodeTables: { name: table.name }]
   }
 }
 
@@ -103,6 +141,21 @@ resource keyVault 'Microsoft.KeyVault/vaults@2023-07-01' = {
     enableRbacAuthorization: true
     enableSoftDelete: true
   }
+}
+
+// deploy/hooks reads and writes secrets. A principal that can deploy this template can assign itself any role anyway.
+resource deployerRole 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
+  name: guid(keyVault.id, deployerId, roles.secretsOfficer)
+  scope: keyVault
+  properties: {
+    principalId: deployerId
+    roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.secretsOfficer)
+  }
+}
+
+module functionKey 'keys.bicep' = {
+  name: 'function-key'
+  params: { keyVaultName: keyVault.name, readers: [programIdentities[0].name, programIdentities[1].name] }
 }
 
 module clusterSecretValue 'secret.bicep' = {
@@ -160,6 +213,7 @@ resource insights 'Microsoft.Insights/components@2020-02-02' = {
   properties: { Application_Type: 'web', WorkspaceResourceId: logs.id }
 }
 
+// The Functions host and Durable create their own containers, queues and tables, so these roles cover the account.
 resource storageRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
   for role in [roles.blobDataOwner, roles.queueDataContributor, roles.tableDataContributor]: {
     name: guid(storage.id, identity.id, role)
@@ -172,37 +226,48 @@ resource storageRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
   }
 ]
 
-// The owner's role, not only the receiver's and the sender's: to see how long a queue is, and scale by it, takes the right to manage it.
-resource serviceBusRole 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
-  name: guid(serviceBus.id, identity.id, roles.serviceBusDataOwner)
-  scope: serviceBus
-  properties: {
-    principalId: identity.properties.principalId
-    principalType: 'ServicePrincipal'
-    roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.serviceBusDataOwner)
-  }
-}
-
-// Nodes write the logs and the cluster's state.
-resource nodeStorageRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
-  for role in [roles.blobDataContributor, roles.tableDataContributor]: {
-    name: guid(storage.id, programIdentities[0].id, role)
-    scope: storage
+resource serviceBusRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for access in controlPlaneQueues: {
+    name: guid(serviceBus::queue[access.queue].id, identity.id, access.role)
+    scope: serviceBus::queue[access.queue]
     properties: {
-      principalId: programIdentities[0].properties.principalId
+      principalId: identity.properties.principalId
       principalType: 'ServicePrincipal'
-      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', role)
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', access.role)
     }
   }
 ]
 
-// Nodes and gateways report dead nodes, and take no message out.
-resource senderRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
-  for (program, i) in programs: {
-    name: guid(serviceBus.id, programIdentities[i].id, roles.serviceBusDataSender)
-    scope: serviceBus
+resource nodeContainerRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for (name, i) in nodeContainers: {
+    name: guid(storage::blobs::ofNodes[i].id, programIdentities[0].id, roles.blobDataContributor)
+    scope: storage::blobs::ofNodes[i]
     properties: {
-      principalId: programIdentities[i].properties.principalId
+      principalId: programIdentities[0].properties.principalId
+      principalType: 'ServicePrincipal'
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.blobDataContributor)
+    }
+  }
+]
+
+resource nodeTableRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for (table, i) in nodeTables: {
+    name: guid(storage::tables::ofNodes[i].id, programIdentities[0].id, table.role)
+    scope: storage::tables::ofNodes[i]
+    properties: {
+      principalId: programIdentities[0].properties.principalId
+      principalType: 'ServicePrincipal'
+      roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', table.role)
+    }
+  }
+]
+
+resource senderRoles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for sender in senders: {
+    name: guid(serviceBus::queue[sender.queue].id, programIdentities[sender.program].id, roles.serviceBusDataSender)
+    scope: serviceBus::queue[sender.queue]
+    properties: {
+      principalId: programIdentities[sender.program].properties.principalId
       principalType: 'ServicePrincipal'
       roleDefinitionId: subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.serviceBusDataSender)
     }
@@ -215,7 +280,7 @@ resource plan 'Microsoft.Web/serverfarms@2024-04-01' = {
   tags: tags
   kind: 'functionapp'
   sku: { name: 'FC1', tier: 'FlexConsumption' }
-  properties: { reserved: true }
+  properties: { reserved: true, zoneRedundant: zoneRedundant }
 }
 
 resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
@@ -266,6 +331,7 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Storage__BlobServiceUri: storage.properties.primaryEndpoints.blob
       Storage__TableServiceUri: storage.properties.primaryEndpoints.table
       Storage__ClientId: identity.properties.clientId
+      Placement__LeaderPolicy: 'Spread'
       Cluster__Id: clusterId
       Cluster__Secret: '@Microsoft.KeyVault(VaultName=${keyVault.name};SecretName=cluster-secret)'
       Cluster__ReplicationSecret: '@Microsoft.KeyVault(VaultName=${keyVault.name};SecretName=replication-secret)'
@@ -274,22 +340,36 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
 
   dependsOn: [
     storageRoles
-    serviceBusRole
+    serviceBusRoles
     storage::blobs::package
     clusterSecretValue
     replicationSecretValue
   ]
 }
 
+func assignmentId(scope string, identityId string, role string) string =>
+  extensionResourceId(scope, 'Microsoft.Authorization/roleAssignments', guid(scope, identityId, role))
+
+// What earlier templates assigned on the whole account and namespace. deploy/hooks/nodes.sh deletes it.
+output obsoleteRoles string[] = [
+  assignmentId(storage.id, programIdentities[0].id, roles.blobDataContributor)
+  assignmentId(storage.id, programIdentities[0].id, roles.tableDataContributor)
+  assignmentId(serviceBus.id, programIdentities[0].id, roles.serviceBusDataSender)
+  assignmentId(serviceBus.id, programIdentities[1].id, roles.serviceBusDataSender)
+  assignmentId(serviceBus.id, identity.id, roles.serviceBusDataOwner)
+]
+
 output blobUrl string = storage.properties.primaryEndpoints.blob
-output controlPlaneName string = controlPlane.name
+output controlPlaneId string = controlPlane.id
 output controlPlaneUrl string = 'https://${controlPlane.properties.defaultHostName}'
 output gatewayIdentityName string = programIdentities[1].name
 output insightsConnectionString string = insights.properties.ConnectionString
 output keyVaultName string = keyVault.name
+output keyVaultUrl string = keyVault.properties.vaultUri
 output logsName string = logs.name
 output nodeClientId string = programIdentities[0].properties.clientId
 output nodeIdentityName string = programIdentities[0].name
 output queuesHost string = '${serviceBus.name}.servicebus.windows.net'
 output queuesId string = serviceBus.id
+output storageId string = storage.id
 output tableUrl string = storage.properties.primaryEndpoints.table

@@ -91,6 +91,9 @@ resource kubernetes 'Microsoft.ContainerService/managedClusters@2025-05-01' = {
     networkProfile: {
       // Pods have addresses of the network, which the control plane and the gateways call. An overlay would hide them.
       networkPlugin: 'azure'
+      // Without a policy engine, Kubernetes accepts a NetworkPolicy and ignores it.
+      networkDataplane: 'cilium'
+      networkPolicy: 'cilium'
       serviceCidr: '172.16.0.0/16'
       dnsServiceIP: '172.16.0.10'
     }

@@ -1,39 +1,37 @@
-// The function app's keys, put into the vault for those who call it.
-param controlPlaneName string
+// The nodes' function key. The Functions host creates it, and deploy/hooks/control-plane.sh stores it here before the nodes start.
 param keyVaultName string
 
-@description('Names of the identities of nodes and gateways.')
-param programs array
+@description('Names of the identities that may read it.')
+param readers array
 
-@secure()
-param replicationSecret string
+var secretsUser = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', '4633458b-17de-408a-b874-0445c86b69e6')
 
-@secure()
-param clientSecret string
-
-var keys = listKeys('${controlPlane.id}/host/default', controlPlane.apiVersion)
-
-resource controlPlane 'Microsoft.Web/sites@2024-04-01' existing = {
-  name: controlPlaneName
+resource keyVault 'Microsoft.KeyVault/vaults@2023-07-01' existing = {
+  name: keyVaultName
 }
 
-module functionKey 'secret.bicep' = {
+// A role assignment needs its scope to exist. The host does not accept this value as a key.
+@onlyIfNotExists()
+resource secret 'Microsoft.KeyVault/vaults/secrets@2023-07-01' = {
+  parent: keyVault
   name: 'function-key'
-  params: { keyVaultName: keyVaultName, name: 'function-key', value: keys.functionKeys.default, readers: programs }
+  properties: { value: 'not yet deployed' }
 }
 
-// What "baton connect" takes as its file. Only people get it, whom somebody lets read the vault.
-module operator 'secret.bicep' = {
-  name: 'operator'
-  params: {
-    keyVaultName: keyVaultName
-    name: 'operator'
-    readers: []
-    value: string({
-      functionKey: keys.functionKeys.default
-      adminKey: keys.masterKey
-      clientSecret: clientSecret
-      replicationSecret: replicationSecret
-    })
+resource identities 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' existing = [
+  for reader in readers: {
+    name: reader
   }
-}
+]
+
+resource roles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
+  for (reader, i) in readers: {
+    name: guid(secret.id, identities[i].id, secretsUser)
+    scope: secret
+    properties: {
+      principalId: identities[i].properties.principalId
+      principalType: 'ServicePrincipal'
+      roleDefinitionId: secretsUser
+    }
+  }
+]

@@ -9,6 +9,9 @@ param environmentName string
 @description('Region of everything. The other cluster of a disaster-recovery pair belongs in another one.')
 param location string
 
+@description('Object id of the user or service principal that runs azd. The hooks read and write the vault as that principal.')
+param deployerId string
+
 @minLength(1)
 @maxLength(63)
 @description('Id of the cluster, as it stands in the replicate configuration.')
@@ -20,12 +23,19 @@ param nodes string
 @description('Size of these machines.')
 param machineSize string
 
+@allowed(['true', 'false'])
+@description('Whether the control plane keeps ready instances in two zones. docs/deployment.md has the price.')
+param zoneRedundant string
+
 @description('Number of the network, which is 10.NUMBER.0.0/16: another one for each cluster of a pair.')
 param networkNumber string
 
 // azd asks for a value where there is neither one nor a default here, and takes an empty text for none.
 @description('Second cluster of a pair: BATON_NETWORK_ID of the first one. Else empty.')
 param peerNetworkId string = ''
+
+@description('The network that the last provisioning peered with: the output BATON_PEERED_NETWORK_ID.')
+param peeredNetworkId string = ''
 
 @description('The name that Kafka clients connect to. Without it there is no port for them.')
 param kafkaHost string = ''
@@ -34,7 +44,7 @@ param kafkaHost string = ''
 @description('Certificate of that name with its key: a PEM or PFX file in base64. Kept in Key Vault, and left there where none is given.')
 param kafkaCertificate string = ''
 
-// azd makes the secrets at the first deployment and keeps them with its environment: who deploys may not read the vault.
+// azd makes the secrets at the first deployment and keeps them with its environment.
 @secure()
 @minLength(16)
 @description('What the control plane and the nodes show each other. Kept in Key Vault.')
@@ -64,7 +74,14 @@ resource group 'Microsoft.Resources/resourceGroups@2024-03-01' = {
 module network 'network.bicep' = {
   name: 'network'
   scope: group
-  params: { location: location, tags: tags, clusterId: clusterId, number: networkNumber, peerId: peerNetworkId }
+  params: {
+    location: location
+    tags: tags
+    clusterId: clusterId
+    number: networkNumber
+    // Peering needs the other cluster's region. It is done once, so that this cluster can be provisioned while that region is down.
+    peerId: peerNetworkId == peeredNetworkId ? '' : peerNetworkId
+  }
 }
 
 module cluster 'cluster.bicep' = {
@@ -75,6 +92,8 @@ module cluster 'cluster.bicep' = {
     tags: tags
     clusterId: clusterId
     subnetId: network.outputs.controlPlaneSubnetId
+    deployerId: deployerId
+    zoneRedundant: bool(zoneRedundant)
     clusterSecret: clusterSecret
     replicationSecret: replicationSecret
     clientSecret: clientSecret
@@ -99,20 +118,7 @@ module hosts 'hosts.bicep' = {
   }
 }
 
-// After the function app is there for certain: its host makes the keys.
-module keys 'keys.bicep' = {
-  name: 'keys'
-  scope: group
-  params: {
-    controlPlaneName: cluster.outputs.controlPlaneName
-    keyVaultName: cluster.outputs.keyVaultName
-    programs: [cluster.outputs.nodeIdentityName, cluster.outputs.gatewayIdentityName]
-    replicationSecret: replicationSecret
-    clientSecret: clientSecret
-  }
-}
-
-// What the deployment of the nodes and the gateways refers to: deploy/aks/node.tmpl.yaml, gateway.parameters.json.
+// What the deployment of the nodes and the gateways refers to: deploy/aks/node.tmpl.yaml, gateway.parameters.json, deploy/hooks.
 output AZURE_AKS_CLUSTER_NAME string = hosts.outputs.kubernetesName
 output AZURE_CONTAINER_REGISTRY_ENDPOINT string = hosts.outputs.registryEndpoint
 output AZURE_KEY_VAULT_NAME string = cluster.outputs.keyVaultName
@@ -120,14 +126,22 @@ output AZURE_TENANT_ID string = tenant().tenantId
 output BATON_APPLICATION_INSIGHTS string = cluster.outputs.insightsConnectionString
 output BATON_BLOB_URL string = cluster.outputs.blobUrl
 output BATON_CLUSTER_ID string = clusterId
+output BATON_CONTROL_PLANE_ID string = cluster.outputs.controlPlaneId
 output BATON_CONTROL_PLANE_URL string = cluster.outputs.controlPlaneUrl
 output BATON_GATEWAY_ENVIRONMENT string = hosts.outputs.gatewayEnvironmentName
 output BATON_GATEWAY_IDENTITY string = cluster.outputs.gatewayIdentityName
 output BATON_GATEWAY_URL string = hosts.outputs.gatewayUrl
 output BATON_KAFKA_HOST string = kafkaHost
+output BATON_KEY_VAULT_SCOPE string = 'https://${skip(environment().suffixes.keyvaultDns, 1)}/.default'
+output BATON_KEY_VAULT_URL string = cluster.outputs.keyVaultUrl
 output BATON_NETWORK_ID string = network.outputs.id
 output BATON_NODE_CLIENT_ID string = cluster.outputs.nodeClientId
+output BATON_NODE_SUBNET string = network.outputs.nodeAddresses
 output BATON_NODES string = nodes
+output BATON_OBSOLETE_ROLES string = join(cluster.outputs.obsoleteRoles, ' ')
+output BATON_PEERED_NETWORK_ID string = peerNetworkId
 output BATON_QUEUES_HOST string = cluster.outputs.queuesHost
 output BATON_QUEUES_ID string = cluster.outputs.queuesId
+output BATON_RESOURCE_MANAGER_URL string = environment().resourceManager
+output BATON_STORAGE_ID string = cluster.outputs.storageId
 output BATON_TABLE_URL string = cluster.outputs.tableUrl

@@ -14,6 +14,41 @@ var peer = split(empty(peerId) ? resourceId('Microsoft.Network/virtualNetworks',
 // Flex Consumption and Container Apps ask for the same delegation, and each for a subnet of its own.
 var delegation = [{ name: 'environments', properties: { serviceName: 'Microsoft.App/environments' } }]
 
+// Each machine takes an address for itself and one for each of the 30 pods that it may have.
+var nodeAddresses = '10.${number}.16.0/20'
+
+// Azure's default rules open every port to this network and to those peered with it.
+var inbound = [
+  { name: 'kubernetes', access: 'Allow', protocol: '*', from: nodeAddresses, port: '*' }
+  // The tag includes the other cluster of a pair, whose addresses the first cluster does not know.
+  { name: 'baton', access: 'Allow', protocol: 'Tcp', from: 'VirtualNetwork', port: '7301' }
+  { name: 'health-probes', access: 'Allow', protocol: '*', from: 'AzureLoadBalancer', port: '*' }
+  { name: 'everything-else', access: 'Deny', protocol: '*', from: '*', port: '*' }
+]
+
+resource nodeRules 'Microsoft.Network/networkSecurityGroups@2024-05-01' = {
+  name: 'nsg-baton-nodes-${uniqueString(resourceGroup().id, clusterId)}'
+  location: location
+  tags: tags
+  properties: {
+    securityRules: [
+      for (rule, i) in inbound: {
+        name: rule.name
+        properties: {
+          priority: 1000 * (i + 1)
+          direction: 'Inbound'
+          access: rule.access
+          protocol: rule.protocol
+          sourceAddressPrefix: rule.from
+          sourcePortRange: '*'
+          destinationAddressPrefix: '*'
+          destinationPortRange: rule.port
+        }
+      }
+    ]
+  }
+}
+
 resource network 'Microsoft.Network/virtualNetworks@2024-05-01' = {
   name: 'vnet-baton-${uniqueString(resourceGroup().id, clusterId)}'
   location: location
@@ -23,8 +58,7 @@ resource network 'Microsoft.Network/virtualNetworks@2024-05-01' = {
     subnets: [
       { name: 'control-plane', properties: { addressPrefix: '10.${number}.0.0/26', delegations: delegation } }
       { name: 'gateways', properties: { addressPrefix: '10.${number}.0.64/26', delegations: delegation } }
-      // Each machine takes an address for itself and one for each of the 30 pods that it may have.
-      { name: 'nodes', properties: { addressPrefix: '10.${number}.16.0/20' } }
+      { name: 'nodes', properties: { addressPrefix: nodeAddresses, networkSecurityGroup: { id: nodeRules.id } } }
     ]
   }
 
@@ -48,4 +82,5 @@ module back 'peering.bicep' = if (!empty(peerId)) {
 output id string = network.id
 output controlPlaneSubnetId string = network::controlPlane.id
 output gatewaySubnetId string = network::gateways.id
+output nodeAddresses string = nodeAddresses
 output nodeSubnetId string = network::nodes.id

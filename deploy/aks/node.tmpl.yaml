@@ -40,6 +40,28 @@ spec:
         - { objectName: replication-secret, key: Cluster__ReplicationSecret }
         - { objectName: function-key, key: ControlPlane__Key }
 ---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: node
+spec:
+  podSelector:
+    matchLabels: { app: node }
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Other nodes, and what runs outside Kubernetes: gateways, the control plane and the other cluster of a pair. No other pod.
+    - from:
+        - podSelector:
+            matchLabels: { app: node }
+        - ipBlock: { cidr: 10.0.0.0/8, except: ["{{.Env.BATON_NODE_SUBNET}}"] }
+      ports:
+        - { protocol: TCP, port: 7301 }
+  egress:
+    # Everything but the machine's metadata service, which issues tokens of the machine's identities. An ipBlock matches no pod.
+    - to:
+        - namespaceSelector: {}
+        - ipBlock: { cidr: 0.0.0.0/0, except: [169.254.169.254/32] }
+---
 # Machines are drained one after the other: a node is back before the next one stops.
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -13,7 +13,19 @@ internal sealed class AzureAppendBlobs(BatonStorage storage, string container) :
     private readonly BlobContainerClient _blobs = storage.SingleAttemptBlobs.GetBlobContainerClient(container);
 
     /// <summary>Creates the container unless it is there.</summary>
-    public Task PrepareAsync(CancellationToken cancellationToken) => storage.Blobs.GetBlobContainerClient(container).CreateIfNotExistsAsync(cancellationToken: cancellationToken);
+    public async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        var client = storage.Blobs.GetBlobContainerClient(container);
+        try
+        {
+            await client.CreateIfNotExistsAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        }
+        catch (RequestFailedException failure) when (failure.Status == 403)
+        {
+            // The identity's role may cover only this container. The read fails if the container is missing, or there is no role at all.
+            await client.GetPropertiesAsync(cancellationToken: cancellationToken).ConfigureAwait(false);
+        }
+    }
 
     public Task CreateAsync(string blob, CancellationToken cancellationToken) => AzureWalStorage.CallAsync(
         $"create a blob of {container}",

@@ -38,7 +38,16 @@ internal sealed class AzureWalStorage : IWalStorage
     {
         await _segments.PrepareAsync(cancellationToken).ConfigureAwait(false);
         await _snapshots.PrepareAsync(cancellationToken).ConfigureAwait(false);
-        await _manifests.CreateIfNotExistsAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await _manifests.CreateIfNotExistsAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (RequestFailedException failure) when (failure.Status == 403)
+        {
+            // The identity's role may cover only this table. The read fails if the table is missing, or there is no role at all.
+            await _manifests.GetEntityIfExistsAsync<TableEntity>("any", ManifestRow, cancellationToken: cancellationToken)
+                .ConfigureAwait(false);
+        }
     }
 
     public Task<VersionedManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken) => CallAsync(

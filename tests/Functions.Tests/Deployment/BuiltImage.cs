@@ -1,57 +1,109 @@
-using System.Formats.Tar;
-using System.IO.Compression;
-using System.Reflection;
-using System.Text.Json.Nodes;
+using System.Text.Json;
+using System.Text.RegularExpressions;
 using Baton.DevHost.Processes;
 
 namespace Baton.Functions.Tests.Deployment;
 
-/// <summary>A program's container image as the SDK makes it, unpacked: what is run of it is what a container would run.</summary>
-/// <param name="Folder">The root of its files.</param>
-/// <param name="Label">What it says of itself: user, ports, environment, entry point.</param>
-internal sealed record BuiltImage(string Folder, JsonNode Label)
+/// <summary>
+/// What a service's Dockerfile adds to its base image, built without Docker: its commands run on this machine, in a copy of the build
+/// context. An instruction that is not known here fails the test.
+/// </summary>
+/// <param name="folder">The root of its files.</param>
+internal sealed class BuiltImage(string folder)
 {
+    /// <summary>The root of its files.</summary>
+    public string Folder { get; } = folder;
+
     /// <summary>Its environment variables.</summary>
-    public Dictionary<string, string> Environment =>
-        Label["Env"]!.AsArray().Select(v => ((string)v!).Split('=', 2)).ToDictionary(v => v[0], v => v[1], StringComparer.Ordinal);
+    public Dictionary<string, string> Environment { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>The command that a container runs, with this folder for its root.</summary>
-    public IReadOnlyList<string> Command =>
-        [.. Label["Entrypoint"]!.AsArray().Select(w => (string)w! is var word && word.StartsWith('/') ? Folder + word : word)];
+    /// <summary>The command that a container runs, with <see cref="Folder"/> for its root.</summary>
+    public IReadOnlyList<string> Command { get; private set; } = [];
 
-    /// <summary>Makes the image of a project of <c>src/</c> from what the build has left there.</summary>
-    public static async Task<BuiltImage> BuildAsync(string project, StandInBaseImage baseImage, string folder)
+    /// <summary>Its user.</summary>
+    public string? User { get; private set; }
+
+    /// <summary>Its port.</summary>
+    public string? Port { get; private set; }
+
+    /// <summary>Builds the image of a service of <c>azure.yaml</c>. Images in one folder share their build stage, to save time.</summary>
+    public static async Task<BuiltImage> BuildAsync(string name, string folder)
     {
-        var archive = Path.Combine(folder, $"{project}.tar");
-        string[] arguments =
-        [
-            "publish", Path.Combine(CompiledInfra.Repository, "src", project), "-t:PublishContainer", "--no-build",
-            "-c", typeof(BuiltImage).Assembly.GetCustomAttribute<AssemblyConfigurationAttribute>()!.Configuration,
-            "-o", Path.Combine(folder, $"{project}-published"),
-            $"-p:ContainerBaseImage={baseImage.Name}", $"-p:ContainerArchiveOutputPath={archive}", "-nodeReuse:false",
-        ];
-        await using var publish = ChildProcess.Start(new ChildProcessStart(
-            $"image of {project}", "dotnet", arguments,
-            Environment: new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                ["DOTNET_CONTAINER_INSECURE_REGISTRIES"] = baseImage.Registry,
-            }));
-        await publish.WaitForExitAsync(CancellationToken.None);
-        Assert.True(publish.ExitCode == 0, publish.LastLines());
-
-        var parts = Directory.CreateDirectory(Path.Combine(folder, $"{project}-parts")).FullName;
-        var root = Directory.CreateDirectory(Path.Combine(folder, project)).FullName;
-        await TarFile.ExtractToDirectoryAsync(archive, parts, overwriteFiles: false);
-        var manifest = (await ReadAsync(Path.Combine(parts, "manifest.json")))[0]!;
-        foreach (var layer in manifest["Layers"]!.AsArray())
+        var service = AzdProject.Current.Services[name]!;
+        var image = new BuiltImage(Path.Combine(folder, name));
+        var (build, root, directory) = (Path.Combine(folder, "build"), "", "");
+        foreach (var line in await File.ReadAllLinesAsync(AzdProject.Dockerfile(service)!))
         {
-            await using var file = File.OpenRead(Path.Combine(parts, (string)layer!));
-            await using var unzipped = new GZipStream(file, CompressionMode.Decompress);
-            await TarFile.ExtractToDirectoryAsync(unzipped, root, overwriteFiles: true);
+            switch (line.Split(' '))
+            {
+                case [""] or ["#", ..]:
+                    break;
+                case ["FROM", _, .. var stage]:
+                    root = stage is ["AS", "build"] ? build : image.Folder;
+                    break;
+                case ["WORKDIR", var path]:
+                    directory = root + path;
+                    break;
+                case ["COPY", ".", "."]:
+                    CopyContext(AzdProject.Context(service), directory);
+                    break;
+                case ["COPY", "--from=build", var from, "."]:
+                    Copy(build + from, directory, _ => true);
+                    break;
+                case ["RUN", var program, .. var arguments]:
+                    await RunAsync(directory, program, arguments);
+                    break;
+                case ["ENV", var variable] when variable.Split('=', 2) is [var key, var value]:
+                    image.Environment[key] = value;
+                    break;
+                case ["EXPOSE", var port]:
+                    image.Port = port;
+                    break;
+                case ["USER", var user]:
+                    image.User = user;
+                    break;
+                case ["ENTRYPOINT", .. var words]:
+                    image.Command =
+                        [.. JsonSerializer.Deserialize<string[]>(string.Concat(words))!.Select(w => w.StartsWith('/') ? root + w : w)];
+                    break;
+                default:
+                    throw new NotSupportedException(line);
+            }
         }
 
-        return new BuiltImage(root, (await ReadAsync(Path.Combine(parts, (string)manifest["Config"]!)))["config"]!);
+        return image;
     }
 
-    private static async Task<JsonNode> ReadAsync(string file) => JsonNode.Parse(await File.ReadAllTextAsync(file))!;
+    /// <summary>Whether a file belongs to the build context. The last line of <c>.dockerignore</c> that matches it decides.</summary>
+    public static Func<string, bool> InContext(string context)
+    {
+        var rules = File.ReadLines(Path.Combine(context, ".dockerignore")).Where(line => line is not ("" or ['#', ..])).Select(line => (
+            Includes: line.StartsWith('!'),
+            Pattern: Regex.Escape(line.TrimStart('!'))
+                .Replace(@"\*\*/", "(.+/)?", StringComparison.Ordinal).Replace(@"\*", "[^/]*", StringComparison.Ordinal))).ToList();
+        return file => rules.Where(r => Regex.IsMatch(file, $"^{r.Pattern}(/|$)", RegexOptions.ExplicitCapture, TimeSpan.FromMinutes(1)))
+            .Select(r => r.Includes).LastOrDefault(true);
+    }
+
+    /// <summary>Copies the files of a build context.</summary>
+    public static void CopyContext(string context, string to) => Copy(context, to, InContext(context));
+
+    /// <summary>Runs a build command, which must succeed.</summary>
+    public static async Task RunAsync(string directory, string program, string[] arguments)
+    {
+        var environment = new Dictionary<string, string>(StringComparer.Ordinal) { ["MSBUILDDISABLENODEREUSE"] = "1" };
+        await using var process = ChildProcess.Start(new ChildProcessStart(program, program, arguments, directory, environment));
+        await process.WaitForExitAsync(CancellationToken.None);
+        Assert.True(process.ExitCode == 0, process.LastLines());
+    }
+
+    private static void Copy(string from, string to, Func<string, bool> includes)
+    {
+        var files = Directory.EnumerateFiles(from, "*", SearchOption.AllDirectories).Select(f => Path.GetRelativePath(from, f));
+        foreach (var file in files.Where(includes))
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(to, file))!);
+            File.Copy(Path.Combine(from, file), Path.Combine(to, file), overwrite: true);
+        }
+    }
 }

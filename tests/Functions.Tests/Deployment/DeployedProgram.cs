@@ -1,13 +1,10 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
-using YamlDotNet.Core;
-using YamlDotNet.Core.Events;
-using YamlDotNet.Serialization;
 
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>A program as the files of this repository start it.</summary>
-/// <param name="Environment">Its environment variables, with <see cref="AzdValues"/> in them.</param>
+/// <param name="Environment">Its environment variables.</param>
 /// <param name="Secrets">Those of the vault that it refers to.</param>
 /// <param name="Port">Where it is called.</param>
 /// <param name="Grace">How long it has to stop.</param>
@@ -15,16 +12,34 @@ namespace Baton.Functions.Tests.Deployment;
 internal sealed record DeployedProgram(
     Dictionary<string, string> Environment, IReadOnlyList<string> Secrets, int Port, TimeSpan Grace, IReadOnlyList<string> Probes)
 {
-    /// <summary>A node in Azure: <c>deploy/aks</c>.</summary>
-    public static async Task<DeployedProgram> NodeAsync()
+    /// <summary>What an operator puts into <c>deploy/.env</c>.</summary>
+    private static readonly Dictionary<string, string> ComposeVariables = new(StringComparer.Ordinal)
     {
-        var specs = Documents(AzdValues.Fill(await CompiledInfra.ReadAsync("deploy/aks/node.tmpl.yaml")))
-            .Where(o => o["spec"] is not null).ToDictionary(o => (string)o["kind"]!, o => o["spec"]!, StringComparer.Ordinal);
+        ["NODE_ID"] = "node-0",
+        ["NODE_HOST"] = "node.invalid",
+        ["CLUSTER_ID"] = "a",
+        ["CLUSTER_SECRET"] = "the-cluster-secret",
+        ["CLIENT_SECRET"] = "the-client-secret",
+        ["REPLICATION_SECRET"] = "the-replication-secret",
+        ["CONTROL_PLANE_URL"] = "https://azure.invalid/",
+        ["CONTROL_PLANE_KEY"] = "the-function-key",
+        ["BLOB_URL"] = "https://azure.invalid/",
+        ["TABLE_URL"] = "https://azure.invalid/",
+        ["QUEUES_HOST"] = "azure.invalid",
+        ["AZURE_TENANT_ID"] = "tenant",
+        ["AZURE_CLIENT_ID"] = "client",
+        ["AZURE_CLIENT_SECRET"] = "secret",
+    };
+
+    /// <summary>A node in Azure: <c>deploy/aks</c>.</summary>
+    public static async Task<DeployedProgram> NodeAsync(AzdEnvironment azd)
+    {
+        var specs = await azd.ManifestsAsync();
         var secrets = specs["SecretProviderClass"]["secretObjects"]![0]!["data"]!.AsArray();
         var pod = specs["StatefulSet"]["template"]!["spec"]!;
         var container = pod["containers"]![0]!;
         var environment = secrets.ToDictionary(
-            s => (string)s!["key"]!, s => AzdValues.Of((string)s!["objectName"]!), StringComparer.Ordinal);
+            s => (string)s!["key"]!, s => azd.Secret((string)s!["objectName"]!), StringComparer.Ordinal);
         foreach (var variable in container["env"]!.AsArray())
         {
             environment[(string)variable!["name"]!] = variable["value"] is { } value
@@ -47,14 +62,14 @@ internal sealed record DeployedProgram(
     }
 
     /// <summary>A gateway in Azure: <c>infra/gateway.bicep</c>.</summary>
-    public static async Task<DeployedProgram> GatewayAsync()
+    public static async Task<DeployedProgram> GatewayAsync(AzdEnvironment azd)
     {
-        var app = Assert.Single((await CompiledInfra.Gateway.Value).Resources("Microsoft.App/containerApps"))["properties"]!;
+        var app = Assert.Single((await azd.GatewayAsync()).Resources("Microsoft.App/containerApps"))["properties"]!;
         var container = app["template"]!["containers"]![0]!;
         var environment = container["env"]!.AsArray().ToDictionary(
             v => (string)v!["name"]!,
-            v => (string?)v!["secretRef"] is { } secret ? AzdValues.Of(secret)
-                : (string)v["value"]! is var value && value.StartsWith('[') ? Guid.Empty.ToString() : value, // Only Azure knows it.
+            v => (string?)v!["secretRef"] is { } secret ? azd.Secret(secret)
+                : AzdEnvironment.Evaluate((string)v["name"]!, (string)v["value"]!),
             StringComparer.Ordinal);
         return new DeployedProgram(
             environment,
@@ -67,8 +82,8 @@ internal sealed record DeployedProgram(
     /// <summary>A node or a gateway on a machine of one's own: <c>deploy/compose.yaml</c>.</summary>
     public static async Task<DeployedProgram> ComposedAsync(string service)
     {
-        var file = Documents(AzdValues.Fill(await CompiledInfra.ReadAsync("deploy/compose.yaml"))).Single();
-        var program = file["services"]![service]!;
+        var file = AzdEnvironment.Fill(await CompiledInfra.ReadAsync("deploy/compose.yaml"), ComposeVariables);
+        var program = AzdProject.Documents(file).Single()["services"]![service]!;
         return new DeployedProgram(
             program["environment"]!.AsObject().ToDictionary(v => v.Key, v => (string)v.Value!, StringComparer.Ordinal),
             [],
@@ -78,18 +93,4 @@ internal sealed record DeployedProgram(
     }
 
     private static int Number(JsonNode? value) => int.Parse((string)value!, CultureInfo.InvariantCulture);
-
-    private static List<JsonNode> Documents(string yaml)
-    {
-        var (read, write) = (new DeserializerBuilder().Build(), new SerializerBuilder().JsonCompatible().Build());
-        var parser = new Parser(new StringReader(yaml));
-        parser.Consume<StreamStart>();
-        var documents = new List<JsonNode>();
-        while (parser.Accept<DocumentStart>(out _))
-        {
-            documents.Add(JsonNode.Parse(write.Serialize(read.Deserialize(parser)!))!);
-        }
-
-        return documents;
-    }
 }

@@ -2,11 +2,13 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Reflection.PortableExecutable;
 using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
+using Baton.Testing;
 
 namespace Baton.Functions.Tests.Deployment;
 
@@ -35,20 +37,34 @@ public sealed class ImageTests : IAsyncLifetime
         return Task.CompletedTask;
     }
 
+    [LongFact]
+    public async Task The_published_function_app_is_compiled_ahead_of_time()
+    {
+        BuiltImage.CopyContext(CompiledInfra.Repository, _folder);
+        File.Copy(Path.Combine(CompiledInfra.Repository, "host.json"), Path.Combine(_folder, "host.json"));
+
+        // azd's command, but without the host's extensions: not every package registry has them.
+        var targets = Path.Combine(_folder, "NoExtensions.targets");
+        await File.WriteAllTextAsync(targets, """<Project><Target Name="_FunctionsInnerPublish" /></Project>""");
+        string[] noExtensions = ["-p:_FunctionsBuildEnabled=false", $"-p:CustomAfterDirectoryBuildTargets={targets}"];
+        await BuiltImage.RunAsync(_folder, "dotnet", ["publish", "src/Functions", "-c", "Release", "--output", "app", .. noExtensions]);
+
+        AssertReadyToRun(Path.Combine(_folder, "app"));
+    }
+
     [BicepFact(isLong: true)]
     public async Task Node_and_gateway_serve_from_their_images_with_Azures_settings_probes_and_signals()
     {
-        await using var baseImage = await StandInBaseImage.StartAsync();
-        var building = Task.WhenAll(
-            BuiltImage.BuildAsync("Node", baseImage, _folder), BuiltImage.BuildAsync("Gateway", baseImage, _folder));
+        BuiltImage[] images = [await BuiltImage.BuildAsync("node", _folder), await BuiltImage.BuildAsync("gateway", _folder)];
+        Assert.All(images, image => AssertReadyToRun(Path.GetDirectoryName(image.Command[^1])!));
         await using var machine = await LocalMachine.StartAsync(
             Path.Combine(_folder, "data"), ["a"], keepData: false, CancellationToken.None);
         var cluster = await machine.StartClusterAsync(
             "a", o => o with { NodesAtFirst = 0, Channels = 0, Gateway = false }, CancellationToken.None);
-        var images = await building;
+        var azd = await AzdEnvironment.Full.Value;
 
         // In the order of azure.yaml: azd waits until a gateway is well before it goes on.
-        var (nodeProgram, gatewayProgram) = (await DeployedProgram.NodeAsync(), await DeployedProgram.GatewayAsync());
+        var (nodeProgram, gatewayProgram) = (await DeployedProgram.NodeAsync(azd), await DeployedProgram.GatewayAsync(azd));
         var kafkaPort = DevHostProcess.FreePort();
         gatewayProgram.Environment["Kafka__Port"] = $"{kafkaPort}";
         await using var gateway = Start(images[1], gatewayProgram, cluster, "Gateway", out var gatewayAddress);
@@ -78,10 +94,21 @@ public sealed class ImageTests : IAsyncLifetime
         }
     }
 
+    private static void AssertReadyToRun(string folder)
+    {
+        var libraries = Directory.GetFiles(folder, "Baton.*.dll").Append(Path.Combine(folder, "Azure.Core.dll")).ToList();
+        Assert.True(libraries.Count > 1);
+        Assert.All(libraries, file =>
+        {
+            using var library = new PEReader(File.OpenRead(file));
+            Assert.NotEqual(0, library.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
+        });
+    }
+
     private static ChildProcess Start(BuiltImage image, DeployedProgram program, LocalCluster cluster, string section, out Uri address)
     {
-        Assert.Equal(StandInBaseImage.User, (string?)image.Label["User"]);
-        Assert.Equal([$"{program.Port}/tcp"], image.Label["ExposedPorts"]!.AsObject().Select(p => p.Key));
+        Assert.Equal("1654", image.User);
+        Assert.Equal($"{program.Port}", image.Port);
 
         // Other tests run beside this one: the port is another.
         var (from, to) = ($":{program.Port}", $":{DevHostProcess.FreePort()}");

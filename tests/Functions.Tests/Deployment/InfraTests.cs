@@ -3,6 +3,7 @@ using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -12,22 +13,6 @@ namespace Baton.Functions.Tests.Deployment;
 public sealed partial class InfraTests
 {
     private const int MinSecretLength = 16;
-
-    // https://learn.microsoft.com/azure/role-based-access-control/built-in-roles
-    private static readonly Dictionary<string, string> Roles = new(StringComparer.Ordinal)
-    {
-        ["090c5cfd-751d-490a-894a-3ce6f1109419"] = "Azure Service Bus Data Owner",
-        ["0a9a7e1f-b9d0-4cc4-a60d-0319b160aaa3"] = "Storage Table Data Contributor",
-        ["4633458b-17de-408a-b874-0445c86b69e6"] = "Key Vault Secrets User",
-        ["4d97b98b-1d4d-4787-a291-c67834d212e7"] = "Network Contributor",
-        ["69a216fc-b8fb-44d8-bc22-1f3c2cd27a39"] = "Azure Service Bus Data Sender",
-        ["7f951dda-4ed3-4680-a7ca-43fe172d538d"] = "AcrPull",
-        ["974c5e8b-45b9-4653-ba55-5f855dd0fb88"] = "Storage Queue Data Contributor",
-        ["b7e6dc6d-f1e8-4753-8033-0f276bb0955b"] = "Storage Blob Data Owner",
-        ["ba92f5b4-2d11-453d-a403-e96b0029c9fe"] = "Storage Blob Data Contributor",
-    };
-
-    private static readonly Lazy<Task<CompiledInfra>> Infra = CompiledInfra.Main;
 
     [BicepFact]
     public async Task The_app_starts_with_its_settings_and_each_of_them_is_read()
@@ -54,7 +39,7 @@ public sealed partial class InfraTests
     [BicepFact]
     public async Task The_queues_are_those_of_the_functions()
     {
-        var infra = await Infra.Value;
+        var infra = await MainAsync();
 
         Assert.Equal(DeclaredBindings.Queues.Order(), infra.Names("Microsoft.ServiceBus/namespaces/queues").Order());
     }
@@ -64,15 +49,21 @@ public sealed partial class InfraTests
     {
         string[] needed =
         [
-            // The control plane. Of the queues it is the owner: to scale by their length, it must see that.
-            "control plane: Azure Service Bus Data Owner on namespaces",
+            // To scale by the length of a trigger's queue, the control plane must own it.
+            "control plane: Azure Service Bus Data Owner on routine-reconcile",
+            "control plane: Azure Service Bus Data Owner on urgent-failover",
+            "control plane: Azure Service Bus Data Receiver on routine-reconcile-deadletter",
+            "control plane: Azure Service Bus Data Receiver on urgent-failover-deadletter",
+            "control plane: Azure Service Bus Data Sender on routine-reconcile-deadletter",
+            "control plane: Azure Service Bus Data Sender on urgent-failover-deadletter",
             "control plane: Key Vault Secrets User on cluster-secret",
             "control plane: Key Vault Secrets User on replication-secret",
             "control plane: Storage Blob Data Owner on storageAccounts",
             "control plane: Storage Queue Data Contributor on storageAccounts",
             "control plane: Storage Table Data Contributor on storageAccounts",
+            "deployer: Key Vault Secrets Officer on vaults",
             "gateways: AcrPull on registries",
-            "gateways: Azure Service Bus Data Sender on namespaces",
+            "gateways: Azure Service Bus Data Sender on urgent-failover",
             "gateways: Key Vault Secrets User on client-secret",
             "gateways: Key Vault Secrets User on function-key",
             "gateways: Key Vault Secrets User on kafka-certificate",
@@ -80,27 +71,100 @@ public sealed partial class InfraTests
             // The machines of the nodes.
             "kubelet: AcrPull on registries",
             "kubernetes: Network Contributor on nodes",
-            "nodes: Azure Service Bus Data Sender on namespaces",
+            "nodes: Azure Service Bus Data Sender on routine-reconcile",
+            "nodes: Azure Service Bus Data Sender on urgent-failover",
             "nodes: Key Vault Secrets User on client-secret",
             "nodes: Key Vault Secrets User on cluster-secret",
             "nodes: Key Vault Secrets User on function-key",
             "nodes: Key Vault Secrets User on replication-secret",
-            "nodes: Storage Blob Data Contributor on storageAccounts",
-            "nodes: Storage Table Data Contributor on storageAccounts",
+            "nodes: Storage Blob Data Contributor on snapshots",
+            "nodes: Storage Blob Data Contributor on wal",
+            "nodes: Storage Table Data Contributor on Nodes",
+            "nodes: Storage Table Data Contributor on WalManifests",
+            "nodes: Storage Table Data Reader on ClusterState",
+            "nodes: Storage Table Data Reader on Operations",
+            "nodes: Storage Table Data Reader on ReplicateConfig",
+            "nodes: Storage Table Data Reader on Timeline",
         ];
-        var given = from assignment in (await Infra.Value).Resources("Microsoft.Authorization/roleAssignments")
-                    let scope = ((string)assignment["id"]!).Split("/providers/")[^2].Split('/')
-                    let role = ((string)assignment["properties"]!["roleDefinitionId"]!).Split('/')[^1]
-                    let who = Who((string)assignment["properties"]!["principalId"]!)
-                    select $"{who}: {Roles[role]} on {(scope.Length > 3 ? scope[^1] : scope[1])}";
+        var given = (await MainAsync()).Assignments.Select(a => $"{a.Who}: {a.Role} on {a.Scope}");
 
         Assert.Equal(needed, given.Order(StringComparer.Ordinal));
     }
 
     [BicepFact]
+    public async Task An_upgrade_deletes_the_released_templates_wide_roles_and_none_that_is_needed()
+    {
+        var azd = await AzdEnvironment.Plain.Value;
+        var obsolete = azd.Values["BATON_OBSOLETE_ROLES"].Split(' ');
+
+        // The names that the released template gives these assignments in the same environment.
+        string[] released =
+        [
+            "f926c218-5e28-556f-8068-bdd33b180620", "cc0c0d8f-f7dd-5f8b-b162-f6c99de4f685", // Nodes: blobs and tables.
+            "36ea51cb-384a-5e99-a44d-71cb08a38c3e", "a97aa362-1d35-5e1f-9ace-8de1a968d71c", // Nodes and gateways: Service Bus.
+            "9c58dc3e-b080-53c6-bb11-39a1280309d4", // Control plane: Service Bus.
+        ];
+        Assert.Equal(released.Order(StringComparer.Ordinal), obsolete.Select(id => id.Split('/')[^1]).Order(StringComparer.Ordinal));
+        Assert.Empty(obsolete.Intersect(azd.Main.Assignments.Select(a => a.Id), StringComparer.Ordinal));
+    }
+
+    [BicepFact]
+    public async Task Leaders_are_spread_over_the_nodes_as_in_the_benchmarks() =>
+        Assert.Equal(nameof(LeaderPolicy.Spread), (await SettingsAsync())["Placement:LeaderPolicy"]);
+
+    [BicepFact]
+    public async Task The_control_plane_is_zone_redundant_only_on_request()
+    {
+        Assert.False(IsZoneRedundant(await AzdEnvironment.Plain.Value));
+        Assert.True(IsZoneRedundant(await AzdEnvironment.Changed.Value));
+
+        static bool IsZoneRedundant(AzdEnvironment azd) =>
+            (bool)Assert.Single(azd.Main.Resources("Microsoft.Web/serverfarms"))["properties"]!["zoneRedundant"]!;
+    }
+
+    [BicepFact]
+    public async Task From_outside_Kubernetes_only_the_nodes_port_is_open_and_not_to_the_internet()
+    {
+        var azd = await AzdEnvironment.Full.Value;
+        var group = Assert.Single(azd.Main.Resources("Microsoft.Network/networkSecurityGroups"));
+        var subnet = Assert.Single(azd.Main.Resources("Microsoft.Network/virtualNetworks"))["properties"]!["subnets"]!.AsArray()
+            .Single(s => (string?)s!["name"] == "nodes")!["properties"]!;
+        var rules = group["properties"]!["securityRules"]!.AsArray().Select(r => r!["properties"]!).OrderBy(r => (int)r["priority"]!)
+            .Select(r => $"{r["access"]} {r["direction"]} from {r["sourceAddressPrefix"]} to {r["destinationPortRange"]}");
+
+        Assert.Equal((string?)group["id"], (string?)subnet["networkSecurityGroup"]!["id"]);
+        Assert.Equal(
+            [
+                $"Allow Inbound from {subnet["addressPrefix"]} to *",
+                $"Allow Inbound from VirtualNetwork to {(await DeployedProgram.NodeAsync(azd)).Port}",
+                "Allow Inbound from AzureLoadBalancer to *",
+                "Deny Inbound from * to *",
+            ],
+            rules);
+    }
+
+    [BicepFact]
+    public async Task Of_the_pods_only_nodes_reach_a_node()
+    {
+        var azd = await AzdEnvironment.Full.Value;
+        var specs = await azd.ManifestsAsync();
+        var app = (string?)specs["StatefulSet"]["template"]!["metadata"]!["labels"]!["app"];
+        var rule = Assert.Single(specs["NetworkPolicy"]["ingress"]!.AsArray())!;
+        var kubernetes = Assert.Single(azd.Main.Resources("Microsoft.ContainerService/managedClusters"))["properties"]!;
+
+        Assert.Equal("cilium", (string?)kubernetes["networkProfile"]!["networkPolicy"]);
+        Assert.Equal(app, (string?)specs["NetworkPolicy"]["podSelector"]!["matchLabels"]!["app"]);
+        Assert.Equal($"{(await DeployedProgram.NodeAsync(azd)).Port}", (string?)Assert.Single(rule["ports"]!.AsArray())!["port"]);
+        Assert.Collection(
+            rule["from"]!.AsArray(),
+            nodes => Assert.Equal(app, (string?)nodes!["podSelector"]!["matchLabels"]!["app"]),
+            others => Assert.Equal("10.3.16.0/20", (string?)others!["ipBlock"]!["except"]![0]));
+    }
+
+    [BicepFact]
     public async Task The_function_app_has_the_runtime_of_its_project()
     {
-        var app = Assert.Single((await Infra.Value).Resources("Microsoft.Web/sites"));
+        var app = Assert.Single((await MainAsync()).Resources("Microsoft.Web/sites"));
         var config = app["properties"]!["functionAppConfig"]!;
 
         Assert.Equal("dotnet-isolated", (string?)config["runtime"]!["name"]);
@@ -116,7 +180,7 @@ public sealed partial class InfraTests
     [BicepFact]
     public async Task Of_the_control_plane_only_the_failover_of_nodes_is_charged_for_by_the_hour()
     {
-        var infra = await Infra.Value;
+        var infra = await MainAsync();
         var scale = Assert.Single(infra.Resources("Microsoft.Web/sites"))["properties"]!["functionAppConfig"]!["scaleAndConcurrency"]!;
         var awake = Assert.Single(scale["alwaysReady"]!.AsArray())!;
 
@@ -129,21 +193,30 @@ public sealed partial class InfraTests
     [BicepFact]
     public async Task Two_clusters_of_a_pair_have_their_networks_joined_both_ways()
     {
-        var peerings = (await Infra.Value).Resources("Microsoft.Network/virtualNetworks/virtualNetworkPeerings")
+        var peerings = (await MainAsync()).Resources("Microsoft.Network/virtualNetworks/virtualNetworkPeerings")
             .Select(p => (
                 Of: ((string)p["id"]!).Split("/virtualNetworkPeerings/")[0],
                 To: (string)p["properties"]!["remoteVirtualNetwork"]!["id"]!))
             .ToList();
 
         Assert.Equal(2, peerings.Count);
-        Assert.Equal(CompiledInfra.PeerNetwork, peerings[0].To);
+        Assert.Equal(AzdEnvironment.PeerNetwork, peerings[0].To);
         Assert.Equal((peerings[0].To, peerings[0].Of), peerings[1]);
+    }
+
+    [BicepFact]
+    public async Task Once_peered_a_cluster_is_provisioned_without_the_other_clusters_region()
+    {
+        var again = await AzdEnvironment.Changed.Value;
+
+        Assert.Equal(AzdEnvironment.PeerNetwork, again.Values["BATON_PEER_NETWORK_ID"]);
+        Assert.Empty(again.Main.Resources("Microsoft.Network/virtualNetworks/virtualNetworkPeerings"));
     }
 
     [BicepFact]
     public async Task Azd_makes_each_secret_long_enough_and_is_given_every_other_parameter()
     {
-        var infra = await Infra.Value;
+        var infra = await MainAsync();
         var secrets = infra.Parameters.Where(p => p.Value!["metadata"]?["azd"] is not null).ToList();
         var given = await GivenAsync("infra/main.parameters.json");
 
@@ -158,27 +231,12 @@ public sealed partial class InfraTests
     }
 
     [BicepFact]
-    public async Task Azd_asks_nobody_for_what_may_be_left_out()
-    {
-        var parameters = (await GivenAsync("infra/main.parameters.json")).Select(p => (Given: p, Template: Infra))
-            .Concat((await GivenAsync("infra/gateway.parameters.json")).Select(p => (Given: p, Template: CompiledInfra.Gateway)))
-            .Where(p => ((string)p.Given.Value!["value"]!).EndsWith("=}", StringComparison.Ordinal))
-            .ToList();
-
-        // An empty text is none to azd: it asks, unless the template has a default.
-        Assert.NotEmpty(parameters);
-        foreach (var (given, template) in parameters)
-        {
-            Assert.Equal("", (string?)(await template.Value).Parameters[given.Key]!["defaultValue"]);
-        }
-    }
-
-    [BicepFact]
     public async Task Kafka_clients_outside_reach_the_port_that_a_gateway_listens_on_and_names()
     {
-        var ingress = Gateway(await CompiledInfra.Gateway.Value)["properties"]!["configuration"]!["ingress"]!;
+        var azd = await AzdEnvironment.Full.Value;
+        var ingress = Gateway(await azd.GatewayAsync())["properties"]!["configuration"]!["ingress"]!;
         var port = Assert.Single(ingress["additionalPortMappings"]!.AsArray())!;
-        var settings = (await DeployedProgram.GatewayAsync()).Environment;
+        var settings = (await DeployedProgram.GatewayAsync(azd)).Environment;
 
         Assert.True((bool)port["external"]!);
         Assert.Equal(settings["Kafka__Port"], port["targetPort"]!.ToString());
@@ -189,8 +247,8 @@ public sealed partial class InfraTests
     [BicepFact]
     public async Task Without_a_name_for_Kafka_clients_there_is_no_port_and_no_secret_for_them()
     {
-        var gateway = Gateway(await CompiledInfra.GatewayWithoutKafka.Value);
-        var secret = (await Infra.Value).Resources("Microsoft.KeyVault/vaults/secrets")
+        var gateway = Gateway(await (await AzdEnvironment.Plain.Value).GatewayAsync());
+        var secret = (await MainAsync()).Resources("Microsoft.KeyVault/vaults/secrets")
             .Single(s => ((string)s["name"]!).EndsWith("/kafka-certificate", StringComparison.Ordinal));
 
         Assert.DoesNotContain("kafka", gateway.ToJsonString(), StringComparison.OrdinalIgnoreCase);
@@ -201,14 +259,14 @@ public sealed partial class InfraTests
     [BicepFact]
     public async Task Each_secret_in_the_vault_is_somebodys_who_refers_to_it()
     {
-        var referred = (await SettingsAsync()).Values.SelectMany(value => SecretName().Matches(value!)).Select(name => name.Value)
-            .Concat((await DeployedProgram.NodeAsync()).Secrets)
-            .Concat((await DeployedProgram.GatewayAsync()).Secrets)
-            .Append("operator"); // For people: docs/deployment.md.
+        var azd = await AzdEnvironment.Full.Value;
+        var referred = AppSettings(azd).Values.SelectMany(value => SecretName().Matches(value)).Select(name => name.Value)
+            .Concat((await DeployedProgram.NodeAsync(azd)).Secrets)
+            .Concat((await DeployedProgram.GatewayAsync(azd)).Secrets);
 
         Assert.Equal(
             referred.Distinct().Order(StringComparer.Ordinal),
-            (await Infra.Value).Names("Microsoft.KeyVault/vaults/secrets").Order(StringComparer.Ordinal));
+            (await MainAsync()).Names("Microsoft.KeyVault/vaults/secrets").Order(StringComparer.Ordinal));
     }
 
     private static JsonNode Gateway(CompiledInfra infra) => Assert.Single(infra.Resources("Microsoft.App/containerApps"));
@@ -216,25 +274,23 @@ public sealed partial class InfraTests
     private static async Task<JsonObject> GivenAsync(string file) =>
         JsonNode.Parse(await CompiledInfra.ReadAsync(file))!["parameters"]!.AsObject();
 
-    private static string Who(string principal) =>
-        principal.Contains("kubeletidentity", StringComparison.Ordinal) ? "kubelet"
-            : IdentityName().Match(principal).Groups["program"] is { Success: true, Value: var program } ? program : "control plane";
+    private static async Task<CompiledInfra> MainAsync() => (await AzdEnvironment.Full.Value).Main;
 
+    private static Dictionary<string, string> AppSettings(AzdEnvironment azd) =>
+        Assert.Single(azd.Main.Resources("Microsoft.Web/sites/config"))["properties"]!.AsObject()
+            .ToDictionary(s => s.Key.Replace("__", ":", StringComparison.Ordinal), s => (string)s.Value!, StringComparer.Ordinal);
+
+    /// <summary>The function app's settings, with Key Vault references resolved.</summary>
     private static async Task<Dictionary<string, string?>> SettingsAsync()
     {
-        var settings = Assert.Single((await Infra.Value).Resources("Microsoft.Web/sites/config"))["properties"]!.AsObject();
-
-        // An expression stands for what only Azure knows, such as an address.
-        return settings.ToDictionary(
-            s => s.Key.Replace("__", ":", StringComparison.Ordinal),
-            string? (s) => (string?)s.Value is { } value && !value.StartsWith('[') ? value
-                : s.Key.EndsWith("CONNECTION_STRING", StringComparison.Ordinal) ? AzdValues.Of("BATON_APPLICATION_INSIGHTS")
-                : "https://known.to.azure");
+        var azd = await AzdEnvironment.Full.Value;
+        return AppSettings(azd).ToDictionary(
+            s => s.Key,
+            string? (s) => SecretName().Match(s.Value) is { Success: true } name ? azd.Secret(name.Value)
+                : AzdEnvironment.Evaluate(s.Key, s.Value),
+            StringComparer.Ordinal);
     }
 
-    [GeneratedRegex("userAssignedIdentities/id-baton-((?<program>[a-z]+)-)?", RegexOptions.ExplicitCapture, 1000)]
-    private static partial Regex IdentityName();
-
-    [GeneratedRegex(@"(?<=^@Microsoft\.KeyVault\(.*SecretName=)[^;)]+", RegexOptions.None, 1000)]
+    [GeneratedRegex(@"(?<=@Microsoft\.KeyVault\(.*(SecretName=|/secrets/))[a-z-]+", RegexOptions.ExplicitCapture, 1000)]
     private static partial Regex SecretName();
 }

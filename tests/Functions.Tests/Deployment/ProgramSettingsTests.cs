@@ -18,27 +18,17 @@ public sealed class ProgramSettingsTests
     /// <summary>What the host gives requests and logs to end.</summary>
     private static readonly TimeSpan HostsGrace = TimeSpan.FromSeconds(30);
 
-    [Fact]
-    public async Task A_node_in_Azure() => await CheckNodeAsync(await DeployedProgram.NodeAsync());
+    [BicepFact]
+    public async Task A_node_in_Azure() => await CheckNodeAsync(await DeployedProgram.NodeAsync(await AzdEnvironment.Full.Value));
 
     [Fact]
     public async Task A_node_elsewhere() => await CheckNodeAsync(await DeployedProgram.ComposedAsync("node"));
 
     [BicepFact]
-    public async Task A_gateway_in_Azure() => await CheckGatewayAsync(await DeployedProgram.GatewayAsync());
+    public async Task A_gateway_in_Azure() => await CheckGatewayAsync(await DeployedProgram.GatewayAsync(await AzdEnvironment.Full.Value));
 
     [Fact]
     public async Task A_gateway_elsewhere() => await CheckGatewayAsync(await DeployedProgram.ComposedAsync("gateway"));
-
-    [BicepFact(isLong: true)]
-    public async Task Azd_has_what_the_programs_files_ask_it_for()
-    {
-        string[] known = [.. (await CompiledInfra.Main.Value).Outputs, "AZURE_LOCATION"];
-        string[] files = ["infra/gateway.parameters.json", "deploy/aks/node.tmpl.yaml"];
-        var asked = (await Task.WhenAll(files.Select(CompiledInfra.ReadAsync))).SelectMany(AzdValues.Names);
-
-        Assert.Equal(["SERVICE_GATEWAY_IMAGE_NAME", "SERVICE_NODE_IMAGE_NAME"], asked.Except(known).Order(StringComparer.Ordinal));
-    }
 
     private static async Task CheckNodeAsync(DeployedProgram program)
     {

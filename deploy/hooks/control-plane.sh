@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# Runs after the function app is deployed: waits until it works, then copies its keys into the Key Vault.
+# A template cannot list the keys reliably. The Functions host creates them, and it starts only once its roles apply.
+source "$(dirname "$0")/requests.sh"
+
+app=$BATON_CONTROL_PLANE_ID
+version=api-version=2024-04-01
+
+is_healthy() {
+  request '' GET "$BATON_CONTROL_PLANE_URL/api/health" && return
+  local reason=$failure
+
+  # The platform caches a Key Vault reference that it failed to resolve for up to a day.
+  arm POST "$app/config/configreferences/appsettings/refresh?$version" || reason+="; $failure"
+  failure=$reason
+  return 1
+}
+
+has_keys() {
+  arm POST "$app/host/default/listkeys?$version" || return
+  failure="the host has no default key and master key yet"
+  [ "$(field '.functionKeys.default != null and .masterKey != null')" = true ]
+}
+
+# store NAME VALUE
+store() {
+  retry "write $1 to the Key Vault" vault PUT "$1" "$(value=$2 jq -njc '{value: env.value}')"
+}
+
+retry "start the control plane" is_healthy
+retry "list the function app's keys" has_keys
+function_key=$(field .functionKeys.default)
+admin_key=$(field .masterKey)
+store function-key "$function_key"
+
+# The file for "baton connect".
+read_secret client-secret
+client_secret=$secret
+read_secret replication-secret
+store operator "$(f=$function_key a=$admin_key c=$client_secret r=$secret \
+  jq -njc '{functionKey: env.f, adminKey: env.a, clientSecret: env.c, replicationSecret: env.r}')"

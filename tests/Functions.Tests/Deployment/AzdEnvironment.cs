@@ -1,0 +1,129 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Baton.Gateway.Tests.Kafka;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary>
+/// An azd environment after <c>azd up</c>. A variable has a value only if the operator set it, azd sets it by a rule of its own, or it
+/// is an output of <c>main.bicep</c>. A file that needs any other fails the test.
+/// </summary>
+internal sealed partial class AzdEnvironment
+{
+    /// <summary>The network of the other cluster of a pair.</summary>
+    public const string PeerNetwork =
+        "/subscriptions/00000000-0000-0000-0000-000000000000/resourceGroups/rg-other/providers/Microsoft.Network/virtualNetworks/other";
+
+    private const string KafkaHost = "kafka.example.com";
+
+    // https://learn.microsoft.com/azure/developer/azure-developer-cli/manage-environment-variables
+    private static readonly Dictionary<string, string> OfAzd = new(StringComparer.Ordinal)
+    {
+        ["AZURE_ENV_NAME"] = "baton-a",
+        ["AZURE_LOCATION"] = "eastus",
+        ["AZURE_PRINCIPAL_ID"] = "deployer",
+    };
+
+    private readonly Lazy<Task<CompiledInfra>> _gateway;
+
+    private AzdEnvironment(Dictionary<string, string> values, CompiledInfra main)
+    {
+        (Values, Main) = (values, main);
+        _gateway = new(() => DeployAsync("gateway", ["--resource-group", "any"], values));
+    }
+
+    /// <summary>The operator has set nothing.</summary>
+    public static Lazy<Task<AzdEnvironment>> Plain { get; } = new(() => UpAsync(OfAzd));
+
+    /// <summary>The second cluster of a pair, with a port for Kafka clients.</summary>
+    public static Lazy<Task<AzdEnvironment>> Full { get; } = new(() =>
+    {
+        using var certificate = new NewCertificate(KafkaHost);
+        return UpAsync(
+            OfAzd,
+            ("BATON_NETWORK", "3"),
+            ("BATON_PEER_NETWORK_ID", PeerNetwork),
+            ("BATON_KAFKA_HOST", KafkaHost),
+            ("BATON_KAFKA_CERTIFICATE", certificate.Pfx));
+    });
+
+    /// <summary><see cref="Full"/> after a second <c>azd up</c>, with other choices than the defaults.</summary>
+    public static Lazy<Task<AzdEnvironment>> Changed { get; } = new(async () => await UpAsync(
+        (await Full.Value).Values,
+        ("BATON_ZONE_REDUNDANT", "true")));
+
+    /// <summary>The variables.</summary>
+    public IReadOnlyDictionary<string, string> Values { get; }
+
+    /// <summary>What azd provisions: everything but the programs.</summary>
+    public CompiledInfra Main { get; }
+
+    /// <summary>Replaces <c>{{.Env.NAME}}</c>, <c>${NAME}</c> and its forms with a default or a message.</summary>
+    /// <exception cref="KeyNotFoundException">A variable has neither a value nor a default.</exception>
+    public static string Fill(string text, IReadOnlyDictionary<string, string> values) => Placeholder().Replace(text, p =>
+        values.TryGetValue(p.Groups["name"].Value, out var value) ? value
+        : p.Groups["default"].Success ? p.Groups["default"].Value
+        : throw new KeyNotFoundException($"Nothing gives {p.Groups["name"].Value} a value."));
+
+    /// <summary>The value itself, or for an expression that only Azure can evaluate, a value of its form.</summary>
+    public static string Evaluate(string name, string value) =>
+        !value.StartsWith('[') ? value
+        : value.Contains(".ConnectionString", StringComparison.Ordinal) ? $"InstrumentationKey={Guid.Empty}"
+        : name.EndsWith("URL", StringComparison.OrdinalIgnoreCase) || name.EndsWith("Uri", StringComparison.Ordinal)
+            ? "https://azure.invalid/"
+        : Guid.Empty.ToString();
+
+    /// <summary>What azd deploys with the gateway's image.</summary>
+    public Task<CompiledInfra> GatewayAsync() => _gateway.Value;
+
+    /// <summary>The specs that azd applies to Kubernetes, by kind.</summary>
+    public async Task<Dictionary<string, JsonNode>> ManifestsAsync() =>
+        AzdProject.Documents(Fill(await CompiledInfra.ReadAsync("deploy/aks/node.tmpl.yaml"), Values))
+            .Where(o => o["spec"] is not null).ToDictionary(o => (string)o["kind"]!, o => o["spec"]!, StringComparer.Ordinal);
+
+    /// <summary>The value of a secret that the template puts into the vault.</summary>
+    public string Secret(string name)
+    {
+        Assert.Contains(name, Main.Names("Microsoft.KeyVault/vaults/secrets"), StringComparer.Ordinal);
+        return name switch
+        {
+            "kafka-certificate" => Values["BATON_KAFKA_CERTIFICATE"],
+            _ => $"{name}-of-the-vault",
+        };
+    }
+
+    private static async Task<AzdEnvironment> UpAsync(IReadOnlyDictionary<string, string> before, params (string Name, string Value)[] set)
+    {
+        var values = new Dictionary<string, string>(before, StringComparer.Ordinal);
+        foreach (var (name, value) in set)
+        {
+            values[name] = value;
+        }
+
+        var main = await DeployAsync("main", [], values);
+        foreach (var (name, value) in main.Outputs)
+        {
+            values[name] = Evaluate(name, (string)value!);
+        }
+
+        foreach (var name in AzdProject.Current.ImageVariables)
+        {
+            values[name] = "registry.invalid/image:1";
+        }
+
+        return new AzdEnvironment(values, main);
+    }
+
+    private static async Task<CompiledInfra> DeployAsync(string module, string[] scope, Dictionary<string, string> values)
+    {
+        var given = JsonNode.Parse(Fill(await CompiledInfra.ReadAsync($"infra/{module}.parameters.json"), values))!["parameters"]!;
+        return await CompiledInfra.CompileAsync(module, scope, (name, declared) =>
+            (string?)given[name]?["value"] is { Length: > 0 } value ? value
+            : (string?)declared["metadata"]?["azd"]?["type"] == "generate" ? $"{name}-that-azd-generated"
+            : (string?)declared["defaultValue"] ?? throw new KeyNotFoundException($"azd would prompt for {name}."));
+    }
+
+    [GeneratedRegex(
+        @"\{\{\.Env\.(?<name>[A-Z_]+)\}\}|\$\{(?<name>[A-Z_]+)(:\?[^}]*|(:-|=)(?<default>[^}]*))?\}", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex Placeholder();
+}

@@ -1,0 +1,66 @@
+using System.Text.Json.Nodes;
+using YamlDotNet.Core;
+using YamlDotNet.Core.Events;
+using YamlDotNet.Serialization;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary><c>azure.yaml</c>, read by azd's rules. Their sources are in Azure/azure-dev, under <c>cli/azd/pkg/project</c>.</summary>
+internal sealed class AzdProject(string yaml)
+{
+    private readonly JsonNode _root = Documents(yaml).Single();
+
+    /// <summary>That of this repository.</summary>
+    public static AzdProject Current { get; } = new(File.ReadAllText(Path.Combine(CompiledInfra.Repository, "azure.yaml")));
+
+    /// <summary>The services by name.</summary>
+    public JsonObject Services => _root["services"]!.AsObject();
+
+    /// <summary>The variables that azd sets to the images that it has built.</summary>
+    public IEnumerable<string> ImageVariables =>
+        Services.Where(s => GetsImage(s.Value!)).Select(s => $"SERVICE_{s.Key.Replace('-', '_').ToUpperInvariant()}_IMAGE_NAME");
+
+    /// <summary>The documents of a YAML file. Every scalar is a string.</summary>
+    public static List<JsonNode> Documents(string yaml)
+    {
+        var (read, write) = (new DeserializerBuilder().Build(), new SerializerBuilder().JsonCompatible().Build());
+        var parser = new Parser(new StringReader(yaml));
+        parser.Consume<StreamStart>();
+        var documents = new List<JsonNode>();
+        while (parser.Accept<DocumentStart>(out _))
+        {
+            documents.Add(JsonNode.Parse(write.Serialize(read.Deserialize(parser)!))!);
+        }
+
+        return documents;
+    }
+
+    /// <summary>Whether the registry builds the service's image, and not the machine that runs azd.</summary>
+    public static bool IsBuiltRemotely(JsonNode service) => (string?)service["docker"]?["remoteBuild"] == "true";
+
+    /// <summary>The service's Dockerfile, or null if it is not there.</summary>
+    public static string? Dockerfile(JsonNode service) =>
+        Path.Combine(Folder(service), (string?)service["docker"]?["path"] ?? "Dockerfile") is var file && File.Exists(file) ? file : null;
+
+    /// <summary>The folder that the service's Dockerfile can copy from.</summary>
+    public static string Context(JsonNode service) => Path.GetFullPath((string?)service["docker"]?["context"] ?? ".", Folder(service));
+
+    /// <summary>The command of a service's hook or, without a service, the project's; and the folder that azd runs it in.</summary>
+    public (string Command, string Folder) Hook(string? service, string name)
+    {
+        var hook = (service is null ? _root : Services[service]!)["hooks"]![name]!;
+        Assert.Null(hook["continueOnError"]);
+        return ((string)hook["run"]!, service is null ? CompiledInfra.Repository : Folder(Services[service]!));
+    }
+
+    private static string Folder(JsonNode service) => Path.GetFullPath((string)service["project"]!, CompiledInfra.Repository);
+
+    // container_helper.go: a .NET project without a Dockerfile has an empty package, and the SDK builds its image when it is published.
+    // service_target_aks.go publishes nothing for an empty package unless the build is remote, and that needs a Dockerfile too.
+    private static bool GetsImage(JsonNode service) => (string?)service["host"] switch
+    {
+        "aks" => Dockerfile(service) is not null,
+        "containerapp" => Dockerfile(service) is not null || ((string?)service["language"] == "csharp" && !IsBuiltRemotely(service)),
+        _ => false,
+    };
+}

@@ -1,0 +1,60 @@
+using System.Text.RegularExpressions;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary>azd builds, and has a value for, everything that the deployment's files refer to.</summary>
+public sealed partial class AzdProjectTests
+{
+    [BicepFact]
+    public async Task The_nodes_and_the_gateways_get_an_image()
+    {
+        var azd = await AzdEnvironment.Plain.Value;
+        var node = (await azd.ManifestsAsync())["StatefulSet"]["template"]!["spec"]!;
+        var gateway = Assert.Single((await azd.GatewayAsync()).Resources("Microsoft.App/containerApps"))["properties"]!["template"]!;
+
+        Assert.Equal(azd.Values["SERVICE_NODE_IMAGE_NAME"], (string?)node["containers"]![0]!["image"]);
+        Assert.Equal(azd.Values["SERVICE_GATEWAY_IMAGE_NAME"], (string?)gateway["containers"]![0]!["image"]);
+    }
+
+    [Theory]
+    [InlineData("aks", false)]
+    [InlineData("containerapp", true)]
+    public void Without_a_Dockerfile_azd_builds_an_image_for_Container_Apps_but_not_for_AKS(string host, bool builds)
+    {
+        var project = new AzdProject($"services: {{ any: {{ project: ./src/Core, language: csharp, host: {host} }} }}");
+
+        Assert.Equal(builds, project.ImageVariables.Any());
+    }
+
+    [Fact]
+    public void Only_one_service_is_built_in_the_source_folder_since_azd_builds_them_in_parallel() =>
+        Assert.Single(AzdProject.Current.Services, service => !AzdProject.IsBuiltRemotely(service.Value!));
+
+    [Theory]
+    [InlineData("src/Node/Program.cs", true)]
+    [InlineData("Directory.Packages.props", true)]
+    [InlineData("src/Node/obj/project.assets.json", false)]
+    [InlineData("src/Functions/local.settings.json", false)]
+    [InlineData(".azure/baton-a/.env", false)]
+    [InlineData("deploy/.env", false)]
+    [InlineData("baton-a.json", false)]
+    [InlineData("privkey.pem", false)]
+    public void The_registry_gets_the_sources_and_no_credentials(string file, bool isUploaded) =>
+        Assert.All(
+            AzdProject.Current.Services.Select(s => s.Value!).Where(AzdProject.IsBuiltRemotely),
+            service => Assert.Equal(isUploaded, BuiltImage.InContext(AzdProject.Context(service))(file)));
+
+    [BicepFact]
+    public async Task Azd_has_every_variable_that_a_hook_requires()
+    {
+        var hooks = Directory.EnumerateFiles(Path.Combine(CompiledInfra.Repository, "deploy/hooks")).Select(File.ReadAllText);
+        var required = hooks.SelectMany(hook => RequiredVariable().Matches(hook)).Select(m => m.Groups["name"].Value).ToList();
+
+        Assert.NotEmpty(required);
+        Assert.Empty(required.Except((await AzdEnvironment.Plain.Value).Values.Keys, StringComparer.Ordinal));
+    }
+
+    // Not one with a default: ${NAME:-x} or ${NAME-x}.
+    [GeneratedRegex(@"\$\{?(?<name>(BATON|AZURE|SERVICE)_[A-Z_]+)\b(?!:?-)", RegexOptions.ExplicitCapture, 1000)]
+    private static partial Regex RequiredVariable();
+}

@@ -1,0 +1,118 @@
+using System.Text.Json.Nodes;
+
+namespace Baton.Functions.Tests.Deployment;
+
+/// <summary>The scripts of <c>deploy/hooks</c>, against scripted responses of Azure and of a broken cluster.</summary>
+public sealed class HookTests : IAsyncLifetime
+{
+    private const string ListKeys = "POST /arm/app/host/default/listkeys";
+    private const string Refresh = "POST /arm/app/config/configreferences/appsettings/refresh";
+    private const string Keys = """{"masterKey": "master==", "functionKeys": {"default": "function=="}}""";
+    private const string ClientSecret = """a "secret" with \ and $HOME""";
+
+    private HookHost _host = null!;
+
+    public async Task InitializeAsync()
+    {
+        _host = await HookHost.StartAsync();
+        _host.Variables["BATON_CONTROL_PLANE_ID"] = "/app";
+        _host.Variables["BATON_NODES"] = "1";
+        _host.Variables["BATON_OBSOLETE_ROLES"] = "/roles/1 /roles/2";
+        _host.Variables["AZURE_AKS_CLUSTER_NAME"] = "aks";
+        _host.Vault["client-secret"] = ClientSecret;
+        _host.Vault["replication-secret"] = "replication";
+        _host.Script(Refresh, (200, ""));
+    }
+
+    public async Task DisposeAsync() => await _host.DisposeAsync();
+
+    [HookFact]
+    public async Task The_keys_reach_the_vault_although_the_host_starts_late()
+    {
+        _host.Script("GET /api/health", (503, ""), (200, "{}"));
+        _host.Script(ListKeys, (400, "Encountered an error (InternalServerError) from host runtime."), (200, Keys));
+
+        var output = await _host.PassesAsync("control-plane", "postdeploy");
+
+        Assert.Equal(["GET /api/health", Refresh, "GET /api/health", ListKeys, ListKeys], _host.Requests.Take(5));
+        Assert.Equal("function==", _host.Vault["function-key"]);
+        var file = JsonNode.Parse(_host.Vault["operator"])!.AsObject().Select(p => $"{p.Key}: {p.Value}");
+        Assert.Equal(
+            ["functionKey: function==", "adminKey: master==", $"clientSecret: {ClientSecret}", "replicationSecret: replication"], file);
+        Assert.Equal("", output);
+    }
+
+    [HookFact]
+    public async Task A_control_plane_that_does_not_start_fails_the_deployment()
+    {
+        _host.Script("GET /api/health", (503, "Storage is unavailable."));
+
+        var output = await _host.FailsAsync("control-plane", "postdeploy");
+
+        Assert.Contains("/api/health returned 503 Storage is unavailable.", output, StringComparison.Ordinal);
+    }
+
+    [HookFact]
+    public async Task A_host_without_a_function_key_fails_the_deployment_and_leaves_the_vault_unchanged()
+    {
+        _host.Script("GET /api/health", (200, "{}"));
+        _host.Script(ListKeys, (200, """{"masterKey": "master==", "functionKeys": {}}"""));
+
+        var output = await _host.FailsAsync("control-plane", "postdeploy");
+
+        Assert.DoesNotContain("master==", output, StringComparison.Ordinal);
+        Assert.DoesNotContain(_host.Requests, r => r.StartsWith("PUT", StringComparison.Ordinal));
+    }
+
+    [HookFact]
+    public async Task Obsolete_roles_are_deleted_after_the_rollout()
+    {
+        await _host.ToolAsync("kubectl", """echo "$@" """);
+        _host.Script("DELETE /arm/roles/1", (200, "{}"));
+        _host.Script("DELETE /arm/roles/2", (204, ""));
+
+        var output = await _host.PassesAsync("node", "postdeploy");
+
+        Assert.StartsWith("--context aks --namespace baton rollout status statefulset/node ", output, StringComparison.Ordinal);
+        Assert.Equal(["DELETE /arm/roles/1", "DELETE /arm/roles/2"], _host.Requests);
+    }
+
+    [HookFact]
+    public async Task A_rollout_that_does_not_finish_fails_the_deployment_and_leaves_the_old_nodes_their_roles()
+    {
+        await _host.ToolAsync("kubectl", """case "$*" in *rollout*) exit 1;; *) echo "node-0 InvalidImageName";; esac""");
+
+        var output = await _host.FailsAsync("node", "postdeploy");
+
+        Assert.Contains("node-0 InvalidImageName", output, StringComparison.Ordinal);
+        Assert.Empty(_host.Requests);
+    }
+
+    [HookFact]
+    public async Task A_gateway_that_returns_another_message_fails_the_deployment()
+    {
+        _host.Vault["client-secret"] = "client";
+        _host.Script("POST /metadata/commands", (200, "{}"));
+        _host.Script("GET /metadata/topics/baton-deployment-check", (200, """{"topic": {"partitions": [{"channel": "c"}]}}"""));
+        _host.Script("POST /channels/c/messages", (200, """{"firstLsn": 1}"""));
+        _host.Script("GET /channels/c/messages", (200, """{"messages": [{"payload": "b2xk"}]}"""));
+
+        var output = await _host.FailsAsync(service: null, "postdeploy");
+
+        Assert.Contains("c returned another message than was written", output, StringComparison.Ordinal);
+    }
+
+    [HookFact]
+    public async Task A_secondary_that_cannot_be_read_fails_the_deployment()
+    {
+        _host.Vault["client-secret"] = "client";
+        _host.Script("POST /metadata/commands", (409, """{"code": "ReplicateViolation"}"""));
+        _host.Script("GET /metadata/topics", (200, """{"topics": [{"name": "orders"}]}"""));
+        _host.Script("GET /metadata/topics/orders", (200, """{"topic": {"partitions": [{"channel": "orders-0"}]}}"""));
+        _host.Script("GET /channels/orders-0/messages", (503, "no leader"));
+
+        var output = await _host.FailsAsync(service: null, "postdeploy");
+
+        Assert.Contains("returned 503 no leader", output, StringComparison.Ordinal);
+    }
+}
