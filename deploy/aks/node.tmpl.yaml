@@ -119,6 +119,8 @@ spec:
             # Kubernetes says it from 1.35 on. Without it, copies are spread over nodes alone.
             - name: Node__Zone
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            # 24 GiB, below the request for ephemeral storage. The rest of the 64 GiB disk is the system's, and the kubelet's reserve.
+            - { name: Replicas__MaxBytes, value: "25769803776" }
             - { name: Cluster__Id, value: "{{.Env.BATON_CLUSTER_ID}}" }
             - { name: ControlPlane__Url, value: "{{.Env.BATON_CONTROL_PLANE_URL}}" }
             - { name: Storage__BlobServiceUri, value: "{{.Env.BATON_BLOB_URL}}" }
@@ -126,10 +128,11 @@ spec:
             - { name: ServiceBusConnection__fullyQualifiedNamespace, value: "{{.Env.BATON_QUEUES_HOST}}" }
             - { name: APPLICATIONINSIGHTS_CONNECTION_STRING, value: "{{.Env.BATON_APPLICATION_INSIGHTS}}" }
           resources:
-            requests: { cpu: "1", memory: 3Gi, ephemeral-storage: 20Gi }
+            requests: { cpu: "1", memory: 3Gi, ephemeral-storage: 28Gi }
             limits: { memory: 5Gi }
+          # Ready once it has joined, so that a release that cannot join stops the rollout at its first node.
           readinessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /ready, port: http }
             periodSeconds: 5
           # A node that does not answer for a minute is started anew. Others lead its channels long before.
           livenessProbe:

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.Versioning;
 using System.Text.Json.Nodes;
@@ -111,6 +112,23 @@ public sealed partial class InfraTests
     [BicepFact]
     public async Task Leaders_are_spread_over_the_nodes_as_in_the_benchmarks() =>
         Assert.Equal(nameof(LeaderPolicy.Spread), (await SettingsAsync())["Placement:LeaderPolicy"]);
+
+    [BicepFact]
+    public async Task A_node_that_cannot_join_stops_a_rollout_and_is_not_restarted() =>
+        Assert.Equal(["/ready", "/health"], (await DeployedProgram.NodeAsync(await AzdEnvironment.Plain.Value)).Probes);
+
+    [BicepFact]
+    public async Task The_replicas_fit_into_the_pods_request_and_that_into_half_of_the_disk()
+    {
+        var azd = await AzdEnvironment.Plain.Value;
+        var budget = long.Parse((await DeployedProgram.NodeAsync(azd)).Environment["Replicas__MaxBytes"], CultureInfo.InvariantCulture);
+        var requests = (await azd.ManifestsAsync())["StatefulSet"]["template"]!["spec"]!["containers"]![0]!["resources"]!["requests"]!;
+        var requestGiB = long.Parse(((string)requests["ephemeral-storage"]!).TrimEnd('G', 'i'), CultureInfo.InvariantCulture);
+        var pool = Assert.Single(azd.Main.Resources("Microsoft.ContainerService/managedClusters"))["properties"]!["agentPoolProfiles"]![0]!;
+
+        Assert.InRange(budget, 1, (requestGiB - 1) << 30);
+        Assert.InRange(requestGiB, 1, (int)pool["osDiskSizeGB"]! / 2);
+    }
 
     [BicepFact]
     public async Task The_control_plane_is_zone_redundant_only_on_request()
