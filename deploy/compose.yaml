@@ -17,6 +17,9 @@ services:
       Cluster__Secret: ${CLUSTER_SECRET:?}
       Cluster__ClientSecret: ${CLIENT_SECRET:?}
       Cluster__ReplicationSecret: ${REPLICATION_SECRET:?}
+      Cluster__AlternateSecret: ${ALTERNATE_CLUSTER_SECRET:-}
+      Cluster__AlternateClientSecret: ${ALTERNATE_CLIENT_SECRET:-}
+      Cluster__AlternateReplicationSecret: ${ALTERNATE_REPLICATION_SECRET:-}
       ControlPlane__Url: ${CONTROL_PLANE_URL:?the address of the function app}
       ControlPlane__Key: ${CONTROL_PLANE_KEY:?a function key}
       Storage__BlobServiceUri: ${BLOB_URL:?}
@@ -35,8 +38,9 @@ services:
     ports: ["7200:7200"]
     environment:
       Cluster__ClientSecret: ${CLIENT_SECRET:?}
+      Cluster__AlternateClientSecret: ${ALTERNATE_CLIENT_SECRET:-}
+      Cluster__GatewaySecret: ${GATEWAY_SECRET:?}
       ControlPlane__Url: ${CONTROL_PLANE_URL:?}
-      ControlPlane__Key: ${CONTROL_PLANE_KEY:?}
       ServiceBusConnection__fullyQualifiedNamespace: ${QUEUES_HOST:?}
       AZURE_TENANT_ID: ${AZURE_TENANT_ID:?}
       AZURE_CLIENT_ID: ${AZURE_CLIENT_ID:?}

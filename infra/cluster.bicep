@@ -4,6 +4,7 @@ param clusterId string
 param subnetId string
 param deployerId string
 param zoneRedundant bool
+param allowReleasedPrograms bool
 
 @secure()
 param clusterSecret string
@@ -13,6 +14,21 @@ param replicationSecret string
 
 @secure()
 param clientSecret string
+
+@secure()
+param gatewaySecret string
+
+@secure()
+param alternateClusterSecret string
+
+@secure()
+param alternateReplicationSecret string
+
+@secure()
+param alternateClientSecret string
+
+@secure()
+param alternateGatewaySecret string
 
 @secure()
 param kafkaCertificate string
@@ -59,6 +75,7 @@ var roles = {
   queueDataContributor: '974c5e8b-45b9-4653-ba55-5f855dd0fb88'
   tableDataContributor: '0a9a7e1f-b9d0-4cc4-a60d-0319b160aaa3'
   tableDataReader: '76199698-9eea-4c19-bc75-cec21354c6b6'
+  secretsUser: '4633458b-17de-408a-b874-0445c86b69e6'
   secretsOfficer: 'b86a8fe4-44ce-4948-aee5-eccb2c155cd7'
   serviceBusDataReceiver: '4f6d3b9b-027b-4f4c-9142-0e5a2a2247e0'
   serviceBusDataOwner: '090c5cfd-751d-490a-894a-3ce6f1109419'
@@ -155,36 +172,54 @@ resource deployerRole 'Microsoft.Authorization/roleAssignments@2022-04-01' = {
 
 module functionKey 'keys.bicep' = {
   name: 'function-key'
-  params: { keyVaultName: keyVault.name, readers: [programIdentities[0].name, programIdentities[1].name] }
+  params: {
+    keyVaultName: keyVault.name
+    readers: [programIdentities[0].name, ...(allowReleasedPrograms ? [programIdentities[1].name] : [])]
+  }
 }
 
-module clusterSecretValue 'secret.bicep' = {
+module clusterSecretValue 'secret-pair.bicep' = {
   name: 'cluster-secret'
   params: {
     keyVaultName: keyVault.name
     name: 'cluster-secret'
     value: clusterSecret
+    alternate: alternateClusterSecret
     readers: [identity.name, programIdentities[0].name]
   }
 }
 
-module replicationSecretValue 'secret.bicep' = {
+module replicationSecretValue 'secret-pair.bicep' = {
   name: 'replication-secret'
   params: {
     keyVaultName: keyVault.name
     name: 'replication-secret'
     value: replicationSecret
+    alternate: alternateReplicationSecret
     readers: [identity.name, programIdentities[0].name]
   }
 }
 
-module clientSecretValue 'secret.bicep' = {
+module clientSecretValue 'secret-pair.bicep' = {
   name: 'client-secret'
   params: {
     keyVaultName: keyVault.name
     name: 'client-secret'
     value: clientSecret
+    alternate: alternateClientSecret
     readers: [programIdentities[0].name, programIdentities[1].name]
+  }
+}
+
+module gatewaySecretValue 'secret-pair.bicep' = {
+  name: 'gateway-secret'
+  params: {
+    keyVaultName: keyVault.name
+    name: 'gateway-secret'
+    value: gatewaySecret
+    alternate: alternateGatewaySecret
+    readers: [identity.name, programIdentities[1].name]
+    alternateReaders: [identity.name]
   }
 }
 
@@ -333,8 +368,13 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Storage__ClientId: identity.properties.clientId
       Placement__LeaderPolicy: 'Spread'
       Cluster__Id: clusterId
-      Cluster__Secret: '@Microsoft.KeyVault(VaultName=${keyVault.name};SecretName=cluster-secret)'
-      Cluster__ReplicationSecret: '@Microsoft.KeyVault(VaultName=${keyVault.name};SecretName=replication-secret)'
+      Cluster__Secret: clusterSecretValue.outputs.reference
+      Cluster__AlternateSecret: clusterSecretValue.outputs.alternateReference
+      Cluster__ReplicationSecret: replicationSecretValue.outputs.reference
+      Cluster__AlternateReplicationSecret: replicationSecretValue.outputs.alternateReference
+      Cluster__GatewaySecret: gatewaySecretValue.outputs.reference
+      Cluster__AlternateGatewaySecret: gatewaySecretValue.outputs.alternateReference
+      Cluster__RequireNodeSecret: allowReleasedPrograms ? 'false' : 'true'
     }
   }
 
@@ -342,21 +382,23 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
     storageRoles
     serviceBusRoles
     storage::blobs::package
-    clusterSecretValue
-    replicationSecretValue
   ]
 }
 
 func assignmentId(scope string, identityId string, role string) string =>
   extensionResourceId(scope, 'Microsoft.Authorization/roleAssignments', guid(scope, identityId, role))
 
-// What earlier templates assigned on the whole account and namespace. deploy/hooks/nodes.sh deletes it.
+var functionKeyId = '${keyVault.id}/secrets/function-key'
+var secretsUserId = subscriptionResourceId('Microsoft.Authorization/roleDefinitions', roles.secretsUser)
+
+// What earlier templates assigned, and is no longer needed. deploy/hooks/nodes.sh deletes it.
 output obsoleteRoles string[] = [
   assignmentId(storage.id, programIdentities[0].id, roles.blobDataContributor)
   assignmentId(storage.id, programIdentities[0].id, roles.tableDataContributor)
   assignmentId(serviceBus.id, programIdentities[0].id, roles.serviceBusDataSender)
   assignmentId(serviceBus.id, programIdentities[1].id, roles.serviceBusDataSender)
   assignmentId(serviceBus.id, identity.id, roles.serviceBusDataOwner)
+  ...(allowReleasedPrograms ? [] : [assignmentId(functionKeyId, programIdentities[1].id, secretsUserId)])
 ]
 
 output blobUrl string = storage.properties.primaryEndpoints.blob

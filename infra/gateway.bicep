@@ -8,12 +8,14 @@ param keyVaultName string
 param controlPlaneUrl string
 param queuesHost string
 param insightsConnectionString string
+param allowReleasedPrograms string
 
 @description('The name that Kafka clients connect to. Without it there is no port for them.')
 param kafkaHost string = ''
 
 var takesKafka = !empty(kafkaHost)
 var kafkaPort = 9092
+var hasFunctionKey = bool(allowReleasedPrograms)
 
 resource environment 'Microsoft.App/managedEnvironments@2025-01-01' existing = {
   name: environmentName
@@ -25,6 +27,11 @@ resource identity 'Microsoft.ManagedIdentity/userAssignedIdentities@2023-01-31' 
 
 resource keyVault 'Microsoft.KeyVault/vaults@2023-07-01' existing = {
   name: keyVaultName
+
+  resource client 'secrets' existing = { name: 'client-secret' }
+  resource alternateClient 'secrets' existing = { name: 'alternate-client-secret' }
+  resource ofGateways 'secrets' existing = { name: 'gateway-secret' }
+  resource functionKey 'secrets' existing = { name: 'function-key' }
 }
 
 resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
@@ -50,8 +57,14 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
       }
       registries: [{ server: registryEndpoint, identity: identity.id }]
       secrets: [
-        { name: 'client-secret', keyVaultUrl: '${keyVault.properties.vaultUri}secrets/client-secret', identity: identity.id }
-        { name: 'function-key', keyVaultUrl: '${keyVault.properties.vaultUri}secrets/function-key', identity: identity.id }
+        // With their versions, so that each step of a rotation is complete when this deployment is.
+        { name: 'client-secret', keyVaultUrl: keyVault::client.properties.secretUriWithVersion, identity: identity.id }
+        { name: 'alternate-client-secret', keyVaultUrl: keyVault::alternateClient.properties.secretUriWithVersion, identity: identity.id }
+        { name: 'gateway-secret', keyVaultUrl: keyVault::ofGateways.properties.secretUriWithVersion, identity: identity.id }
+        // A released gateway's revision refers to this one until it has stopped.
+        ...(hasFunctionKey
+          ? [{ name: 'function-key', keyVaultUrl: keyVault::functionKey.properties.secretUriWithVersion, identity: identity.id }]
+          : [])
         ...(takesKafka
           ? [{ name: 'kafka-certificate', keyVaultUrl: '${keyVault.properties.vaultUri}secrets/kafka-certificate', identity: identity.id }]
           : [])
@@ -67,8 +80,10 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
           resources: { cpu: json('0.5'), memory: '1Gi' }
           env: [
             { name: 'Cluster__ClientSecret', secretRef: 'client-secret' }
+            { name: 'Cluster__AlternateClientSecret', secretRef: 'alternate-client-secret' }
+            { name: 'Cluster__GatewaySecret', secretRef: 'gateway-secret' }
+            { name: 'Gateway__AnonymousMetrics', value: 'false' }
             { name: 'ControlPlane__Url', value: controlPlaneUrl }
-            { name: 'ControlPlane__Key', secretRef: 'function-key' }
             { name: 'ServiceBusConnection__fullyQualifiedNamespace', value: queuesHost }
             { name: 'ServiceBusConnection__clientId', value: identity.properties.clientId }
             { name: 'APPLICATIONINSIGHTS_CONNECTION_STRING', value: insightsConnectionString }

@@ -99,7 +99,7 @@ resource kubernetes 'Microsoft.ContainerService/managedClusters@2025-05-01' = {
     }
     oidcIssuerProfile: { enabled: true }
     securityProfile: { workloadIdentity: { enabled: true } }
-    addonProfiles: { azureKeyvaultSecretsProvider: { enabled: true } }
+    addonProfiles: { azureKeyvaultSecretsProvider: { enabled: true, config: { enableSecretRotation: 'true' } } }
     autoUpgradeProfile: { upgradeChannel: 'stable', nodeOSUpgradeChannel: 'NodeImage' }
   }
   dependsOn: [subnetRole]

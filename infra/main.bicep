@@ -63,6 +63,29 @@ param replicationSecret string
 @metadata({ azd: { type: 'generate', config: { length: 32, noSpecial: true } } })
 param clientSecret string
 
+@secure()
+@minLength(16)
+@description('What gateways show to the control plane. Kept in Key Vault.')
+@metadata({ azd: { type: 'generate', config: { length: 32, noSpecial: true } } })
+param gatewaySecret string
+
+// A second value of each secret, accepted during a rotation.
+@secure()
+param alternateClusterSecret string = ''
+
+@secure()
+param alternateReplicationSecret string = ''
+
+@secure()
+param alternateClientSecret string = ''
+
+@secure()
+param alternateGatewaySecret string = ''
+
+@allowed(['true', 'false'])
+@description('True only during the upgrade from nodes and gateways that call the control plane with the function key alone.')
+param allowReleasedPrograms string
+
 var tags = { 'azd-env-name': environmentName, 'baton-cluster': clusterId }
 
 resource group 'Microsoft.Resources/resourceGroups@2024-03-01' = {
@@ -97,6 +120,12 @@ module cluster 'cluster.bicep' = {
     clusterSecret: clusterSecret
     replicationSecret: replicationSecret
     clientSecret: clientSecret
+    gatewaySecret: gatewaySecret
+    alternateClusterSecret: alternateClusterSecret
+    alternateReplicationSecret: alternateReplicationSecret
+    alternateClientSecret: alternateClientSecret
+    alternateGatewaySecret: alternateGatewaySecret
+    allowReleasedPrograms: bool(allowReleasedPrograms)
     kafkaCertificate: kafkaCertificate
   }
 }
@@ -123,6 +152,7 @@ output AZURE_AKS_CLUSTER_NAME string = hosts.outputs.kubernetesName
 output AZURE_CONTAINER_REGISTRY_ENDPOINT string = hosts.outputs.registryEndpoint
 output AZURE_KEY_VAULT_NAME string = cluster.outputs.keyVaultName
 output AZURE_TENANT_ID string = tenant().tenantId
+output BATON_ALLOW_RELEASED_PROGRAMS string = allowReleasedPrograms
 output BATON_APPLICATION_INSIGHTS string = cluster.outputs.insightsConnectionString
 output BATON_BLOB_URL string = cluster.outputs.blobUrl
 output BATON_CLUSTER_ID string = clusterId

@@ -36,3 +36,6 @@ resource roles 'Microsoft.Authorization/roleAssignments@2022-04-01' = [
     }
   }
 ]
+
+#disable-next-line outputs-should-not-contain-secrets // An address, which opens nothing.
+output versionUrl string = keyVault::secret.properties.secretUriWithVersion

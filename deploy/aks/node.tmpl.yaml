@@ -6,7 +6,7 @@ metadata:
   annotations:
     azure.workload.identity/client-id: "{{.Env.BATON_NODE_CLIENT_ID}}"
 ---
-# The vault's secrets, as environment variables. The vault gives them to the identity of the nodes alone.
+# The vault's secrets, as files named after their settings. A new pod gets the current values; a Kubernetes secret could be stale.
 apiVersion: secrets-store.csi.x-k8s.io/v1
 kind: SecretProviderClass
 metadata:
@@ -21,24 +21,32 @@ spec:
       array:
         - |
           objectName: cluster-secret
+          objectAlias: Cluster__Secret
+          objectType: secret
+        - |
+          objectName: alternate-cluster-secret
+          objectAlias: Cluster__AlternateSecret
           objectType: secret
         - |
           objectName: client-secret
+          objectAlias: Cluster__ClientSecret
+          objectType: secret
+        - |
+          objectName: alternate-client-secret
+          objectAlias: Cluster__AlternateClientSecret
           objectType: secret
         - |
           objectName: replication-secret
+          objectAlias: Cluster__ReplicationSecret
+          objectType: secret
+        - |
+          objectName: alternate-replication-secret
+          objectAlias: Cluster__AlternateReplicationSecret
           objectType: secret
         - |
           objectName: function-key
+          objectAlias: ControlPlane__Key
           objectType: secret
-  secretObjects:
-    - secretName: node
-      type: Opaque
-      data:
-        - { objectName: cluster-secret, key: Cluster__Secret }
-        - { objectName: client-secret, key: Cluster__ClientSecret }
-        - { objectName: replication-secret, key: Cluster__ReplicationSecret }
-        - { objectName: function-key, key: ControlPlane__Key }
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -108,8 +116,6 @@ spec:
           image: "{{.Env.SERVICE_NODE_IMAGE_NAME}}"
           ports:
             - { name: http, containerPort: 7301 }
-          envFrom:
-            - secretRef: { name: node }
           env:
             - name: Node__Id
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
@@ -121,6 +127,7 @@ spec:
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             # 24 GiB, below the request for ephemeral storage. The rest of the 64 GiB disk is the system's, and the kubelet's reserve.
             - { name: Replicas__MaxBytes, value: "25769803776" }
+            - { name: Node__SecretsFolder, value: /secrets }
             - { name: Cluster__Id, value: "{{.Env.BATON_CLUSTER_ID}}" }
             - { name: ControlPlane__Url, value: "{{.Env.BATON_CONTROL_PLANE_URL}}" }
             - { name: Storage__BlobServiceUri, value: "{{.Env.BATON_BLOB_URL}}" }
@@ -150,7 +157,6 @@ spec:
         # On the machine's own disk.
         - name: replicas
           emptyDir: {}
-        # Mounted, since only then the driver makes the secret that the environment refers to.
         - name: secrets
           csi:
             driver: secrets-store.csi.k8s.io

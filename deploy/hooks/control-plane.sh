@@ -5,6 +5,7 @@ source "$(dirname "$0")/requests.sh"
 
 app=$BATON_CONTROL_PLANE_ID
 version=api-version=2024-04-01
+export key_name=${BATON_FUNCTION_KEY_NAME:-default}
 
 is_healthy() {
   request '' GET "$BATON_CONTROL_PLANE_URL/api/health" && return
@@ -18,8 +19,12 @@ is_healthy() {
 
 has_keys() {
   arm POST "$app/host/default/listkeys?$version" || return
-  failure="the host has no default key and master key yet"
-  [ "$(field '.functionKeys.default != null and .masterKey != null')" = true ]
+  [ "$(field '.functionKeys[env.key_name] != null and .masterKey != null')" != true ] || return 0
+
+  # Without a value, the host generates the key.
+  arm PUT "$app/host/default/functionkeys/$key_name?$version" "$(jq -njc '{properties: {name: env.key_name}}')" || return
+  failure="the host does not list its master key and the key $key_name"
+  return 1
 }
 
 # store NAME VALUE
@@ -29,7 +34,7 @@ store() {
 
 retry "start the control plane" is_healthy
 retry "list the function app's keys" has_keys
-function_key=$(field .functionKeys.default)
+function_key=$(field '.functionKeys[env.key_name]')
 admin_key=$(field .masterKey)
 store function-key "$function_key"
 

@@ -50,6 +50,7 @@ internal sealed partial class AzdEnvironment
     /// <summary><see cref="Full"/> after a second <c>azd up</c>, with other choices than the defaults.</summary>
     public static Lazy<Task<AzdEnvironment>> Changed { get; } = new(async () => await UpAsync(
         (await Full.Value).Values,
+        ("BATON_ALLOW_RELEASED_PROGRAMS", "true"),
         ("BATON_ZONE_REDUNDANT", "true")));
 
     /// <summary>The variables.</summary>

@@ -21,6 +21,7 @@ internal sealed record DeployedProgram(
         ["CLUSTER_SECRET"] = "the-cluster-secret",
         ["CLIENT_SECRET"] = "the-client-secret",
         ["REPLICATION_SECRET"] = "the-replication-secret",
+        ["GATEWAY_SECRET"] = "the-gateway-secret",
         ["CONTROL_PLANE_URL"] = "https://azure.invalid/",
         ["CONTROL_PLANE_KEY"] = "the-function-key",
         ["BLOB_URL"] = "https://azure.invalid/",
@@ -35,11 +36,12 @@ internal sealed record DeployedProgram(
     public static async Task<DeployedProgram> NodeAsync(AzdEnvironment azd)
     {
         var specs = await azd.ManifestsAsync();
-        var secrets = specs["SecretProviderClass"]["secretObjects"]![0]!["data"]!.AsArray();
+        var secrets = AzdProject.Documents((string)specs["SecretProviderClass"]["parameters"]!["objects"]!).Single()["array"]!.AsArray()
+            .Select(secret => AzdProject.Documents((string)secret!).Single()).ToList();
         var pod = specs["StatefulSet"]["template"]!["spec"]!;
         var container = pod["containers"]![0]!;
         var environment = secrets.ToDictionary(
-            s => (string)s!["key"]!, s => azd.Secret((string)s!["objectName"]!), StringComparer.Ordinal);
+            s => (string)s["objectAlias"]!, s => azd.Secret((string)s["objectName"]!), StringComparer.Ordinal);
         foreach (var variable in container["env"]!.AsArray())
         {
             environment[(string)variable!["name"]!] = variable["value"] is { } value
@@ -53,9 +55,12 @@ internal sealed record DeployedProgram(
                 };
         }
 
+        // The files in that folder are in the environment here.
+        Assert.True(environment.Remove("Node__SecretsFolder", out var folder));
+        Assert.Equal(folder, (string?)container["volumeMounts"]!.AsArray().Single(m => (string?)m!["name"] == "secrets")!["mountPath"]);
         return new DeployedProgram(
             environment,
-            [.. secrets.Select(s => (string)s!["objectName"]!)],
+            [.. secrets.Select(s => (string)s["objectName"]!)],
             Number(container["ports"]![0]!["containerPort"]),
             TimeSpan.FromSeconds(Number(pod["terminationGracePeriodSeconds"])),
             [(string)container["readinessProbe"]!["httpGet"]!["path"]!, (string)container["livenessProbe"]!["httpGet"]!["path"]!]);

@@ -43,6 +43,20 @@ public sealed class HookTests : IAsyncLifetime
     }
 
     [HookFact]
+    public async Task A_new_name_for_the_function_key_creates_that_key()
+    {
+        _host.Variables["BATON_FUNCTION_KEY_NAME"] = "second";
+        _host.Script("GET /api/health", (200, "{}"));
+        _host.Script("PUT /arm/app/host/default/functionkeys/second", (201, "{}"));
+        _host.Script(ListKeys, (200, Keys), (200, """{"masterKey": "master==", "functionKeys": {"default": "old", "second": "new"}}"""));
+
+        await _host.PassesAsync("control-plane", "postdeploy");
+
+        Assert.Contains("PUT /arm/app/host/default/functionkeys/second", _host.Requests, StringComparer.Ordinal);
+        Assert.Equal("new", _host.Vault["function-key"]);
+    }
+
+    [HookFact]
     public async Task A_control_plane_that_does_not_start_fails_the_deployment()
     {
         _host.Script("GET /api/health", (503, "Storage is unavailable."));
@@ -61,7 +75,7 @@ public sealed class HookTests : IAsyncLifetime
         var output = await _host.FailsAsync("control-plane", "postdeploy");
 
         Assert.DoesNotContain("master==", output, StringComparison.Ordinal);
-        Assert.DoesNotContain(_host.Requests, r => r.StartsWith("PUT", StringComparison.Ordinal));
+        Assert.DoesNotContain(_host.Requests, r => r.StartsWith("PUT /vault", StringComparison.Ordinal));
     }
 
     [HookFact]

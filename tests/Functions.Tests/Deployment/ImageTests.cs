@@ -126,7 +126,8 @@ public sealed class ImageTests : IAsyncLifetime
         settings["Cluster__Secret"] = cluster.Secrets.ControlSecret;
         settings["Cluster__ClientSecret"] = cluster.Secrets.ClientSecret;
         settings["ControlPlane__Url"] = cluster.ControlPlane.ToString();
-        settings["ControlPlane__Key"] = cluster.Secrets.FunctionKey;
+        settings[section == "Node" ? "ControlPlane__Key" : "Cluster__GatewaySecret"] =
+            section == "Node" ? cluster.Secrets.FunctionKey : cluster.Secrets.GatewaySecret;
         settings["Storage__ConnectionString"] = cluster.StorageConnectionString;
         settings["ServiceBusConnection"] = cluster.ServiceBus.ConnectionString;
         settings["ExitWhenStdinCloses"] = "true";

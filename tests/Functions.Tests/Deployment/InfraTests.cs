@@ -57,7 +57,11 @@ public sealed partial class InfraTests
             "control plane: Azure Service Bus Data Receiver on urgent-failover-deadletter",
             "control plane: Azure Service Bus Data Sender on routine-reconcile-deadletter",
             "control plane: Azure Service Bus Data Sender on urgent-failover-deadletter",
+            "control plane: Key Vault Secrets User on alternate-cluster-secret",
+            "control plane: Key Vault Secrets User on alternate-gateway-secret",
+            "control plane: Key Vault Secrets User on alternate-replication-secret",
             "control plane: Key Vault Secrets User on cluster-secret",
+            "control plane: Key Vault Secrets User on gateway-secret",
             "control plane: Key Vault Secrets User on replication-secret",
             "control plane: Storage Blob Data Owner on storageAccounts",
             "control plane: Storage Queue Data Contributor on storageAccounts",
@@ -65,8 +69,9 @@ public sealed partial class InfraTests
             "deployer: Key Vault Secrets Officer on vaults",
             "gateways: AcrPull on registries",
             "gateways: Azure Service Bus Data Sender on urgent-failover",
+            "gateways: Key Vault Secrets User on alternate-client-secret",
             "gateways: Key Vault Secrets User on client-secret",
-            "gateways: Key Vault Secrets User on function-key",
+            "gateways: Key Vault Secrets User on gateway-secret",
             "gateways: Key Vault Secrets User on kafka-certificate",
 
             // The machines of the nodes.
@@ -74,6 +79,9 @@ public sealed partial class InfraTests
             "kubernetes: Network Contributor on nodes",
             "nodes: Azure Service Bus Data Sender on routine-reconcile",
             "nodes: Azure Service Bus Data Sender on urgent-failover",
+            "nodes: Key Vault Secrets User on alternate-client-secret",
+            "nodes: Key Vault Secrets User on alternate-cluster-secret",
+            "nodes: Key Vault Secrets User on alternate-replication-secret",
             "nodes: Key Vault Secrets User on client-secret",
             "nodes: Key Vault Secrets User on cluster-secret",
             "nodes: Key Vault Secrets User on function-key",
@@ -104,9 +112,25 @@ public sealed partial class InfraTests
             "f926c218-5e28-556f-8068-bdd33b180620", "cc0c0d8f-f7dd-5f8b-b162-f6c99de4f685", // Nodes: blobs and tables.
             "36ea51cb-384a-5e99-a44d-71cb08a38c3e", "a97aa362-1d35-5e1f-9ace-8de1a968d71c", // Nodes and gateways: Service Bus.
             "9c58dc3e-b080-53c6-bb11-39a1280309d4", // Control plane: Service Bus.
+            "49d4015b-6b7a-588d-9241-8d129d562394", // Gateways: the function key.
         ];
         Assert.Equal(released.Order(StringComparer.Ordinal), obsolete.Select(id => id.Split('/')[^1]).Order(StringComparer.Ordinal));
         Assert.Empty(obsolete.Intersect(azd.Main.Assignments.Select(a => a.Id), StringComparer.Ordinal));
+    }
+
+    [BicepFact]
+    public async Task The_function_key_opens_the_nodes_routes_and_gateways_have_it_only_during_an_upgrade()
+    {
+        var (usual, upgrade) = (await AzdEnvironment.Plain.Value, await AzdEnvironment.Changed.Value);
+        var role = Assert.Single(upgrade.Main.Assignments, a => a is { Who: "gateways", Scope: "function-key" });
+
+        Assert.Equal("true", AppSettings(usual)["Cluster:RequireNodeSecret"]);
+        Assert.DoesNotContain("function-key", (await DeployedProgram.GatewayAsync(usual)).Secrets, StringComparer.Ordinal);
+        Assert.Contains(role.Id, usual.Values["BATON_OBSOLETE_ROLES"], StringComparison.Ordinal);
+
+        Assert.Equal("false", AppSettings(upgrade)["Cluster:RequireNodeSecret"]);
+        Assert.Contains("function-key", (await DeployedProgram.GatewayAsync(upgrade)).Secrets, StringComparer.Ordinal);
+        Assert.DoesNotContain(role.Id, upgrade.Values["BATON_OBSOLETE_ROLES"], StringComparison.Ordinal);
     }
 
     [BicepFact]

@@ -1,3 +1,4 @@
+using Baton.Edge.Settings;
 using Baton.Gateway;
 using Baton.Gateway.Settings;
 using Baton.Node;
@@ -29,6 +30,39 @@ public sealed class ProgramSettingsTests
 
     [Fact]
     public async Task A_gateway_elsewhere() => await CheckGatewayAsync(await DeployedProgram.ComposedAsync("gateway"));
+
+    [BicepFact]
+    public async Task A_node_reads_its_secrets_from_a_folder_as_Kubernetes_mounts_it()
+    {
+        var folder = Directory.CreateTempSubdirectory("baton-secrets-");
+        try
+        {
+            folder.CreateSubdirectory("..2026");
+            Directory.CreateSymbolicLink(Path.Combine(folder.FullName, "..data"), "..2026");
+            var settings = (await DeployedProgram.NodeAsync(await AzdEnvironment.Plain.Value)).Environment;
+            foreach (var (name, value) in settings.ExceptBy(NotSettings, s => s.Key, StringComparer.Ordinal))
+            {
+                await File.WriteAllTextAsync(Path.Combine(folder.FullName, "..2026", name), $"{value}\n");
+                File.CreateSymbolicLink(Path.Combine(folder.FullName, name), $"..data/{name}");
+            }
+
+            await using var node = NodeApplication.Build([$"--Node:SecretsFolder={folder.FullName}", "--Node:ListenPort=0"]);
+
+            Assert.Equal("cluster-secret-of-the-vault", node.Configuration["Cluster:Secret"]);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void A_node_does_not_start_without_its_secrets_folder()
+    {
+        var failure = Assert.Throws<InvalidSettingException>(() => NodeApplication.Build([$"--Node:SecretsFolder={Guid.NewGuid()}"]));
+
+        Assert.Contains("Node:SecretsFolder", failure.Message, StringComparison.Ordinal);
+    }
 
     private static async Task CheckNodeAsync(DeployedProgram program)
     {
