@@ -30,6 +30,7 @@ services:
     hooks:
       postdeploy: { shell: sh, run: bash ../../deploy/hooks/nodes.sh }
 hooks:
+  preprovision: { shell: sh, run: bash deploy/hooks/certificates.sh, interactive: true }
   postdeploy: { shell: sh, run: bash deploy/hooks/check.sh, interactive: true }
 infra:
   provider: bicep

@@ -11,7 +11,10 @@ services:
     volumes: ["node:/home/app"]
     environment:
       Node__Id: ${NODE_ID:?the id of this node, another one on each machine}
-      Node__Endpoint: http://${NODE_HOST:?the address at which the control plane, gateways and nodes reach this machine}:7301
+      Node__Endpoint: ${NODE_SCHEME:-http}://${NODE_HOST:?the address at which the other programs reach this machine}:7301
+      Tls__Certificate: ${NODE_CERTIFICATE:-}
+      Tls__Ca: ${TLS_CA:-}
+      Tls__ServerName: ${TLS_SERVER_NAME:-}
       Node__Zone: ${NODE_ZONE:-}
       Cluster__Id: ${CLUSTER_ID:?the id of the cluster}
       Cluster__Secret: ${CLUSTER_SECRET:?}
@@ -40,6 +43,8 @@ services:
       Cluster__ClientSecret: ${CLIENT_SECRET:?}
       Cluster__AlternateClientSecret: ${ALTERNATE_CLIENT_SECRET:-}
       Cluster__GatewaySecret: ${GATEWAY_SECRET:?}
+      Tls__Ca: ${TLS_CA:-}
+      Tls__ServerName: ${TLS_SERVER_NAME:-}
       ControlPlane__Url: ${CONTROL_PLANE_URL:?}
       ServiceBusConnection__fullyQualifiedNamespace: ${QUEUES_HOST:?}
       AZURE_TENANT_ID: ${AZURE_TENANT_ID:?}

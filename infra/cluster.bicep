@@ -5,6 +5,7 @@ param subnetId string
 param deployerId string
 param zoneRedundant bool
 param allowReleasedPrograms bool
+param trust { ca: string, serverName: string }
 
 @secure()
 param clusterSecret string
@@ -32,6 +33,12 @@ param alternateGatewaySecret string
 
 @secure()
 param kafkaCertificate string
+
+@secure()
+param tlsCaKey string
+
+@secure()
+param tlsNodeCertificate string
 
 var unique = uniqueString(resourceGroup().id, clusterId)
 var queues = [
@@ -233,6 +240,22 @@ module kafkaCertificateValue 'secret.bicep' = if (!empty(kafkaCertificate)) {
   }
 }
 
+module nodeCertificate 'secret.bicep' = {
+  name: 'node-certificate'
+  params: {
+    keyVaultName: keyVault.name
+    name: 'node-certificate'
+    value: base64ToString(tlsNodeCertificate)
+    readers: [programIdentities[0].name]
+  }
+}
+
+// No program reads it. It is kept for the next machine that runs azd.
+module caKey 'secret.bicep' = {
+  name: 'tls-ca-key'
+  params: { keyVaultName: keyVault.name, name: 'tls-ca-key', value: tlsCaKey, readers: [] }
+}
+
 resource logs 'Microsoft.OperationalInsights/workspaces@2023-09-01' = {
   name: 'log-baton-${unique}'
   location: location
@@ -367,6 +390,8 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Storage__TableServiceUri: storage.properties.primaryEndpoints.table
       Storage__ClientId: identity.properties.clientId
       Placement__LeaderPolicy: 'Spread'
+      Tls__Ca: trust.ca
+      Tls__ServerName: trust.serverName
       Cluster__Id: clusterId
       Cluster__Secret: clusterSecretValue.outputs.reference
       Cluster__AlternateSecret: clusterSecretValue.outputs.alternateReference

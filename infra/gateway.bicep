@@ -9,6 +9,8 @@ param controlPlaneUrl string
 param queuesHost string
 param insightsConnectionString string
 param allowReleasedPrograms string
+param tlsCa string
+param tlsServerName string
 
 @description('The name that Kafka clients connect to. Without it there is no port for them.')
 param kafkaHost string = ''
@@ -83,6 +85,8 @@ resource gateway 'Microsoft.App/containerApps@2025-01-01' = {
             { name: 'Cluster__AlternateClientSecret', secretRef: 'alternate-client-secret' }
             { name: 'Cluster__GatewaySecret', secretRef: 'gateway-secret' }
             { name: 'Gateway__AnonymousMetrics', value: 'false' }
+            { name: 'Tls__Ca', value: tlsCa }
+            { name: 'Tls__ServerName', value: tlsServerName }
             { name: 'ControlPlane__Url', value: controlPlaneUrl }
             { name: 'ServiceBusConnection__fullyQualifiedNamespace', value: queuesHost }
             { name: 'ServiceBusConnection__clientId', value: identity.properties.clientId }

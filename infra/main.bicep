@@ -86,6 +86,25 @@ param alternateGatewaySecret string = ''
 @description('True only during the upgrade from nodes and gateways that call the control plane with the function key alone.')
 param allowReleasedPrograms string
 
+@allowed(['true', 'false'])
+@description('Whether nodes serve TLS. False only while programs that do not know the CA are still running.')
+param tls string
+
+// PEM files in base64, from deploy/hooks/certificates.sh. The defaults keep azd from prompting before that hook has run.
+@description('The private CA that issues the certificate of the nodes.')
+param tlsCa string = ''
+
+@description('Another CA to trust, while the CA is being replaced.')
+param tlsOtherCa string = ''
+
+@secure()
+param tlsCaKey string = ''
+
+@secure()
+@description('The certificate of the nodes, followed by its key.')
+param tlsNodeCertificate string = ''
+
+var trust = { ca: '${tlsCa},${tlsOtherCa}', serverName: 'node.baton.internal' }
 var tags = { 'azd-env-name': environmentName, 'baton-cluster': clusterId }
 
 resource group 'Microsoft.Resources/resourceGroups@2024-03-01' = {
@@ -127,6 +146,9 @@ module cluster 'cluster.bicep' = {
     alternateGatewaySecret: alternateGatewaySecret
     allowReleasedPrograms: bool(allowReleasedPrograms)
     kafkaCertificate: kafkaCertificate
+    trust: trust
+    tlsCaKey: tlsCaKey
+    tlsNodeCertificate: tlsNodeCertificate
   }
 }
 
@@ -165,7 +187,9 @@ output BATON_KAFKA_HOST string = kafkaHost
 output BATON_KEY_VAULT_SCOPE string = 'https://${skip(environment().suffixes.keyvaultDns, 1)}/.default'
 output BATON_KEY_VAULT_URL string = cluster.outputs.keyVaultUrl
 output BATON_NETWORK_ID string = network.outputs.id
+output BATON_NODE_CERTIFICATE_FILE string = bool(tls) ? '/secrets/node.pem' : ''
 output BATON_NODE_CLIENT_ID string = cluster.outputs.nodeClientId
+output BATON_NODE_SCHEME string = bool(tls) ? 'HTTPS' : 'HTTP'
 output BATON_NODE_SUBNET string = network.outputs.nodeAddresses
 output BATON_NODES string = nodes
 output BATON_OBSOLETE_ROLES string = join(cluster.outputs.obsoleteRoles, ' ')
@@ -175,3 +199,7 @@ output BATON_QUEUES_ID string = cluster.outputs.queuesId
 output BATON_RESOURCE_MANAGER_URL string = environment().resourceManager
 output BATON_STORAGE_ID string = cluster.outputs.storageId
 output BATON_TABLE_URL string = cluster.outputs.tableUrl
+// So that a machine that has refreshed its environment does not create a second CA.
+output BATON_TLS_CA string = tlsCa
+output BATON_TLS_SERVER_NAME string = trust.serverName
+output BATON_TLS_TRUSTED string = trust.ca

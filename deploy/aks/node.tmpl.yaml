@@ -47,6 +47,10 @@ spec:
           objectName: function-key
           objectAlias: ControlPlane__Key
           objectType: secret
+        - |
+          objectName: node-certificate
+          objectAlias: node.pem
+          objectType: secret
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
@@ -121,7 +125,11 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - { name: Node__Endpoint, value: "http://$(POD_IP):7301" }
+            - { name: Node__Endpoint, value: "{{.Env.BATON_NODE_SCHEME}}://$(POD_IP):7301" }
+            # The CSI driver replaces this file when the certificate is renewed, and the node reloads it.
+            - { name: Tls__CertificateFile, value: "{{.Env.BATON_NODE_CERTIFICATE_FILE}}" }
+            - { name: Tls__Ca, value: "{{.Env.BATON_TLS_TRUSTED}}" }
+            - { name: Tls__ServerName, value: "{{.Env.BATON_TLS_SERVER_NAME}}" }
             # Kubernetes says it from 1.35 on. Without it, copies are spread over nodes alone.
             - name: Node__Zone
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
@@ -139,11 +147,11 @@ spec:
             limits: { memory: 5Gi }
           # Ready once it has joined, so that a release that cannot join stops the rollout at its first node.
           readinessProbe:
-            httpGet: { path: /ready, port: http }
+            httpGet: { path: /ready, port: http, scheme: "{{.Env.BATON_NODE_SCHEME}}" }
             periodSeconds: 5
           # A node that does not answer for a minute is started anew. Others lead its channels long before.
           livenessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /health, port: http, scheme: "{{.Env.BATON_NODE_SCHEME}}" }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6

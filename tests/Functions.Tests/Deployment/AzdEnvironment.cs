@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Baton.Gateway.Tests.Kafka;
@@ -5,8 +6,8 @@ using Baton.Gateway.Tests.Kafka;
 namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>
-/// An azd environment after <c>azd up</c>. A variable has a value only if the operator set it, azd sets it by a rule of its own, or it
-/// is an output of <c>main.bicep</c>. A file that needs any other fails the test.
+/// An azd environment after <c>azd up</c>. A variable has a value only if the operator or a hook set it, azd sets it by a rule of its own,
+/// or it is an output of <c>main.bicep</c>. A file that needs any other fails the test.
 /// </summary>
 internal sealed partial class AzdEnvironment
 {
@@ -36,11 +37,14 @@ internal sealed partial class AzdEnvironment
     public static Lazy<Task<AzdEnvironment>> Plain { get; } = new(() => UpAsync(OfAzd));
 
     /// <summary>The second cluster of a pair, with a port for Kafka clients.</summary>
-    public static Lazy<Task<AzdEnvironment>> Full { get; } = new(() =>
+    public static Lazy<Task<AzdEnvironment>> Full { get; } = new(async () =>
     {
         using var certificate = new NewCertificate(KafkaHost);
-        return UpAsync(
+        var first = (await Plain.Value).Values;
+        return await UpAsync(
             OfAzd,
+            ("BATON_TLS_CA", first["BATON_TLS_CA"]),
+            ("BATON_TLS_CA_KEY", first["BATON_TLS_CA_KEY"]),
             ("BATON_NETWORK", "3"),
             ("BATON_PEER_NETWORK_ID", PeerNetwork),
             ("BATON_KAFKA_HOST", KafkaHost),
@@ -51,6 +55,7 @@ internal sealed partial class AzdEnvironment
     public static Lazy<Task<AzdEnvironment>> Changed { get; } = new(async () => await UpAsync(
         (await Full.Value).Values,
         ("BATON_ALLOW_RELEASED_PROGRAMS", "true"),
+        ("BATON_TLS", "false"),
         ("BATON_ZONE_REDUNDANT", "true")));
 
     /// <summary>The variables.</summary>
@@ -89,6 +94,7 @@ internal sealed partial class AzdEnvironment
         return name switch
         {
             "kafka-certificate" => Values["BATON_KAFKA_CERTIFICATE"],
+            "node-certificate" => Encoding.ASCII.GetString(Convert.FromBase64String(Values["BATON_TLS_NODE_CERTIFICATE"])),
             _ => $"{name}-of-the-vault",
         };
     }
@@ -101,6 +107,7 @@ internal sealed partial class AzdEnvironment
             values[name] = value;
         }
 
+        await RunPreprovisionHookAsync(values);
         var main = await DeployAsync("main", [], values);
         foreach (var (name, value) in main.Outputs)
         {
@@ -113,6 +120,22 @@ internal sealed partial class AzdEnvironment
         }
 
         return new AzdEnvironment(values, main);
+    }
+
+    private static async Task RunPreprovisionHookAsync(Dictionary<string, string> values)
+    {
+        await using var host = await HookHost.StartAsync();
+        foreach (var (name, value) in values)
+        {
+            host.Variables.TryAdd(name, value);
+        }
+
+        var before = new Dictionary<string, string>(host.Variables, StringComparer.Ordinal);
+        await host.PassesAsync(service: null, "preprovision");
+        foreach (var (name, value) in host.Variables.Except(before))
+        {
+            values[name] = value;
+        }
     }
 
     private static async Task<CompiledInfra> DeployAsync(string module, string[] scope, Dictionary<string, string> values)

@@ -58,6 +58,11 @@ internal sealed record DeployedProgram(
         // The files in that folder are in the environment here.
         Assert.True(environment.Remove("Node__SecretsFolder", out var folder));
         Assert.Equal(folder, (string?)container["volumeMounts"]!.AsArray().Single(m => (string?)m!["name"] == "secrets")!["mountPath"]);
+        if (environment.Remove("node.pem", out var certificate) && environment["Tls__CertificateFile"] == $"{folder}/node.pem")
+        {
+            (environment["Tls__CertificateFile"], environment["Tls__Certificate"]) = ("", certificate);
+        }
+
         return new DeployedProgram(
             environment,
             [.. secrets.Select(s => (string)s["objectName"]!)],

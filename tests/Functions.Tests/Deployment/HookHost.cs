@@ -12,7 +12,7 @@ namespace Baton.Functions.Tests.Deployment;
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class HookFactAttribute : FactAttribute
 {
-    private static readonly string[] Tools = ["bash", "curl", "jq"];
+    private static readonly string[] Tools = ["bash", "curl", "jq", "openssl"];
 
     public HookFactAttribute(bool isLong = false)
     {
@@ -65,8 +65,8 @@ internal sealed class HookHost : IAsyncDisposable
         host.Variables["BATON_CONTROL_PLANE_URL"] = url;
         host.Variables["BATON_GATEWAY_URL"] = url;
 
-        // A token is its scope: azd auth token --output json [--scope SCOPE].
-        await host.ToolAsync("azd", """printf '{"token": "%s"}' "${6:-arm}" """);
+        // azd env set --file FILE, or azd auth token --output json [--scope SCOPE]. A token is its scope.
+        await host.ToolAsync("azd", """if [ $1 = env ]; then cat "$4" >>"$0.env"; else printf '{"token": "%s"}' "${6:-arm}"; fi""");
         await host.ToolAsync("kubectl", "exit 0");
         return host;
     }
@@ -102,6 +102,16 @@ internal sealed class HookHost : IAsyncDisposable
         using var process = Process.Start(start)!;
         var output = await process.StandardOutput.ReadToEndAsync();
         await process.WaitForExitAsync();
+        if (Path.Combine(_tools, "azd.env") is var set && File.Exists(set))
+        {
+            foreach (var variable in (await File.ReadAllLinesAsync(set)).Select(line => line.Split('=', 2)))
+            {
+                Variables[variable[0]] = variable[1].Trim('"');
+            }
+
+            File.Delete(set);
+        }
+
         return (process.ExitCode, output);
     }
 

@@ -8,6 +8,7 @@ using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
+using Baton.Edge.Tls;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Deployment;
@@ -24,8 +25,6 @@ public sealed class ImageTests : IAsyncLifetime
         "Storage__BlobServiceUri", "Storage__TableServiceUri", "APPLICATIONINSIGHTS_CONNECTION_STRING",
         "ServiceBusConnection__fullyQualifiedNamespace", "ServiceBusConnection__clientId",
     ];
-
-    private static readonly HttpClient Http = new();
 
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-images-").FullName;
 
@@ -59,16 +58,24 @@ public sealed class ImageTests : IAsyncLifetime
         Assert.All(images, image => AssertReadyToRun(Path.GetDirectoryName(image.Command[^1])!));
         await using var machine = await LocalMachine.StartAsync(
             Path.Combine(_folder, "data"), ["a"], keepData: false, CancellationToken.None);
-        var cluster = await machine.StartClusterAsync(
-            "a", o => o with { NodesAtFirst = 0, Channels = 0, Gateway = false }, CancellationToken.None);
         var azd = await AzdEnvironment.Full.Value;
+        var settings = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["Tls__Ca"] = azd.Values["BATON_TLS_TRUSTED"],
+            ["Tls__ServerName"] = azd.Values["BATON_TLS_SERVER_NAME"],
+            ["Cluster__RequireNodeSecret"] = "true",
+        };
+        var cluster = await machine.StartClusterAsync(
+            "a", o => o with { NodesAtFirst = 0, Channels = 0, Gateway = false, AppSettings = settings }, CancellationToken.None);
+        using var trust = TlsTrust.Load(new("file", ""), new("ca", settings["Tls__Ca"]), new("name", settings["Tls__ServerName"]));
+        using var http = new HttpClient(new SocketsHttpHandler { SslOptions = trust.ClientOptions() });
 
         // In the order of azure.yaml: azd waits until a gateway is well before it goes on.
         var (nodeProgram, gatewayProgram) = (await DeployedProgram.NodeAsync(azd), await DeployedProgram.GatewayAsync(azd));
         var kafkaPort = DevHostProcess.FreePort();
         gatewayProgram.Environment["Kafka__Port"] = $"{kafkaPort}";
         await using var gateway = Start(images[1], gatewayProgram, cluster, "Gateway", out var gatewayAddress);
-        await IsWellAsync(gatewayProgram, gatewayAddress);
+        await IsWellAsync(http, gatewayProgram, gatewayAddress);
         var kafkaHost = gatewayProgram.Environment["Kafka__AdvertisedHost"];
         await ClusterClient.UntilAsync(
             $"Kafka clients are shown the certificate of {kafkaHost}",
@@ -76,7 +83,7 @@ public sealed class ImageTests : IAsyncLifetime
             Patience,
             CancellationToken.None);
         await using var node = Start(images[0], nodeProgram, cluster, "Node", out var nodeAddress);
-        await IsWellAsync(nodeProgram, nodeAddress);
+        await IsWellAsync(http, nodeProgram, nodeAddress);
         await cluster.Client.WaitForNodesAsync(1, Patience, CancellationToken.None);
         await cluster.Client.CreateChannelAsync(Channel, replicationFactor: 1, CancellationToken.None);
 
@@ -112,7 +119,7 @@ public sealed class ImageTests : IAsyncLifetime
 
         // Other tests run beside this one: the port is another.
         var (from, to) = ($":{program.Port}", $":{DevHostProcess.FreePort()}");
-        address = new Uri($"http://127.0.0.1{to}/");
+        address = new Uri($"{(program.Environment.ContainsKey("Tls__Certificate") ? "https" : "http")}://127.0.0.1{to}/");
         var settings = image.Environment;
         foreach (var (name, value) in program.Environment.Where(v => !OfAzure.Contains(v.Key, StringComparer.Ordinal)))
         {
@@ -139,13 +146,13 @@ public sealed class ImageTests : IAsyncLifetime
         return ChildProcess.Start(new ChildProcessStart(section, image.Command[0], [.. image.Command.Skip(1)], Environment: settings));
     }
 
-    private static async Task IsWellAsync(DeployedProgram program, Uri address)
+    private static async Task IsWellAsync(HttpClient http, DeployedProgram program, Uri address)
     {
         foreach (var probe in program.Probes)
         {
             await ClusterClient.UntilAsync(
                 $"{address} answers {probe}",
-                async () => await StatusAsync(new Uri(address, probe)) == HttpStatusCode.OK,
+                async () => await StatusAsync(http, new Uri(address, probe)) == HttpStatusCode.OK,
                 Patience,
                 CancellationToken.None);
         }
@@ -171,11 +178,11 @@ public sealed class ImageTests : IAsyncLifetime
         }
     }
 
-    private static async Task<HttpStatusCode?> StatusAsync(Uri address)
+    private static async Task<HttpStatusCode?> StatusAsync(HttpClient http, Uri address)
     {
         try
         {
-            using var answer = await Http.GetAsync(address);
+            using var answer = await http.GetAsync(address);
             return answer.StatusCode;
         }
         catch (HttpRequestException)

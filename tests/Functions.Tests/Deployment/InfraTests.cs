@@ -85,6 +85,7 @@ public sealed partial class InfraTests
             "nodes: Key Vault Secrets User on client-secret",
             "nodes: Key Vault Secrets User on cluster-secret",
             "nodes: Key Vault Secrets User on function-key",
+            "nodes: Key Vault Secrets User on node-certificate",
             "nodes: Key Vault Secrets User on replication-secret",
             "nodes: Storage Blob Data Contributor on snapshots",
             "nodes: Storage Blob Data Contributor on wal",
@@ -131,6 +132,24 @@ public sealed partial class InfraTests
         Assert.Equal("false", AppSettings(upgrade)["Cluster:RequireNodeSecret"]);
         Assert.Contains("function-key", (await DeployedProgram.GatewayAsync(upgrade)).Secrets, StringComparer.Ordinal);
         Assert.DoesNotContain(role.Id, upgrade.Values["BATON_OBSOLETE_ROLES"], StringComparison.Ordinal);
+    }
+
+    [BicepFact]
+    public async Task Nodes_serve_TLS_unless_it_is_off_and_every_program_trusts_their_CA_either_way()
+    {
+        foreach (var (azd, scheme) in new[] { (await AzdEnvironment.Plain.Value, "HTTPS"), (await AzdEnvironment.Changed.Value, "HTTP") })
+        {
+            var (node, gateway) = (await DeployedProgram.NodeAsync(azd), await DeployedProgram.GatewayAsync(azd));
+            var container = (await azd.ManifestsAsync())["StatefulSet"]["template"]!["spec"]!["containers"]![0]!;
+
+            Assert.StartsWith($"{scheme}://", node.Environment["Node__Endpoint"], StringComparison.Ordinal);
+            Assert.Equal(scheme == "HTTPS", node.Environment.ContainsKey("Tls__Certificate"));
+            Assert.Equal(scheme, (string?)container["readinessProbe"]!["httpGet"]!["scheme"]);
+            Assert.Equal(scheme, (string?)container["livenessProbe"]!["httpGet"]!["scheme"]);
+            Assert.All(
+                [node.Environment["Tls__Ca"], gateway.Environment["Tls__Ca"], AppSettings(azd)["Tls:Ca"]],
+                trusted => Assert.Equal($"{azd.Values["BATON_TLS_CA"]},", trusted));
+        }
     }
 
     [BicepFact]
@@ -304,7 +323,8 @@ public sealed partial class InfraTests
         var azd = await AzdEnvironment.Full.Value;
         var referred = AppSettings(azd).Values.SelectMany(value => SecretName().Matches(value)).Select(name => name.Value)
             .Concat((await DeployedProgram.NodeAsync(azd)).Secrets)
-            .Concat((await DeployedProgram.GatewayAsync(azd)).Secrets);
+            .Concat((await DeployedProgram.GatewayAsync(azd)).Secrets)
+            .Append("tls-ca-key"); // For people: docs/deployment.md.
 
         Assert.Equal(
             referred.Distinct().Order(StringComparer.Ordinal),
