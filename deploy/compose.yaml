@@ -3,6 +3,7 @@ name: baton
 services:
   node:
     image: baton-node
+    build: { context: .., dockerfile: src/Node/Dockerfile }
     restart: unless-stopped
     # Node:DrainTimeoutMs, and the half minute in which it finishes what it has.
     stop_grace_period: 45s
@@ -10,12 +11,18 @@ services:
     volumes: ["node:/home/app"]
     environment:
       Node__Id: ${NODE_ID:?the id of this node, another one on each machine}
-      Node__Endpoint: http://${NODE_HOST:?the address at which the control plane, gateways and nodes reach this machine}:7301
+      Node__Endpoint: ${NODE_SCHEME:-http}://${NODE_HOST:?the address at which the other programs reach this machine}:7301
+      Tls__Certificate: ${NODE_CERTIFICATE:-}
+      Tls__Ca: ${TLS_CA:-}
+      Tls__ServerName: ${TLS_SERVER_NAME:-}
       Node__Zone: ${NODE_ZONE:-}
       Cluster__Id: ${CLUSTER_ID:?the id of the cluster}
       Cluster__Secret: ${CLUSTER_SECRET:?}
       Cluster__ClientSecret: ${CLIENT_SECRET:?}
       Cluster__ReplicationSecret: ${REPLICATION_SECRET:?}
+      Cluster__AlternateSecret: ${ALTERNATE_CLUSTER_SECRET:-}
+      Cluster__AlternateClientSecret: ${ALTERNATE_CLIENT_SECRET:-}
+      Cluster__AlternateReplicationSecret: ${ALTERNATE_REPLICATION_SECRET:-}
       ControlPlane__Url: ${CONTROL_PLANE_URL:?the address of the function app}
       ControlPlane__Key: ${CONTROL_PLANE_KEY:?a function key}
       Storage__BlobServiceUri: ${BLOB_URL:?}
@@ -27,14 +34,18 @@ services:
       AZURE_CLIENT_SECRET: ${AZURE_CLIENT_SECRET:?}
   gateway:
     image: baton-gateway
+    build: { context: .., dockerfile: src/Gateway/Dockerfile }
     restart: unless-stopped
     # Gateway:HoldMs, and the half minute in which it finishes what it has.
     stop_grace_period: 40s
     ports: ["7200:7200"]
     environment:
       Cluster__ClientSecret: ${CLIENT_SECRET:?}
+      Cluster__AlternateClientSecret: ${ALTERNATE_CLIENT_SECRET:-}
+      Cluster__GatewaySecret: ${GATEWAY_SECRET:?}
+      Tls__Ca: ${TLS_CA:-}
+      Tls__ServerName: ${TLS_SERVER_NAME:-}
       ControlPlane__Url: ${CONTROL_PLANE_URL:?}
-      ControlPlane__Key: ${CONTROL_PLANE_KEY:?}
       ServiceBusConnection__fullyQualifiedNamespace: ${QUEUES_HOST:?}
       AZURE_TENANT_ID: ${AZURE_TENANT_ID:?}
       AZURE_CLIENT_ID: ${AZURE_CLIENT_ID:?}

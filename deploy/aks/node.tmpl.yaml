@@ -6,7 +6,7 @@ metadata:
   annotations:
     azure.workload.identity/client-id: "{{.Env.BATON_NODE_CLIENT_ID}}"
 ---
-# The vault's secrets, as environment variables. The vault gives them to the identity of the nodes alone.
+# The vault's secrets, as files named after their settings. A new pod gets the current values; a Kubernetes secret could be stale.
 apiVersion: secrets-store.csi.x-k8s.io/v1
 kind: SecretProviderClass
 metadata:
@@ -21,24 +21,58 @@ spec:
       array:
         - |
           objectName: cluster-secret
+          objectAlias: Cluster__Secret
+          objectType: secret
+        - |
+          objectName: alternate-cluster-secret
+          objectAlias: Cluster__AlternateSecret
           objectType: secret
         - |
           objectName: client-secret
+          objectAlias: Cluster__ClientSecret
+          objectType: secret
+        - |
+          objectName: alternate-client-secret
+          objectAlias: Cluster__AlternateClientSecret
           objectType: secret
         - |
           objectName: replication-secret
+          objectAlias: Cluster__ReplicationSecret
+          objectType: secret
+        - |
+          objectName: alternate-replication-secret
+          objectAlias: Cluster__AlternateReplicationSecret
           objectType: secret
         - |
           objectName: function-key
+          objectAlias: ControlPlane__Key
           objectType: secret
-  secretObjects:
-    - secretName: node
-      type: Opaque
-      data:
-        - { objectName: cluster-secret, key: Cluster__Secret }
-        - { objectName: client-secret, key: Cluster__ClientSecret }
-        - { objectName: replication-secret, key: Cluster__ReplicationSecret }
-        - { objectName: function-key, key: ControlPlane__Key }
+        - |
+          objectName: node-certificate
+          objectAlias: node.pem
+          objectType: secret
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: node
+spec:
+  podSelector:
+    matchLabels: { app: node }
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Other nodes, and what runs outside Kubernetes: gateways, the control plane and the other cluster of a pair. No other pod.
+    - from:
+        - podSelector:
+            matchLabels: { app: node }
+        - ipBlock: { cidr: 10.0.0.0/8, except: ["{{.Env.BATON_NODE_SUBNET}}"] }
+      ports:
+        - { protocol: TCP, port: 7301 }
+  egress:
+    # Everything but the machine's metadata service, which issues tokens of the machine's identities. An ipBlock matches no pod.
+    - to:
+        - namespaceSelector: {}
+        - ipBlock: { cidr: 0.0.0.0/0, except: [169.254.169.254/32] }
 ---
 # Machines are drained one after the other: a node is back before the next one stops.
 apiVersion: policy/v1
@@ -86,17 +120,22 @@ spec:
           image: "{{.Env.SERVICE_NODE_IMAGE_NAME}}"
           ports:
             - { name: http, containerPort: 7301 }
-          envFrom:
-            - secretRef: { name: node }
           env:
             - name: Node__Id
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
-            - { name: Node__Endpoint, value: "http://$(POD_IP):7301" }
+            - { name: Node__Endpoint, value: "{{.Env.BATON_NODE_SCHEME}}://$(POD_IP):7301" }
+            # The CSI driver replaces this file when the certificate is renewed, and the node reloads it.
+            - { name: Tls__CertificateFile, value: "{{.Env.BATON_NODE_CERTIFICATE_FILE}}" }
+            - { name: Tls__Ca, value: "{{.Env.BATON_TLS_TRUSTED}}" }
+            - { name: Tls__ServerName, value: "{{.Env.BATON_TLS_SERVER_NAME}}" }
             # Kubernetes says it from 1.35 on. Without it, copies are spread over nodes alone.
             - name: Node__Zone
               valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
+            # 24 GiB, below the request for ephemeral storage. The rest of the 64 GiB disk is the system's, and the kubelet's reserve.
+            - { name: Replicas__MaxBytes, value: "25769803776" }
+            - { name: Node__SecretsFolder, value: /secrets }
             - { name: Cluster__Id, value: "{{.Env.BATON_CLUSTER_ID}}" }
             - { name: ControlPlane__Url, value: "{{.Env.BATON_CONTROL_PLANE_URL}}" }
             - { name: Storage__BlobServiceUri, value: "{{.Env.BATON_BLOB_URL}}" }
@@ -104,14 +143,15 @@ spec:
             - { name: ServiceBusConnection__fullyQualifiedNamespace, value: "{{.Env.BATON_QUEUES_HOST}}" }
             - { name: APPLICATIONINSIGHTS_CONNECTION_STRING, value: "{{.Env.BATON_APPLICATION_INSIGHTS}}" }
           resources:
-            requests: { cpu: "1", memory: 3Gi, ephemeral-storage: 20Gi }
+            requests: { cpu: "1", memory: 3Gi, ephemeral-storage: 28Gi }
             limits: { memory: 5Gi }
+          # Ready once it has joined, so that a release that cannot join stops the rollout at its first node.
           readinessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /ready, port: http, scheme: "{{.Env.BATON_NODE_SCHEME}}" }
             periodSeconds: 5
           # A node that does not answer for a minute is started anew. Others lead its channels long before.
           livenessProbe:
-            httpGet: { path: /health, port: http }
+            httpGet: { path: /health, port: http, scheme: "{{.Env.BATON_NODE_SCHEME}}" }
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
@@ -125,7 +165,6 @@ spec:
         # On the machine's own disk.
         - name: replicas
           emptyDir: {}
-        # Mounted, since only then the driver makes the secret that the environment refers to.
         - name: secrets
           csi:
             driver: secrets-store.csi.k8s.io

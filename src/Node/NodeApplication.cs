@@ -54,6 +54,7 @@ internal static class NodeApplication
     public static WebApplication Build(string[] args, Action<WebApplicationBuilder>? configure = null)
     {
         var builder = WebApplication.CreateSlimBuilder(args);
+        builder.Configuration.AddSecretsFolder();
         builder.Configuration.TrimValues();
         builder.Configuration.RejectKeyVaultReferences();
         LogOutput.Add(builder, $"{NodeSettings.Section}:{nameof(NodeSettings.LogFormat)}");

@@ -2,11 +2,14 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Reflection.PortableExecutable;
 using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
+using Baton.Edge.Tls;
+using Baton.Testing;
 
 namespace Baton.Functions.Tests.Deployment;
 
@@ -23,8 +26,6 @@ public sealed class ImageTests : IAsyncLifetime
         "ServiceBusConnection__fullyQualifiedNamespace", "ServiceBusConnection__clientId",
     ];
 
-    private static readonly HttpClient Http = new();
-
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-images-").FullName;
 
     public Task InitializeAsync() => Task.CompletedTask;
@@ -35,24 +36,46 @@ public sealed class ImageTests : IAsyncLifetime
         return Task.CompletedTask;
     }
 
+    [LongFact]
+    public async Task The_published_function_app_is_compiled_ahead_of_time()
+    {
+        BuiltImage.CopyContext(CompiledInfra.Repository, _folder);
+        File.Copy(Path.Combine(CompiledInfra.Repository, "host.json"), Path.Combine(_folder, "host.json"));
+
+        // azd's command, but without the host's extensions: not every package registry has them.
+        var targets = Path.Combine(_folder, "NoExtensions.targets");
+        await File.WriteAllTextAsync(targets, """<Project><Target Name="_FunctionsInnerPublish" /></Project>""");
+        string[] noExtensions = ["-p:_FunctionsBuildEnabled=false", $"-p:CustomAfterDirectoryBuildTargets={targets}"];
+        await BuiltImage.RunAsync(_folder, "dotnet", ["publish", "src/Functions", "-c", "Release", "--output", "app", .. noExtensions]);
+
+        AssertReadyToRun(Path.Combine(_folder, "app"));
+    }
+
     [BicepFact(isLong: true)]
     public async Task Node_and_gateway_serve_from_their_images_with_Azures_settings_probes_and_signals()
     {
-        await using var baseImage = await StandInBaseImage.StartAsync();
-        var building = Task.WhenAll(
-            BuiltImage.BuildAsync("Node", baseImage, _folder), BuiltImage.BuildAsync("Gateway", baseImage, _folder));
+        BuiltImage[] images = [await BuiltImage.BuildAsync("node", _folder), await BuiltImage.BuildAsync("gateway", _folder)];
+        Assert.All(images, image => AssertReadyToRun(Path.GetDirectoryName(image.Command[^1])!));
         await using var machine = await LocalMachine.StartAsync(
             Path.Combine(_folder, "data"), ["a"], keepData: false, CancellationToken.None);
+        var azd = await AzdEnvironment.Full.Value;
+        var settings = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["Tls__Ca"] = azd.Values["BATON_TLS_TRUSTED"],
+            ["Tls__ServerName"] = azd.Values["BATON_TLS_SERVER_NAME"],
+            ["Cluster__RequireNodeSecret"] = "true",
+        };
         var cluster = await machine.StartClusterAsync(
-            "a", o => o with { NodesAtFirst = 0, Channels = 0, Gateway = false }, CancellationToken.None);
-        var images = await building;
+            "a", o => o with { NodesAtFirst = 0, Channels = 0, Gateway = false, AppSettings = settings }, CancellationToken.None);
+        using var trust = TlsTrust.Load(new("file", ""), new("ca", settings["Tls__Ca"]), new("name", settings["Tls__ServerName"]));
+        using var http = new HttpClient(new SocketsHttpHandler { SslOptions = trust.ClientOptions() });
 
         // In the order of azure.yaml: azd waits until a gateway is well before it goes on.
-        var (nodeProgram, gatewayProgram) = (await DeployedProgram.NodeAsync(), await DeployedProgram.GatewayAsync());
+        var (nodeProgram, gatewayProgram) = (await DeployedProgram.NodeAsync(azd), await DeployedProgram.GatewayAsync(azd));
         var kafkaPort = DevHostProcess.FreePort();
         gatewayProgram.Environment["Kafka__Port"] = $"{kafkaPort}";
         await using var gateway = Start(images[1], gatewayProgram, cluster, "Gateway", out var gatewayAddress);
-        await IsWellAsync(gatewayProgram, gatewayAddress);
+        await IsWellAsync(http, gatewayProgram, gatewayAddress);
         var kafkaHost = gatewayProgram.Environment["Kafka__AdvertisedHost"];
         await ClusterClient.UntilAsync(
             $"Kafka clients are shown the certificate of {kafkaHost}",
@@ -60,7 +83,7 @@ public sealed class ImageTests : IAsyncLifetime
             Patience,
             CancellationToken.None);
         await using var node = Start(images[0], nodeProgram, cluster, "Node", out var nodeAddress);
-        await IsWellAsync(nodeProgram, nodeAddress);
+        await IsWellAsync(http, nodeProgram, nodeAddress);
         await cluster.Client.WaitForNodesAsync(1, Patience, CancellationToken.None);
         await cluster.Client.CreateChannelAsync(Channel, replicationFactor: 1, CancellationToken.None);
 
@@ -78,14 +101,25 @@ public sealed class ImageTests : IAsyncLifetime
         }
     }
 
+    private static void AssertReadyToRun(string folder)
+    {
+        var libraries = Directory.GetFiles(folder, "Baton.*.dll").Append(Path.Combine(folder, "Azure.Core.dll")).ToList();
+        Assert.True(libraries.Count > 1);
+        Assert.All(libraries, file =>
+        {
+            using var library = new PEReader(File.OpenRead(file));
+            Assert.NotEqual(0, library.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size);
+        });
+    }
+
     private static ChildProcess Start(BuiltImage image, DeployedProgram program, LocalCluster cluster, string section, out Uri address)
     {
-        Assert.Equal(StandInBaseImage.User, (string?)image.Label["User"]);
-        Assert.Equal([$"{program.Port}/tcp"], image.Label["ExposedPorts"]!.AsObject().Select(p => p.Key));
+        Assert.Equal("1654", image.User);
+        Assert.Equal($"{program.Port}", image.Port);
 
         // Other tests run beside this one: the port is another.
         var (from, to) = ($":{program.Port}", $":{DevHostProcess.FreePort()}");
-        address = new Uri($"http://127.0.0.1{to}/");
+        address = new Uri($"{(program.Environment.ContainsKey("Tls__Certificate") ? "https" : "http")}://127.0.0.1{to}/");
         var settings = image.Environment;
         foreach (var (name, value) in program.Environment.Where(v => !OfAzure.Contains(v.Key, StringComparer.Ordinal)))
         {
@@ -99,7 +133,8 @@ public sealed class ImageTests : IAsyncLifetime
         settings["Cluster__Secret"] = cluster.Secrets.ControlSecret;
         settings["Cluster__ClientSecret"] = cluster.Secrets.ClientSecret;
         settings["ControlPlane__Url"] = cluster.ControlPlane.ToString();
-        settings["ControlPlane__Key"] = cluster.Secrets.FunctionKey;
+        settings[section == "Node" ? "ControlPlane__Key" : "Cluster__GatewaySecret"] =
+            section == "Node" ? cluster.Secrets.FunctionKey : cluster.Secrets.GatewaySecret;
         settings["Storage__ConnectionString"] = cluster.StorageConnectionString;
         settings["ServiceBusConnection"] = cluster.ServiceBus.ConnectionString;
         settings["ExitWhenStdinCloses"] = "true";
@@ -111,13 +146,13 @@ public sealed class ImageTests : IAsyncLifetime
         return ChildProcess.Start(new ChildProcessStart(section, image.Command[0], [.. image.Command.Skip(1)], Environment: settings));
     }
 
-    private static async Task IsWellAsync(DeployedProgram program, Uri address)
+    private static async Task IsWellAsync(HttpClient http, DeployedProgram program, Uri address)
     {
         foreach (var probe in program.Probes)
         {
             await ClusterClient.UntilAsync(
                 $"{address} answers {probe}",
-                async () => await StatusAsync(new Uri(address, probe)) == HttpStatusCode.OK,
+                async () => await StatusAsync(http, new Uri(address, probe)) == HttpStatusCode.OK,
                 Patience,
                 CancellationToken.None);
         }
@@ -143,11 +178,11 @@ public sealed class ImageTests : IAsyncLifetime
         }
     }
 
-    private static async Task<HttpStatusCode?> StatusAsync(Uri address)
+    private static async Task<HttpStatusCode?> StatusAsync(HttpClient http, Uri address)
     {
         try
         {
-            using var answer = await Http.GetAsync(address);
+            using var answer = await http.GetAsync(address);
             return answer.StatusCode;
         }
         catch (HttpRequestException)

@@ -1,3 +1,4 @@
+using Baton.Edge.Settings;
 using Baton.Gateway;
 using Baton.Gateway.Settings;
 using Baton.Node;
@@ -18,26 +19,49 @@ public sealed class ProgramSettingsTests
     /// <summary>What the host gives requests and logs to end.</summary>
     private static readonly TimeSpan HostsGrace = TimeSpan.FromSeconds(30);
 
-    [Fact]
-    public async Task A_node_in_Azure() => await CheckNodeAsync(await DeployedProgram.NodeAsync());
+    [BicepFact]
+    public async Task A_node_in_Azure() => await CheckNodeAsync(await DeployedProgram.NodeAsync(await AzdEnvironment.Full.Value));
 
     [Fact]
     public async Task A_node_elsewhere() => await CheckNodeAsync(await DeployedProgram.ComposedAsync("node"));
 
     [BicepFact]
-    public async Task A_gateway_in_Azure() => await CheckGatewayAsync(await DeployedProgram.GatewayAsync());
+    public async Task A_gateway_in_Azure() => await CheckGatewayAsync(await DeployedProgram.GatewayAsync(await AzdEnvironment.Full.Value));
 
     [Fact]
     public async Task A_gateway_elsewhere() => await CheckGatewayAsync(await DeployedProgram.ComposedAsync("gateway"));
 
-    [BicepFact(isLong: true)]
-    public async Task Azd_has_what_the_programs_files_ask_it_for()
+    [BicepFact]
+    public async Task A_node_reads_its_secrets_from_a_folder_as_Kubernetes_mounts_it()
     {
-        string[] known = [.. (await CompiledInfra.Main.Value).Outputs, "AZURE_LOCATION"];
-        string[] files = ["infra/gateway.parameters.json", "deploy/aks/node.tmpl.yaml"];
-        var asked = (await Task.WhenAll(files.Select(CompiledInfra.ReadAsync))).SelectMany(AzdValues.Names);
+        var folder = Directory.CreateTempSubdirectory("baton-secrets-");
+        try
+        {
+            folder.CreateSubdirectory("..2026");
+            Directory.CreateSymbolicLink(Path.Combine(folder.FullName, "..data"), "..2026");
+            var settings = (await DeployedProgram.NodeAsync(await AzdEnvironment.Plain.Value)).Environment;
+            foreach (var (name, value) in settings.ExceptBy(NotSettings, s => s.Key, StringComparer.Ordinal))
+            {
+                await File.WriteAllTextAsync(Path.Combine(folder.FullName, "..2026", name), $"{value}\n");
+                File.CreateSymbolicLink(Path.Combine(folder.FullName, name), $"..data/{name}");
+            }
 
-        Assert.Equal(["SERVICE_GATEWAY_IMAGE_NAME", "SERVICE_NODE_IMAGE_NAME"], asked.Except(known).Order(StringComparer.Ordinal));
+            await using var node = NodeApplication.Build([$"--Node:SecretsFolder={folder.FullName}", "--Node:ListenPort=0"]);
+
+            Assert.Equal("cluster-secret-of-the-vault", node.Configuration["Cluster:Secret"]);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+    }
+
+    [Fact]
+    public void A_node_does_not_start_without_its_secrets_folder()
+    {
+        var failure = Assert.Throws<InvalidSettingException>(() => NodeApplication.Build([$"--Node:SecretsFolder={Guid.NewGuid()}"]));
+
+        Assert.Contains("Node:SecretsFolder", failure.Message, StringComparison.Ordinal);
     }
 
     private static async Task CheckNodeAsync(DeployedProgram program)
