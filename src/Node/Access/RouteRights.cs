@@ -53,6 +53,6 @@ internal static class RouteRights
     private static Rule OnChannel(AclOperation operation) =>
         (user, route) => user.RequireOnChannelsAsync(operation, [(string)route["channel"]!]);
 
-    private static Task DescribeCluster(UserRequest user, RouteValueDictionary route) =>
-        user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.Describe)]);
+    private static async Task DescribeCluster(UserRequest user, RouteValueDictionary route) =>
+        await user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.Describe)]);
 }

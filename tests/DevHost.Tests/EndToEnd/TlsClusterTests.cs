@@ -15,7 +15,7 @@ using Confluent.Kafka;
 namespace Baton.DevHost.Tests.EndToEnd;
 
 /// <summary>Two clusters of real processes with TLS everywhere.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class TlsClusterTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TwoClusters.Patience;

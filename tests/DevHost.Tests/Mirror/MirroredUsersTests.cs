@@ -16,7 +16,7 @@ using Confluent.Kafka;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>A user that <c>baton users</c> made, on two real clusters.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class MirroredUsersTests : IAsyncLifetime
 {
     private const string UserName = "billing";

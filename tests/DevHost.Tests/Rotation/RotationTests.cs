@@ -12,7 +12,7 @@ using Confluent.Kafka;
 namespace Baton.DevHost.Tests.Rotation;
 
 /// <summary>The steps of docs/security.md, for all secrets at once, on a primary of two nodes and its secondary.</summary>
-[Collection(nameof(KafkaAlone))]
+[Collection(nameof(RunsAlone))]
 public sealed class RotationTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-rotation-").FullName;

@@ -35,7 +35,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         using var ca = X509Certificate2.CreateFromPem(Pem(Ca), Pem(CaKey));
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using var old = new CertificateRequest("CN=old", key, HashAlgorithmName.SHA256)
-            .Create(ca, ca.NotBefore, DateTimeOffset.UtcNow.AddDays(360), [1]);
+            .Create(ca, new DateTimeOffset(ca.NotBefore), DateTimeOffset.UtcNow.AddDays(360), [1]);
         _host.Variables[NodeCertificate] = Convert.ToBase64String(Encoding.ASCII.GetBytes(old.ExportCertificatePem()));
 
         await ProvisionAsync();

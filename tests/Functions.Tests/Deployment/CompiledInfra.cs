@@ -114,7 +114,12 @@ internal sealed partial class CompiledInfra
 
     private static async Task<string> RunAsync(string[] arguments)
     {
-        var start = new ProcessStartInfo(Compiler!, arguments) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var start = new ProcessStartInfo(Compiler!, arguments)
+        {
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
         using var bicep = Process.Start(start)!;
         var output = bicep.StandardOutput.ReadToEndAsync();
         var findings = await bicep.StandardError.ReadToEndAsync();

@@ -89,7 +89,12 @@ internal sealed class HookHost : IAsyncDisposable
     public async Task<(int ExitCode, string Output)> RunAsync(string? service, string hook)
     {
         var (command, folder) = AzdProject.Current.Hook(service, hook);
-        var start = new ProcessStartInfo("sh", ["-c", $"{command} 2>&1"]) { WorkingDirectory = folder, RedirectStandardOutput = true };
+        var start = new ProcessStartInfo("sh", ["-c", $"{command} 2>&1"])
+        {
+            WorkingDirectory = folder,
+            UseShellExecute = false,
+            RedirectStandardOutput = true,
+        };
 
         // Nothing of the developer's own azd environment or proxy.
         start.Environment.Clear();

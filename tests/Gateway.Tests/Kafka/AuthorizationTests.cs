@@ -132,9 +132,10 @@ public sealed class AuthorizationTests : IAsyncLifetime
     [Fact]
     public async Task Lists_of_groups_and_offsets_omit_what_may_not_be_described()
     {
-        FetchedOffsets[] offsets = [new(Secret, [new(0, 5, -1, "", 0)]), new(Mine, [new(0, 7, -1, "", 0)])];
-        Coordinate<ListGroupsRequest>("list", _ => new ListGroupsResponse(0, 0, [new("g", "", ""), new("other", "", "")]));
-        Coordinate<OffsetFetchRequest>("offsets", _ => new OffsetFetchResponse(0, [], 0, [new("g", offsets, 0)]));
+        FetchedOffsets[] offsets = [new(Secret, [new(0, 5, -1, "", KafkaError.None)]), new(Mine, [new(0, 7, -1, "", KafkaError.None)])];
+        Coordinate<ListGroupsRequest>("list", _ => new ListGroupsResponse(0, KafkaError.None, [new("g", "", ""), new("other", "", "")]));
+        Coordinate<OffsetFetchRequest>(
+            "offsets", _ => new OffsetFetchResponse(0, [], KafkaError.None, [new("g", offsets, KafkaError.None)]));
 
         var listed = await _user.AskAsync<ListGroupsRequest, ListGroupsResponse>(new([]));
         var fetched = await _user.AskAsync<OffsetFetchRequest, OffsetFetchResponse>(new("", null, [new("x", null), new("g", null)], false));
@@ -186,7 +187,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
     public async Task Authorized_operations_are_those_of_the_user()
     {
         Coordinate<DescribeGroupsRequest>(
-            "describe", _ => new DescribeGroupsResponse(0, [new(0, "g", "", "", "", [], AllowedOperations.OfGroup)]));
+            "describe", _ => new DescribeGroupsResponse(0, [new(KafkaError.None, "g", "", "", "", [], AllowedOperations.OfGroup)]));
         await _scene.ChangeUsersAsync(new CreateAcls([OnCluster(User, Create)]));
 
         var metadata = (MetadataResponse)(await _user.CallAsync(new MetadataRequest([new(Mine)], false, true, true), 10))!;

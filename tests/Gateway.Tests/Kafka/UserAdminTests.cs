@@ -94,9 +94,10 @@ public sealed class UserAdminTests : IAsyncLifetime
         var created = await _root.AskAsync<CreateAclsRequest, CreateAclsResponse>(new([.. invalid, Good, Good]));
         var deleted = await _root.AskAsync<DeleteAclsRequest, DeleteAclsResponse>(new([All with { Operation = 0 }, All]));
 
-        Assert.Equal([.. invalid.Select(_ => KafkaError.InvalidRequest), 0, 0], created.Results.Select(r => r.Error));
+        Assert.Equal(
+            [.. invalid.Select(_ => KafkaError.InvalidRequest), KafkaError.None, KafkaError.None], created.Results.Select(r => r.Error));
         Assert.Equal([KafkaError.InvalidRequest, KafkaError.None], deleted.Results.Select(r => r.Error));
-        Assert.Equal(new DeletedAcl(0, null, 2, "t", Literal, "User:a", "*", 3, 3), deleted.Results[1].Acls.Single());
+        Assert.Equal(new DeletedAcl(KafkaError.None, null, 2, "t", Literal, "User:a", "*", 3, 3), deleted.Results[1].Acls.Single());
         Assert.Empty(await DescribeAsync(All));
     }
 
