@@ -64,7 +64,6 @@ internal static class Composition
         services.AddSingleton<ControlPlaneTables>();
         services.AddHostedService(s => s.GetRequiredService<ControlPlaneTables>());
         services.AddHostedService<StorageKeepAlive>();
-        services.AddHostedService<Rehearsal>();
         services.AddSingleton(_ => MessageQueues.Connect(configuration));
         services.AddSingleton<MessageQueues>();
         services.AddSingleton<IMessageQueues>(s => s.GetRequiredService<MessageQueues>());

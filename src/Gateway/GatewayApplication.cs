@@ -95,7 +95,7 @@ internal static partial class GatewayApplication
     }
 
     /// <summary>What follows the route, forwards and reports.</summary>
-    internal static void AddServices(IServiceCollection services)
+    private static void AddServices(IServiceCollection services)
     {
         services.AddSingleton(TimeProvider.System);
         services.AddSingleton(s => new BodyBudget(Settings(s).MaxRequestBytesInFlight, $"{GatewaySettings.Section}:{nameof(GatewaySettings.MaxRequestBytesInFlight)}", s.GetRequiredService<TimeProvider>()));
@@ -103,9 +103,6 @@ internal static partial class GatewayApplication
         services.AddMetrics();
         services.AddSingleton<MetricRegistry>();
         services.AddSingleton<GatewayMetrics>();
-
-        // For the warm-up, which has no settings. Build replaces it.
-        services.AddSingleton(TlsTrust.Public);
         services.AddSingleton<RouteClient>();
         services.AddSingleton<RouteDemand>();
         services.AddSingleton<RouteTable>();

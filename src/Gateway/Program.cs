@@ -1,6 +1,5 @@
 using Baton.Edge.Hosting;
 using Baton.Gateway;
-using Baton.Gateway.Rehearsal;
 
 if (await Startup.BuildAsync(() => GatewayApplication.Build(args)) is not { } app)
 {
@@ -9,8 +8,6 @@ if (await Startup.BuildAsync(() => GatewayApplication.Build(args)) is not { } ap
 
 await using (app)
 {
-    await FailoverRehearsal.TryAsync(app);
-
     // Running ends with everything disposed of.
     await app.RunAsync();
     return 0;

@@ -24,7 +24,6 @@ using Baton.Node.Leadership;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
-using Baton.Node.Rehearsal;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Replication;
@@ -62,13 +61,7 @@ internal static class NodeApplication
         AddServices(builder.Services);
         configure?.Invoke(builder);
         builder.Services.AddTlsTrust(builder.Configuration);
-
-        // The warm-up node inherits all settings, and calls itself on 127.0.0.1 with a client that knows no private CA.
-        if (!builder.Services.Any(s => s.ImplementationInstance is MadeUpCluster))
-        {
-            builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
-        }
-
+        builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration[$"{NodeSettings.Section}:{nameof(NodeSettings.Id)}"];
         var cluster = builder.Configuration[$"{ClusterSettings.Section}:{nameof(ClusterSettings.Id)}"];
@@ -208,7 +201,6 @@ internal static class NodeApplication
         services.AddHostedService<UnwantedCopies>();
         services.AddHostedService<DiskWatch>();
         services.AddSingleton<EarlyBeat>();
-        services.AddSingleton<OpeningRehearsal>();
         services.AddSingleton<Drain>();
         services.AddSingleton<Membership>();
         services.AddHostedService(s => s.GetRequiredService<Membership>());

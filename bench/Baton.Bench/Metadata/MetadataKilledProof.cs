@@ -55,9 +55,6 @@ internal static class MetadataKilledProof
                     NodeSettings = new Dictionary<string, string>(StringComparer.Ordinal)
                     {
                         ["Metadata__ForwardTimeoutMs"] = "30000",
-
-                        // Nodes are started often here, and a first opening that takes longer fails nothing.
-                        ["Node__RehearseOpening"] = "false",
                     },
                 },
                 cancellationToken);

@@ -55,7 +55,7 @@ internal static class Exporters
         }
     }
 
-    // The SDK selects meters by name, so it also sees those of the warm-up, and of any other node or gateway in this process.
+    // The SDK selects meters by name, so it also sees those of any other node or gateway in this process.
     private static MetricStreamConfiguration? View(Instrument instrument, MetricRegistry? registry) =>
         instrument.Meter.Name != MetricRegistry.MeterName ? null
         : registry?.Owns(instrument) != true ? MetricStreamConfiguration.Drop

@@ -11,7 +11,7 @@ using Baton.Storage.Cluster;
 namespace Baton.Functions.Topology;
 
 /// <summary>Table <c>ClusterState</c>: one row, one conditional write a change. Whoever the row names leads: it is the verdict, everything else follows it.</summary>
-internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOptions cluster, ILogger<ClusterStateStore>? logger = null)
+internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOptions cluster, ILogger<ClusterStateStore> logger)
 {
     private Action<ClusterState> _written = _ => { };
 
@@ -88,7 +88,7 @@ internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOption
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.PayloadTooLarge && next.Channels.Values.Any(c => c.Declined is not null))
         {
             // StateSize reserves nothing for these lists, which can name every node for every channel. They only rank candidates.
-            logger?.LogWarning("The cluster state does not fit its row; dropping the lists of nodes that declined to lead a channel");
+            logger.LogWarning("The cluster state does not fit its row; dropping the lists of nodes that declined to lead a channel");
             next = next with
             {
                 Channels = next.Channels.ToDictionary(c => c.Key, c => c.Value with { Declined = null }, StringComparer.Ordinal),

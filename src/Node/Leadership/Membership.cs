@@ -3,7 +3,6 @@ using Baton.Core.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
-using Baton.Node.Rehearsal;
 using Baton.Node.Replicas;
 using Baton.Node.Replication;
 using Baton.Node.Settings;
@@ -21,7 +20,7 @@ namespace Baton.Node.Leadership;
 /// the log itself stops a leader that has been replaced.
 /// <code>
 /// state     meaning                                              goes on to
-/// joining   owns nothing, rehearses once, asks to be taken in     beating when it is; leaving when it is told to stop
+/// joining   owns nothing, asks to be taken in                     beating when it is; leaving when it is told to stop
 /// beating   a member: does what the answers say                  joining when it is forgotten or a log failed; leaving when it is told to stop
 /// removed   joining or beating, an operator has taken it out     leaving, and the process ends with <see cref="RemovedExitCode"/>
 /// refused   joining, another process lives that has its id       leaving, and the process ends with <see cref="IdInUseExitCode"/>
@@ -44,7 +43,6 @@ internal sealed partial class Membership(
     CannotLead cannotLead,
     HeardStanding heard,
     MetadataLeader metadata,
-    OpeningRehearsal rehearsal,
     IServer server,
     IHostApplicationLifetime lifetime,
     IOptions<NodeSettings> settings,
@@ -145,7 +143,6 @@ internal sealed partial class Membership(
     private async Task StayAsync(CancellationToken ct)
     {
         await ListeningAsync(ct);
-        await rehearsal.RunAsync(ct);
         while (true)
         {
             await JoinAsync(ct);

@@ -1,19 +1,11 @@
 using System.Runtime.CompilerServices;
-using Baton.Core.Cluster;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Wal;
 
 /// <summary>The logs of a cluster's channels, in one storage account.</summary>
 public sealed class WalStore
 {
-    /// <summary>The channel of a <see cref="Rehearsal"/>, beside that of the metadata.</summary>
-    public const string RehearsedChannel = "rehearsal";
-
-    private const char RehearsalSign = '~';
-    private static readonly string[] RehearsedChannels = [RehearsedChannel, MetadataChannel.Name];
-
     private readonly IWalStorage _storage;
     private readonly AzureWalStorage? _azure;
     private readonly WalOptions _options;
@@ -52,29 +44,6 @@ public sealed class WalStore
 
     /// <summary>Creates the container and the table unless they are there.</summary>
     public Task PrepareAsync(CancellationToken cancellationToken) => _azure?.PrepareAsync(cancellationToken) ?? Task.CompletedTask;
-
-    /// <summary>Logs for a node to rehearse with: they are nobody else's, and <see cref="DeleteRehearsalAsync"/> deletes them.</summary>
-    public WalStore Rehearsal(string nodeId) =>
-        new(new RehearsedLogs(_storage, $"{RehearsalName(nodeId)}{RehearsalSign}"), _options, _time, NullLoggerFactory.Instance);
-
-    /// <summary>
-    /// What begins the names of the logs that a node rehearses with, and what a version that rehearsed with one log called it: no channel
-    /// of a cluster may begin with this sign.
-    /// </summary>
-    public static string RehearsalName(string nodeId) => $"{RehearsalSign}{nodeId}";
-
-    /// <summary>Deletes what a node has rehearsed with; what is not there is deleted already.</summary>
-    public Task DeleteRehearsalAsync(string nodeId, CancellationToken cancellationToken)
-    {
-        var own = RehearsalName(nodeId);
-        ChannelName.Check(own);
-        return _azure is null
-            ? Task.CompletedTask
-            : Task.WhenAll(RehearsedChannels
-                .Select(channel => $"{own}{RehearsalSign}{channel}")
-                .Append(own)
-                .Select(log => _azure.DeleteAsync(log, cancellationToken)));
-    }
 
     /// <summary>
     /// Hands on what an opening would, and takes nothing over: for a node that may have to open the channel in a moment. Costs the
@@ -360,8 +329,7 @@ public sealed class WalStore
     {
         ArgumentNullException.ThrowIfNull(wanted);
         var channels = await _retry.RunAsync("list the channels", _storage.ListChannelsAsync, cancellationToken).ConfigureAwait(false);
-        return await _discard.LookAsync([.. channels.Where(c => !c.StartsWith(RehearsalSign))], wanted, retention, cancellationToken)
-            .ConfigureAwait(false);
+        return await _discard.LookAsync(channels, wanted, retention, cancellationToken).ConfigureAwait(false);
     }
 
     private async IAsyncEnumerable<WalRawBatch> RawAsync(string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)

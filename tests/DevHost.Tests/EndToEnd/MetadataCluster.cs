@@ -36,9 +36,8 @@ public sealed class MetadataCluster() : OneCluster("metadata")
         // A slow machine costs a wait and no failure.
         GatewaySettings = Settings(("Gateway__HoldMs", "60000")),
 
-        // Nodes are started often here, and a first opening that takes longer fails nothing.
         NodeSettings = Settings(
-            ("Metadata__ForwardTimeoutMs", "60000"), ("Node__ControlPlaneTimeoutMs", "60000"), ("Node__RehearseOpening", "false")),
+            ("Metadata__ForwardTimeoutMs", "60000"), ("Node__ControlPlaneTimeoutMs", "60000")),
     };
 
     /// <summary>Sends commands to a node, once.</summary>

@@ -32,7 +32,7 @@ public class KafkaCluster() : OneCluster("kafka")
         Channels = 1,
         KafkaPort = 0,
         GatewaySettings = Settings(("Gateway__HoldMs", "60000"), ("Kafka__HoldMs", "45000")),
-        NodeSettings = Settings(("Metadata__GroupDelayMs", "0"), ("Node__RehearseOpening", "false")),
+        NodeSettings = Settings(("Metadata__GroupDelayMs", "0")),
     };
 }
 

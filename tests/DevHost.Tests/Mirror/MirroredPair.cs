@@ -29,7 +29,7 @@ public sealed class MirroredPair : IAsyncLifetime
                 KafkaPort = 0,
                 Secrets = o.Secrets with { ClientSecret = clientSecret },
                 GatewaySettings = Settings(("Kafka__TakesAnyone", "false")),
-                NodeSettings = Settings(("Metadata__GroupDelayMs", "0"), ("Node__RehearseOpening", "false")),
+                NodeSettings = Settings(("Metadata__GroupDelayMs", "0")),
 
                 // A starved node must not count as a dead one.
                 AppSettings = Settings(("Failover__HeartbeatTimeoutMs", "15000")),

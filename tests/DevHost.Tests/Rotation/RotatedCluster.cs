@@ -15,7 +15,7 @@ internal sealed class RotatedCluster
         ["Kafka__HoldMs"] = "60000",
     };
 
-    private readonly Dictionary<string, string> _node = new(StringComparer.Ordinal) { ["Node__RehearseOpening"] = "false" };
+    private readonly Dictionary<string, string> _node = new(StringComparer.Ordinal);
 
     private readonly Dictionary<string, string> _app = new(StringComparer.Ordinal)
     {

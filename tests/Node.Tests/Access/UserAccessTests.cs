@@ -52,7 +52,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         await using var plane = await ScriptedControlPlane.StartAsync();
         plane.TakesJoins = false;
-        await using var node = await TestNode.StartAsync(fixture, plane, settings: ("Node:RehearseOpening", "false"));
+        await using var node = await TestNode.StartAsync(fixture, plane);
 
         var problem = await TestNode.ProblemAsync(GetAsync(node, "channels/t-0/messages"), ApiErrorCode.Unavailable);
 

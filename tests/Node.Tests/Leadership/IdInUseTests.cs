@@ -16,7 +16,7 @@ public sealed class IdInUseTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     public async Task Each_start_ends_with_5_says_why_and_leaves_the_replicas_of_the_other_alone()
     {
         using var replicas = new TempFolder();
-        (string, string)[] settings = [("Replicas:Folder", replicas.Path), ("Node:RehearseOpening", "false")];
+        (string, string)[] settings = [("Replicas:Folder", replicas.Path)];
         await using var plane = await ScriptedControlPlane.StartAsync();
         plane.IdHeldBy = Other;
         for (var start = 0; start < 2; start++)

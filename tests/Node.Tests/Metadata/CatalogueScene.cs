@@ -45,13 +45,13 @@ internal sealed class CatalogueScene : IAsyncDisposable
     public async Task<TestNode> AddConfiguredAsync(
         string id, Action<WebApplicationBuilder>? configure, params (string Key, string Value)[] settings)
     {
-        // Small batches of replicas' sessions have nothing to do with the catalogue; the openings need no rehearsal.
+        // Small batches of replicas' sessions have nothing to do with the catalogue.
         var node = await TestNode.StartAsync(
             _fixture,
             Plane.Address,
             id,
             configure,
-            [("Storage:ConnectionString", Account), ("Node:RehearseOpening", "false"), ("Follow:RetryDelayMs", "20"), .. settings]);
+            [("Storage:ConnectionString", Account), ("Follow:RetryDelayMs", "20"), .. settings]);
         _nodes[id] = node;
         return node;
     }

@@ -59,7 +59,7 @@ internal sealed class PartitionScene : IAsyncDisposable
                 scene._plane,
                 $"node-{i}",
                 builder => builder.Services.AddSingleton<TimeProvider>(scene.Time).AddSingleton(storage),
-                [("Node:RehearseOpening", "false"), ("Node:MaxRecentBytes", "0"), ("Wal:MaxAttempts", "2"), .. settings]);
+                [("Node:MaxRecentBytes", "0"), ("Wal:MaxAttempts", "2"), .. settings]);
             scene._nodes.Add((node, calls));
         }
 
