@@ -14,18 +14,23 @@ internal sealed class FirstFailoverPart(FailoverRun run, Budgets budgets, Cancel
         {
             await using var machine = await LocalMachine.StartAsync(Path.Combine(run.Folder, "first"), ["a"], keepData: false, ct);
             var topic = await ReplicatedTopic.StartAsync(machine, "a", run.Partitions, ct);
-            using var producer = new PacedProducer(topic, idempotent: true, messageBytes: 256);
-            await producer.WriteToAllAsync(ct);
-            var leader = (await topic.InSyncAsync(ct))[outages.Count % run.Partitions].Leader!;
-
-            // What the start has left running would otherwise count as failover time.
-            await Task.Delay(TimeSpan.FromSeconds(2), ct);
-            var began = Stopwatch.GetTimestamp();
-            await topic.Cluster.KillNodeAsync(topic.Cluster.NodeIndex(leader));
-            outages.Add(Stopwatch.GetElapsedTime(began, await producer.WriteToAllAsync(ct)).TotalMilliseconds);
-            run.Say($"SIGKILL to {leader}: {Samples.Ms(outages.Last)}");
+            outages.Add(await OutageAsync(topic, outages.Count % run.Partitions));
+            run.Say($"SIGKILL in a new cluster: {outages.Last:0} ms");
             await topic.Cluster.KillEverythingAsync();
         });
         budgets.Add($"first SIGKILL of a new cluster → all {run.Partitions} partitions have accepted a write", outages);
+    }
+
+    private async Task<double> OutageAsync(ReplicatedTopic topic, int partition)
+    {
+        using var producer = new PacedProducer(topic, idempotent: true, messageBytes: 256);
+        await producer.WriteToAllAsync(ct);
+        var leader = (await topic.InSyncAsync(ct))[partition].Leader!;
+
+        // What the start has left running would otherwise count as failover time.
+        await Task.Delay(TimeSpan.FromSeconds(2), ct);
+        var began = Stopwatch.GetTimestamp();
+        await topic.Cluster.KillNodeAsync(topic.Cluster.NodeIndex(leader));
+        return Stopwatch.GetElapsedTime(began, await producer.WriteToAllAsync(ct)).TotalMilliseconds;
     }
 }
