@@ -7,7 +7,6 @@ using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
 using Baton.Testing;
 using Confluent.Kafka;

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.DevHost.Tests.Kafka;
 using Baton.Testing;
 using Xunit.Abstractions;
 

@@ -3,7 +3,6 @@ using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.DevHost.Tests.Kafka;
 using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Testing;

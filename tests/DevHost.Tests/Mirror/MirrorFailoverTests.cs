@@ -6,7 +6,6 @@ using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.DevHost.Tests.Kafka;
 using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Mirror;

@@ -4,7 +4,6 @@ using Baton.Core.Mirror;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.DevHost.Tests.Kafka;
 using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Mirror;

@@ -8,7 +8,6 @@ using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.DevHost.Tests.Kafka;
 using Baton.Gateway.Tests.Kafka;
 using Baton.Testing;
 using Confluent.Kafka;

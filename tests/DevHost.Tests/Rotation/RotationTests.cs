@@ -4,7 +4,6 @@ using Baton.Core.Metadata;
 using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
-using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
 using Baton.Testing;
 using Confluent.Kafka;

@@ -18,7 +18,6 @@ using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Baton.Storage;
 using Baton.Testing;
-using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -26,6 +25,7 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Internal;
 using Microsoft.Extensions.Logging;
+using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Doubles;
 

@@ -142,7 +142,8 @@ public sealed class AccessTokenTests : IDisposable
         new("Storage:ConnectionString", "AccountName=acct;AccountKey=a2V5"),
     ]).Build();
 
-    private static ClusterStateStore States(ControlPlaneTables tables) => new(tables, ClusterOptions.From(Settings()));
+    private static ClusterStateStore States(ControlPlaneTables tables) =>
+        new(tables, ClusterOptions.From(Settings()), NullLogger<ClusterStateStore>.Instance);
 
     private ControlPlaneTables Tables() => new(Open(), _logs.CreateLogger<ControlPlaneTables>());
 
