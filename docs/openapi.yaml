@@ -2577,7 +2577,7 @@ components:
       required: [channel]
       properties:
         channel: {type: string}
-        error: {type: string, enum: [invalidArgument, unauthorized, featureDisabled, notFound, requestTimeout, conflict,
+        error: {type: string, enum: [invalidArgument, unauthorized, forbidden, featureDisabled, notFound, requestTimeout, conflict,
           replicateViolation, outOfOrderSequence, duplicateSequence, invalidProducerEpoch, corruptMessage, payloadTooLarge,
           rangeNotSatisfiable, notLeader, overloaded, internal, unavailable]}
         lsn: {type: integer, format: int64}

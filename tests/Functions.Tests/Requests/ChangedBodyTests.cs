@@ -16,6 +16,8 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
     /// <summary>Stands for a number that no request has had.</summary>
     private const string Fresh = "987654321";
 
+    private const string GatewaySecret = "the secret of the gateways";
+
     private static readonly Dictionary<string, string> Bodies = new(StringComparer.Ordinal)
     {
         ["PUT replicate-configuration"] = """
@@ -40,6 +42,7 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
         ["POST nodes/n1/failed"] = """
             {"reason":"no answer","observedBy":"me","eventId":"e1","incarnation":1,"leaderships":[{"channel":"ch1","term":1}]}
             """,
+        ["POST gateway/nodes/n1/failed"] = """{"reason":"no response","observedBy":"gateway-1","eventId":"e1","incarnation":1}""",
         ["POST nodes/n1/drill"] = """{"outageMs":5000,"dryRun":true}""",
         ["PUT drills/drill-1"] = """
             {"nodeId":"n1","channel":"ch1","newLeader":"n2","acknowledged":100,"longestGapMs":400,"errors":0,"lost":0,"doubled":0,
@@ -105,7 +108,7 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
     // A source whose channels have a copy each. What is accepted begins, and then waits: nothing writes beside the next request.
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Cluster:GatewaySecret", GatewaySecret));
         await plane.WithTwoNodesAsync();
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
         await plane.ChangeChannelsAsync(c => c with
@@ -129,7 +132,9 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
         plane.Storage.Clear();
         Answer? answer = null;
         var fault = await Record.ExceptionAsync(async () => answer = await plane.SendAsync(
-            request.Replace(Fresh, fresh, StringComparison.Ordinal), body.Replace(Fresh, fresh, StringComparison.Ordinal)));
+            request.Replace(Fresh, fresh, StringComparison.Ordinal),
+            body.Replace(Fresh, fresh, StringComparison.Ordinal),
+            ("Authorization", $"Bearer {GatewaySecret}")));
 
         // The worker answers 500 to it.
         Assert.True(fault is null, $"{body}: {fault}");

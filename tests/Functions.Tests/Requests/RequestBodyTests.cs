@@ -51,6 +51,11 @@ public sealed partial class RequestBodyTests
         ["GroupMember.assignment"] = "none",
         ["CommitOffset.note"] = "none",
         ["CommitOffset.topicId"] = "whichever has the name",
+        ["PutUser.mustBeNew"] = "an existing user's verifiers are replaced",
+        ["PutUser.ifStoredKey"] = "whatever its password is",
+        ["ScramVerifier.previous"] = "no rotation is open",
+        ["DeleteUser.mechanism"] = "the user and its ACLs",
+        ["Acl.deny"] = "it allows",
 
         // Orders to nodes, and what clusters send each other.
         ["OpenChannelRequest.replicas"] = "nothing: replicas follow by their own assignments",
