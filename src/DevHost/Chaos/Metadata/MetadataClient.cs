@@ -84,7 +84,7 @@ internal sealed class MetadataClient(AnyNodeSender sender, Action<RecordedComman
             {
                 counts.AddError(
                     $"{id}: the response for {name}, created at LSN {answer.FirstLsn} with {partitions} partitions, "
-                    + "lacks the requested topic or a leader for some partition");
+                    + (answer.Topics is null ? "lacks the topic" : "has another topic, or a partition without a leader"));
             }
         },
         abort);
