@@ -41,5 +41,6 @@ public sealed class KafkaFailoverCluster : KafkaCluster
 {
     public override Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
 
-    protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
+    protected override LocalClusterOptions Options(LocalClusterOptions options) =>
+        base.Options(options) with { Nodes = 3, AppSettings = Settings(NoFalseFailovers) };
 }
