@@ -12,6 +12,9 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// <summary>The content type of an append whose body is a batch.</summary>
     public const string MediaType = "application/vnd.kafka.recordbatch";
 
+    /// <summary>The content type of a batch that <see cref="IsPipelined"/>. Older nodes ignore the parameter.</summary>
+    public const string PipelinedMediaType = $"{MediaType}; pipelined=true";
+
     /// <summary>
     /// Batches of one producer that a leader knows again when they are repeated, and so the most that may be under way. Kafka has five.
     /// With ten of a megabyte, a whole block of the log waits while another is being written.
@@ -28,6 +31,12 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
 
     /// <summary>Why its topic's policy rejects it. A repeat of a batch that was written is acknowledged all the same.</summary>
     public ApiError? Rejection { get; init; }
+
+    /// <summary>
+    /// Its sender has no response for the batch before it, which it may have overtaken. So it is accepted only as the exact successor of
+    /// the producer's last batch, even where another batch could start at any sequence.
+    /// </summary>
+    public bool IsPipelined { get; init; }
 
     /// <summary>Its topic replaces the producer's timestamps with the time of the append.</summary>
     public bool UsesAppendTime { get; init; }

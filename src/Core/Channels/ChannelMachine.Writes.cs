@@ -82,7 +82,7 @@ public sealed partial class ChannelMachine
 
         var wrong = CheckKafka(batch)
             ?? _gate.CheckLocal()
-            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch.Count, EpochStartLsn)
+            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch.Count, batch.IsPipelined, EpochStartLsn)
                 : stamp is null ? null
                 : _producers.CheckNext(stamp));
         if (wrong is not null)

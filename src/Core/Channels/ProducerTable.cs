@@ -40,13 +40,15 @@ internal sealed class ProducerTable(int producers, int sequences)
     /// Null where the batch may be the producer's next. Its sequences have no gaps: were a later batch taken first, the one before it
     /// would be refused for ever. Of a producer that is not known any sequence is taken, since it may have been forgotten.
     /// A producer whose last batch is at or before <paramref name="promotedAtLsn"/> may skip ahead: the batches between were lost with the
-    /// old primary, and clients treat a sequence error as fatal.
+    /// old primary, and clients treat a sequence error as fatal. Neither exception holds for a pipelined batch.
     /// </summary>
-    public ApiError? CheckNext(KafkaStamp stamp, int count, long promotedAtLsn = 0)
+    public ApiError? CheckNext(KafkaStamp stamp, int count, bool isPipelined, long promotedAtLsn)
     {
         if (!_byId.TryGetValue(IdOf(stamp), out var node))
         {
-            return null;
+            return !isPipelined ? null : new ApiError(
+                ApiErrorCode.OutOfOrderSequence,
+                $"producer {stamp.ProducerId}: the batch before sequence {stamp.FirstSequence} is missing");
         }
 
         var last = node.Value.Writes[^1];
@@ -60,7 +62,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
         var next = stamp.Epoch > epoch ? 0 : (first + last.Answer.LastLsn - last.Answer.FirstLsn + 1) & int.MaxValue;
         var mayHaveLost = last.Answer.LastLsn <= promotedAtLsn && (stamp.Epoch > epoch || !IsBefore(stamp.FirstSequence, next));
-        if (stamp.FirstSequence == next || mayHaveLost)
+        if (stamp.FirstSequence == next || (mayHaveLost && !isPipelined))
         {
             return null;
         }

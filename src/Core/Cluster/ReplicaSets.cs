@@ -82,7 +82,7 @@ public static class ReplicaSets
         var candidates = Placement.Candidates(state).ToHashSet(StringComparer.Ordinal);
         var nodes = from channel in state.Channels.Values
                     where channel.Leader is not null
-                    where channel.Replicas.Count(r => !r.Leaving && candidates.Contains(r.NodeId)) + 1 < channel.ReplicationFactor
+                    where channel.Replicas.Count(r => Counts(r, candidates)) + 1 < channel.ReplicationFactor
                     from node in candidates
                     where node != channel.Leader && channel.Replicas.All(r => r.NodeId != node)
                     select node;
@@ -98,6 +98,8 @@ public static class ReplicaSets
         // What a diverged one has flushed is no measure of what it has of the log: it must not lead before others for it.
         _ => ReplicaProgress.Disconnected,
     };
+
+    private static bool Counts(ReplicaState replica, HashSet<string> candidates) => !replica.Leaving && candidates.Contains(replica.NodeId);
 
     private static Dictionary<string, HeartbeatChannel> ReplicaAccounts(NodeBeat beat)
     {
@@ -185,7 +187,7 @@ public static class ReplicaSets
 
         private List<string> Counted(List<ReplicaState> replicas) => [.. replicas.Where(IsCounted).Select(r => r.NodeId)];
 
-        private bool IsCounted(ReplicaState replica) => !replica.Leaving && Candidates.Contains(replica.NodeId);
+        private bool IsCounted(ReplicaState replica) => Counts(replica, Candidates);
 
         // A copy on a node that has failed or is being drained counts for nothing anyway: it is what every such copy is, whatever becomes of the move.
         private ReplicaState Marked(ReplicaState replica) => replica.Leaving && !Candidates.Contains(replica.NodeId) ? replica with { Leaving = false } : replica;

@@ -73,7 +73,8 @@ internal sealed class RecoverySweep(
         var behind = Behind(state).ToList();
         var isUnderWay = active.Count > 0 || intents.Sum(i => i.RecoveryTargets.Count) > resting.Count;
         return isNews || isUnderWay || behind.Exists(r => !resting.ContainsKey(r)) ? LookChain.Soon
-            : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || !resting.IsEmpty || LeavingCopies.UnderWay(state).Count > 0 ? LookChain.Pace
+            : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || !resting.IsEmpty || LeavingCopies.UnderWay(state).Count > 0
+                ? LookChain.Pace
             : null;
     }
 

@@ -119,7 +119,7 @@ internal sealed partial class LedChannel
         if (prepared.Records.Count == 0)
         {
             // Writes settle in order: when the last one has, so has the one that this request repeats.
-            return prepared.DurableLsn <= LastDurableLsn ? Task.CompletedTask : _tail;
+            return prepared.DurableLsn <= Volatile.Read(ref _publishedLsn) ? Task.CompletedTask : _tail;
         }
 
         var append = Enqueue(prepared.Records);
@@ -234,6 +234,7 @@ internal sealed partial class LedChannel
 
         DurableProgress.Raise(ref _confirmedLsn, confirmedLsn);
         Kafka.Durable(kafkaEnds);
+        DurableProgress.Raise(ref _publishedLsn, append.LastLsn);
         Secondaries.Written(append.FirstLsn);
         if (_around.Mirror.Mirror is { Secondaries.Count: > 0 })
         {

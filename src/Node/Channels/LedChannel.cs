@@ -64,6 +64,9 @@ internal sealed partial class LedChannel : IAsyncDisposable
     private readonly TaskCompletionSource<LeadershipEnd> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _tail = Task.CompletedTask;
     private long _confirmedLsn;
+
+    /// <summary>LSN up to which readers see the log. It trails <see cref="LastDurableLsn"/> by a moment.</summary>
+    private long _publishedLsn;
     private int _openTransactions;
 
     /// <summary>The span of its opening, until something was appended; null where that is not traced.</summary>
@@ -81,6 +84,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
     {
         (_machine, _writer, _store, _acks, _sizes, _around, _metadata) = (machine, writer, store, acks, sizes, around, metadata);
         (Name, Term, _confirmedLsn, _openTransactions) = (machine.Channel, writer.Term, machine.LastConfirmedLsn, machine.OpenTransactionCount);
+        _publishedLsn = writer.LastDurableLsn;
         _readers = new LongPoll(around.Time);
         _recent = new RecentBatches(around.RecentBytes);
         _feed = new LeaderFeed(writer.LastDurableLsn, _recent);

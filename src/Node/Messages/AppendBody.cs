@@ -76,7 +76,8 @@ internal static class AppendBody
     {
         if (form == Form.KafkaBatch)
         {
-            return KafkaBodies.Parse(body, request.Headers[BatonHeaders.Producer].ToString());
+            return KafkaBodies.Parse(
+                body, request.Headers[BatonHeaders.Producer].ToString(), request.ContentType == KafkaBatch.PipelinedMediaType);
         }
 
         if (form == Form.Json)

@@ -56,9 +56,6 @@ internal sealed class MetadataWriter(
             && whole.Any(c => !c.IsInternal && MirrorAccess.ChangesMirrored(c, copy.State, mirror.Topics!)) ? mirror : null;
         var written = await led.CommandAsync(whole, producer);
         metrics.Written(whole.Count);
-
-        // A retry returns as soon as its first attempt is durable, which may be before that attempt has published its state.
-        await copy.WaitAsync(s => s.LastLsn >= written.LastLsn, TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), ct);
         if (settings.Value.Commit == MetadataCommit.Quorum)
         {
             await ConfirmAsync(led, written.LastLsn, ct);

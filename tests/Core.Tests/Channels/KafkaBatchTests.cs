@@ -77,6 +77,26 @@ public sealed class KafkaBatchTests
     [Fact]
     public void A_producer_that_is_not_known_may_begin_anywhere() => Assert.Null(_channel.Append(Batch(1, sequence: 77)).Error);
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_pipelined_batch_cannot_overtake_where_a_producer_may_start_at_any_sequence(bool isPromoted)
+    {
+        if (isPromoted)
+        {
+            _channel.Append(Batch(3, sequence: 0));
+            _channel.BeginEpoch(1);
+        }
+
+        // Sequences 3 to 9 were lost with the old primary, or the producer was forgotten.
+        var second = Batch(2, sequence: 12);
+        second = second with { Kafka = second.Kafka! with { IsPipelined = true } };
+
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, _channel.Append(second).Error?.Code);
+        var first = _channel.Append(Batch(2, sequence: 10)).Answer!;
+        Assert.Equal(first.LastLsn + 1, _channel.Append(second).Answer!.FirstLsn);
+    }
+
     [Fact]
     public void One_without_a_stamp_of_its_own_gets_the_senders()
     {

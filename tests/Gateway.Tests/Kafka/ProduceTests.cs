@@ -100,6 +100,39 @@ public sealed class ProduceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_batch_is_marked_as_pipelined_while_the_one_before_it_has_no_response()
+    {
+        await StartAsync();
+        var hasOvertaken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _scene.Fault = async (_, request) =>
+        {
+            var sequence = request.Path == Appends ? RecordBatch.First(request.Body).FirstSequence : 0;
+            if (sequence == 2)
+            {
+                hasOvertaken.TrySetResult();
+            }
+
+            await (sequence == 1 ? hasOvertaken.Task : Task.CompletedTask);
+            return false;
+        };
+
+        for (var sequence = 0; sequence < 3; sequence++)
+        {
+            await _client.SendAsync(Produce(Batch(1, sequence)));
+        }
+
+        for (var offset = 0; offset < 3; offset++)
+        {
+            Assert.Equal(offset, (await ProducedAsync()).BaseOffset);
+        }
+
+        var firstAttempts = _scene.Node.Received.Where(r => r.Path == Appends).DistinctBy(r => RecordBatch.First(r.Body).FirstSequence);
+        Assert.Equal(
+            [KafkaBatch.MediaType, KafkaBatch.MediaType, KafkaBatch.PipelinedMediaType],
+            firstAttempts.OrderBy(r => RecordBatch.First(r.Body).FirstSequence).Select(r => r.ContentType));
+    }
+
+    [Fact]
     public async Task The_response_has_the_append_time_the_log_start_and_the_rejected_records()
     {
         await StartAsync();

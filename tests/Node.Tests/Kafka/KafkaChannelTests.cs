@@ -153,6 +153,19 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
     }
 
     [Fact]
+    public async Task A_pipelined_batch_of_an_unknown_producer_is_not_written_before_its_predecessor()
+    {
+        byte[] stamped(int sequence) => Stamped(RecordBatch.Of([Record(0, null, $"{sequence}")]), producerId: 7, sequence);
+
+        using var early = await PostAsync(stamped(6), KafkaBatch.PipelinedMediaType);
+        await AppendAsync(stamped(5));
+        using var again = await PostAsync(stamped(6), KafkaBatch.PipelinedMediaType);
+
+        Assert.Equal((HttpStatusCode.Conflict, HttpStatusCode.OK), (early.StatusCode, again.StatusCode));
+        Assert.Equal([(0, "5"), (1, "6")], Texts((await FetchAsync(1)).Batches));
+    }
+
+    [Fact]
     public async Task A_damaged_batch_is_refused_as_such()
     {
         var batch = RecordBatch.Of([Record(0, null, "a")]);
@@ -296,9 +309,9 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private Task<AppendResponse> AppendAsync(byte[] batch) => TestNode.OkAsync<AppendResponse>(PostAsync(batch));
 
-    private async Task<HttpResponseMessage> PostAsync(byte[] batch)
+    private async Task<HttpResponseMessage> PostAsync(byte[] batch, string mediaType = KafkaBatch.MediaType)
     {
-        using var content = new ByteArrayContent(batch) { Headers = { ContentType = new MediaTypeHeaderValue(KafkaBatch.MediaType) } };
+        using var content = new ByteArrayContent(batch) { Headers = { ContentType = MediaTypeHeaderValue.Parse(mediaType) } };
         return await _node.Client.PostAsync(new Uri($"channels/{_channel}/messages", UriKind.Relative), content);
     }
 

@@ -140,7 +140,7 @@ internal sealed class BatchLines
         /// <summary>Ends when the latest batch has its answer.</summary>
         public Task<KafkaError> Last { get; private set; } = last;
 
-        // A leader takes any number of a producer that it does not know yet: the first batch goes alone.
+        // An older leader accepts any sequence of an unknown producer, even in a pipelined batch: the first batch goes alone.
         public Place Enter(BatchLines lines, int records)
         {
             var place = new Place(lines, this, Last, _latest[_entered % AtOnce] ?? _first ?? Last, _sequence);

@@ -141,9 +141,10 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
             }
 
             var hasFollowed = place.Before.IsCompleted;
+            var mediaType = hasFollowed && await place.Before == KafkaError.None ? KafkaBatch.MediaType : KafkaBatch.PipelinedMediaType;
             try
             {
-                return await AppendAsync(known.Channel, batch.Bytes, stamp, LeftSince(began), ct);
+                return await AppendAsync(known.Channel, new RepeatableBody(batch.Bytes, mediaType), stamp, LeftSince(began), ct);
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
             {
@@ -205,10 +206,8 @@ internal sealed class Appends(TopicDirectory topics, Forwarder forwarder, IOptio
     private TimeSpan LeftSince(long began) =>
         TimeSpan.FromMilliseconds(settings.Value.HoldMs) - time.GetElapsedTime(began) is var left && left > LastTry ? left : LastTry;
 
-    private async Task<AppendResponse> AppendAsync(
-        string channel, ReadOnlyMemory<byte> batch, string? stamp, TimeSpan most, CancellationToken ct)
+    private async Task<AppendResponse> AppendAsync(string channel, RepeatableBody body, string? stamp, TimeSpan most, CancellationToken ct)
     {
-        var body = new RepeatableBody(batch, KafkaBatch.MediaType);
         try
         {
             var request = new ForwardedRequest(HttpMethod.Post, channel, $"/channels/{channel}/messages", QueryString.Empty, body)
