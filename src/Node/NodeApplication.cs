@@ -36,6 +36,7 @@ using Baton.Storage;
 using Baton.Storage.Replicas;
 using Baton.Storage.Status;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node;
@@ -184,8 +185,11 @@ internal static class NodeApplication
         services.AddSingleton(s => new RecentBytes(s.GetRequiredService<IOptions<NodeSettings>>().Value.MaxRecentBytes));
         services.AddSingleton(s => new SnapshotTurns(s.GetRequiredService<IOptions<NodeSettings>>().Value.MaxSnapshotsAtOnce));
         services.AddSingleton<AckTurns>();
-        services.AddSingleton<LogsAhead>();
-        services.AddSingleton(provider => new Lazy<ICopies>(provider.GetRequiredService<ReplicaTable>));
+        services.AddSingleton(s =>
+        {
+            var node = s.GetRequiredService<IOptions<NodeSettings>>().Value;
+            return new NodeJournal(s.GetRequiredService<WalStore>(), node.Id, node.OpensAtOnce);
+        });
         services.AddSingleton<ChannelOpener>();
         services.AddSingleton(s => new TermWaits(TermHeader.MaxWaiting, s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(s => new OpenOrders(s.GetRequiredService<IOptions<NodeSettings>>().Value.OpensAtOnce, s.GetRequiredService<TermWaits>()));

@@ -76,7 +76,7 @@ internal static class DumpCommand
         }
 
         var verifier = StorageArguments.Open(parsed);
-        var manifest = await WalCommand.ManifestAsync(verifier, parsed.GetValue(Channel)!, cancellationToken);
+        var manifest = await WalCommand.WholeLogAsync(verifier, parsed.GetValue(Channel)!, cancellationToken);
         IRecordFormat format = parsed.GetValue(Json) ? new JsonRecordFormat() : new TextRecordFormat(parsed.GetValue(Payload));
         var code = ExitCode.Clean;
         return await Output.ToAsync(
@@ -106,5 +106,5 @@ internal static class DumpCommand
     }
 
     private static IEnumerable<WalEntry> Entries(WalScanned scanned) =>
-        scanned.Batch?.Entries.Select(e => new WalEntry(e.Lsn, scanned.Segment.Term, e.Record)) ?? [];
+        scanned.Batch?.Entries.Select(e => new WalEntry(e.Lsn, scanned.Segment.RecordTerm, e.Record)) ?? [];
 }

@@ -25,7 +25,7 @@ internal static class HistoryCommand
     private static async Task<int> RunAsync(ParseResult parsed, CancellationToken cancellationToken)
     {
         var verifier = StorageArguments.Open(parsed);
-        var manifest = await WalCommand.ManifestAsync(verifier, parsed.GetValue(Channel)!, cancellationToken);
+        var manifest = await WalCommand.WholeLogAsync(verifier, parsed.GetValue(Channel)!, cancellationToken);
         var head = await HeadAsync(verifier, manifest, cancellationToken);
         var code = head.Damages.Count == 0 ? ExitCode.Clean : ExitCode.Damaged;
         return await Output.ToAsync(
@@ -56,22 +56,22 @@ internal static class HistoryCommand
     // The manifest knows where the sealed segments end; the open one has to be read.
     private static async Task<Head> HeadAsync(WalVerifier verifier, WalManifest manifest, CancellationToken cancellationToken)
     {
-        var head = new Head(manifest.FirstLsnAfterSealed - 1, 0, []);
-        if (manifest.Tail is not { } tail)
-        {
-            return head;
-        }
-
-        var open = manifest with { Segments = [tail], FirstLsn = tail.FirstLsn, Compacted = null };
-        await foreach (var scanned in verifier.ScanAsync(open, tail.FirstLsn, long.MaxValue, cancellationToken))
+        var firstLsn = manifest.FirstLsnAfterSealed;
+        var head = new Head(firstLsn - 1, firstLsn - 1, 0, []);
+        var open = manifest with { Segments = manifest.Tail is { } tail ? [tail] : [], FirstLsn = firstLsn, Compacted = null };
+        await foreach (var scanned in verifier.ScanAsync(open, firstLsn, long.MaxValue, cancellationToken))
         {
             if (scanned.Damage is { } damage)
             {
                 head.Damages.Add(damage);
             }
+            else if (scanned.Offset == 0)
+            {
+                head = head with { Lsn = scanned.Batch!.LastLsn };
+            }
             else
             {
-                head = head with { Lsn = scanned.Batch!.LastLsn, TailBytes = scanned.Offset + scanned.SizeBytes };
+                head = new Head(scanned.Batch!.LastLsn, scanned.Batch.LastLsn, scanned.Offset + scanned.SizeBytes, head.Damages);
             }
         }
 
@@ -96,7 +96,7 @@ internal static class HistoryCommand
         var table = new Table().Border(TableBorder.Rounded).AddColumns("segment", "term", "LSNs", "bytes", "state");
         foreach (var segment in manifest.AllSegments)
         {
-            var last = segment.LastLsn ?? head.Lsn;
+            var last = segment.LastLsn ?? head.TailLsn;
             table.AddRow(
                 Safe(segment.BlobName(manifest.Channel)),
                 Lines.Number(segment.Term),
@@ -109,6 +109,11 @@ internal static class HistoryCommand
                     { SealedAt: { } at } => $"sealed {Time(at)}",
                     _ => "sealed",
                 });
+        }
+
+        if (head.Lsn > head.TailLsn)
+        {
+            table.AddRow("journals", "", $"{Lines.Number(head.TailLsn + 1)}-{Lines.Number(head.Lsn)}", "", "not flushed");
         }
 
         return table;
@@ -144,5 +149,5 @@ internal static class HistoryCommand
 
     private static string Time(DateTimeOffset time) => time.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
 
-    private sealed record Head(long Lsn, long TailBytes, List<WalDamage> Damages);
+    private sealed record Head(long Lsn, long TailLsn, long TailBytes, List<WalDamage> Damages);
 }

@@ -27,6 +27,7 @@ internal static class VerifyCommand
     {
         var verifier = StorageArguments.Open(parsed);
         var manifests = await ManifestsAsync(verifier, parsed.GetValue(Channels) ?? [], cancellationToken);
+        manifests = await verifier.ReadJournalsAsync(manifests, cancellationToken);
         var (code, left) = (ExitCode.Clean, manifests.Count);
         return await Output.ToAsync(
             async output =>

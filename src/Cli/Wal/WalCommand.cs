@@ -20,6 +20,11 @@ internal static class WalCommand
         return command;
     }
 
+    /// <summary>The manifest of a channel whose whole log is about to be scanned, its journalled end included.</summary>
+    /// <exception cref="CannotLookException">There is no such channel.</exception>
+    public static async Task<WalManifest> WholeLogAsync(WalVerifier verifier, string channel, CancellationToken cancellationToken) =>
+        (await verifier.ReadJournalsAsync([await ManifestAsync(verifier, channel, cancellationToken)], cancellationToken))[0];
+
     /// <summary>The manifest of a channel.</summary>
     /// <exception cref="CannotLookException">There is no such channel.</exception>
     public static async Task<WalManifest> ManifestAsync(WalVerifier verifier, string channel, CancellationToken cancellationToken)

@@ -185,7 +185,9 @@ public sealed record RouteEntry(Uri Endpoint, string NodeId, long Term, long? In
 /// <param name="Zone">Its failure domain, if it has one.</param>
 /// <param name="Capacity">Relative capacity; 1 when not given.</param>
 /// <param name="Instance">An id that the node's process drew at its start. The same again: the process has lived all the time, so a suspicion of it was wrong. Another: it did end.</param>
-public sealed record JoinNodeRequest(Uri Endpoint, string? Zone = null, int? Capacity = null, string? Instance = null) : IRequestBody;
+/// <param name="KnowsJournal">It can lead journalled channels, and agrees that channels enter the journal.</param>
+public sealed record JoinNodeRequest(
+    Uri Endpoint, string? Zone = null, int? Capacity = null, string? Instance = null, bool KnowsJournal = false) : IRequestBody;
 
 /// <summary>A join: the node's incarnation, what it owns now, and how its cluster replicates.</summary>
 public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnlyList<Assignment> Assignments, ReplicateStanding? Replication = null)
@@ -195,6 +197,9 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
 
     /// <summary>What the node goes by where it looks at others; the first release did not say.</summary>
     public WatchRules? Watch { get; init; }
+
+    /// <summary>See <see cref="ClusterState.UsesJournal"/>.</summary>
+    public bool UsesJournal { get; init; }
 }
 
 /// <summary>What a node goes by that looks at the others: settings of the control plane.</summary>

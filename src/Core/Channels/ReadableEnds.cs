@@ -30,9 +30,10 @@ public sealed class ReadableEnds
     public int Remembered => _waiting.Count + _open.Values.Sum(o => 1 + o.Bodies.Count);
 
     /// <summary>Where the channel is opened: nothing is known of what is in these transactions so far.</summary>
-    public void Begin(IEnumerable<long> openTransactions)
+    public void Begin(IEnumerable<long> openTransactions, long lastMessageLsn = 0)
     {
         ArgumentNullException.ThrowIfNull(openTransactions);
+        (All, Committed) = (lastMessageLsn, lastMessageLsn);
         foreach (var txnId in openTransactions)
         {
             _open.TryAdd(txnId, new Open(0));

@@ -26,9 +26,17 @@ public static class ClusterMembership
     /// <param name="capacity">Relative capacity; 1 when not given.</param>
     /// <param name="instance">The id that its process drew at its start, if it says one.</param>
     /// <param name="policy">Which of several equally good nodes leads a channel that was offline.</param>
+    /// <param name="knowsJournal">See <see cref="JoinNodeRequest"/>.</param>
     /// <returns>The state; with a 409 where the node was removed and its process has not ended since.</returns>
     public static JoinResult Join(
-        ClusterState state, string nodeId, Uri endpoint, string? zone, int? capacity, string? instance = null, LeaderPolicy policy = LeaderPolicy.PreferCoordinator)
+        ClusterState state,
+        string nodeId,
+        Uri endpoint,
+        string? zone,
+        int? capacity,
+        string? instance = null,
+        LeaderPolicy policy = LeaderPolicy.PreferCoordinator,
+        bool knowsJournal = false)
     {
         ArgumentNullException.ThrowIfNull(state);
         var before = state.Nodes.GetValueOrDefault(nodeId);
@@ -44,6 +52,7 @@ public static class ClusterMembership
         var node = new NodeState(endpoint, (before?.Incarnation ?? 0) + 1, Failed: false, zone, capacity ?? 1, sameProcess ? before!.LastSuspectedAt : null, instance)
         {
             Draining = before is { RemovedAt: null, Draining: true },
+            KnowsJournal = knowsJournal,
         };
         var joined = state with
         {

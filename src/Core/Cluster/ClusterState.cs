@@ -23,6 +23,10 @@ public sealed record ClusterState(
     [JsonIgnore]
     public IEnumerable<KeyValuePair<string, ChannelState>> PChannels => Channels.Where(c => !MetadataChannel.Is(c.Key));
 
+    /// <summary>Every node knows the journal, failed ones too, which may come back: channels enter it when they are next opened.</summary>
+    [JsonIgnore]
+    public bool UsesJournal => Nodes.Count > 0 && Nodes.Values.All(n => n.KnowsJournal || n.RemovedAt is not null);
+
     /// <summary>Whether clients have a channel <paramref name="name"/>.</summary>
     public bool HasPChannel(string name) => !MetadataChannel.Is(name) && Channels.ContainsKey(name);
 
@@ -63,6 +67,10 @@ public sealed record NodeState(
     DateTimeOffset? RemovedAt = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Left = false)
 {
+    /// <summary>What its last join said. A control plane of an earlier version drops it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool KnowsJournal { get; init; }
+
     /// <summary>Its failover, while a pause holds that back (<see cref="HeldFailovers"/>).</summary>
     public HeldFailover? HeldBack { get; init; }
 

@@ -108,6 +108,14 @@ public static class WalBatchCodec
             : throw new WalFormatException(0, $"batch length {length} is outside {HeaderSizeBytes - PrefixSizeBytes + MinRecordSizeBytes} to {MaxSizeBytes - PrefixSizeBytes}");
     }
 
+    /// <summary>Checks the length and the CRC of exactly one batch, and returns its first LSN. Its records are not looked at.</summary>
+    /// <exception cref="WalFormatException">It is not one whole, undamaged batch.</exception>
+    public static long Verify(ReadOnlySpan<byte> batch)
+    {
+        Open(batch, out var firstLsn, out _);
+        return firstLsn;
+    }
+
     /// <summary>Decodes exactly one batch. Payloads are slices of <paramref name="batch"/>, not copies.</summary>
     /// <exception cref="WalFormatException">It is not one whole, undamaged batch.</exception>
     public static WalBatch Decode(ReadOnlyMemory<byte> batch)

@@ -71,7 +71,8 @@ internal sealed class NodeJoin(
                         ApiErrorCode.Unavailable, $"Another process joined as node '{nodeId}' concurrently.");
                 }
 
-                var result = ClusterMembership.Join(s, nodeId, join.Endpoint, join.Zone, join.Capacity, join.Instance, placement.LeaderPolicy);
+                var result = ClusterMembership.Join(
+                    s, nodeId, join.Endpoint, join.Zone, join.Capacity, join.Instance, placement.LeaderPolicy, join.KnowsJournal);
                 return result.Error is { } error
                     ? throw error.ToException()
                     : PartitionInitializer.InitializeMetadata(result.State, placement.LeaderPolicy).State with { Version = s.Version + 1 };
@@ -84,6 +85,7 @@ internal sealed class NodeJoin(
         var answer = new JoinNodeResponse(nodeId, incarnation, assignments, standing)
         {
             Metadata = MetadataChannel.LeaderIn(state),
+            UsesJournal = state.UsesJournal,
             Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy),
         };
         return Results.Json(answer, BatonJson.Options);

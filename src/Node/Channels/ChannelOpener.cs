@@ -1,3 +1,4 @@
+using Baton.Core.Cluster;
 using Baton.Node.Broadcasts;
 using Baton.Node.Leadership;
 using Baton.Node.Messages;
@@ -8,6 +9,7 @@ using Baton.Node.Retention;
 using Baton.Node.Settings;
 using Baton.Node.Status;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -26,7 +28,7 @@ internal sealed partial class ChannelOpener(
     SnapshotTurns snapshotTurns,
     RecentBytes recentBytes,
     MetadataCopy metadataCopy,
-    LogsAhead logsAhead,
+    NodeJournal journal,
     IOptions<NodeSettings> node,
     IOptions<ClusterSettings> cluster,
     TimeProvider time,
@@ -47,6 +49,9 @@ internal sealed partial class ChannelOpener(
         new RestingReads(store.ReadCompactedAsync, time),
         log);
 
+    /// <summary>Every node knows the journal, so channels enter it when they are next opened. None ever leaves it.</summary>
+    public bool UsesJournal { get; set; }
+
     /// <summary>What a request gets that came to the wrong node.</summary>
     public Core.Api.ApiException NotLeader(string channel) => _around.NotLeader(channel);
 
@@ -57,9 +62,8 @@ internal sealed partial class ChannelOpener(
     public async Task<LedChannel> OpenAsync(string channel, long term)
     {
         var started = time.GetTimestamp();
-        var ahead = await logsAhead.TakeAsync(channel);
-        var recovery = ahead?.Recovery ?? new ChannelRecovery(cluster.Value.Id, channel, log);
-        var writer = await ClaimAsync(channel, term, recovery, ahead?.Read);
+        var recovery = new ChannelRecovery(cluster.Value.Id, channel, log);
+        var writer = await ClaimAsync(channel, term, recovery.Replay);
         var machine = recovery.Machine;
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
         var acks = new BroadcastAcks(channel, controlPlane, ackTurns, time, log);
@@ -73,16 +77,31 @@ internal sealed partial class ChannelOpener(
         return led;
     }
 
-    private async Task<WalWriter> ClaimAsync(string channel, long term, ChannelRecovery recovery, WalReadAhead? ahead)
+    private async Task<IWalWriter> ClaimAsync(string channel, long term, WalReplay replay)
     {
         try
         {
-            return await store.OpenAsync(channel, term, node.Value.Id, recovery.Replay, ahead, CancellationToken.None);
+            return await TryOpenOwnLogAsync(channel, term, replay) ?? await journal.OpenAsync(channel, term, replay);
         }
         catch (Exception e)
         {
             metrics.OpenFailed(refused: e is WalTermRefusedException);
             throw;
+        }
+    }
+
+    /// <summary>Null where the channel belongs in the journal. The metadata never does: it is not paced, and all nodes read it.</summary>
+    private async Task<IWalWriter?> TryOpenOwnLogAsync(string channel, long term, WalReplay replay)
+    {
+        try
+        {
+            return UsesJournal && channel != MetadataChannel.Name
+                ? null
+                : await store.OpenAsync(channel, term, node.Value.Id, replay, CancellationToken.None);
+        }
+        catch (WalJournalledException)
+        {
+            return null;
         }
     }
 

@@ -76,7 +76,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
         (Records, PayloadBytes) = (0, 0);
         Index = TimeIndex.TryDecode(content.TimeIndex ?? []) ?? new TimeIndex();
         Ends = new ReadableEnds();
-        Ends.Begin(machine.OpenTransactions.Select(t => t.TxnId));
+        Ends.Begin(machine.OpenTransactions.Select(t => t.TxnId), content.LastMessageLsn ?? 0);
         Sizes.Restore(content.Sizes);
         _last.Clear();
         _lastBytes = 0;

@@ -10,13 +10,15 @@ namespace Baton.Node.Channels;
 /// <param name="Owed">Acks that the control plane had not taken, in the log's order.</param>
 /// <param name="Metadata">The catalogue, in a snapshot of the channel that is its log.</param>
 /// <param name="TimeIndex">The time index. Earlier versions ignore it, and write none.</param>
+/// <param name="LastMessageLsn">In a journal only: the last message, where no transaction is open and every reader is shown it.</param>
 internal sealed record ChannelSnapshot(
     int Version,
     byte[] Machine,
     SortedDictionary<long, long> Sizes,
     IReadOnlyList<OwedAck> Owed,
     byte[]? Metadata = null,
-    byte[]? TimeIndex = null)
+    byte[]? TimeIndex = null,
+    long? LastMessageLsn = null)
 {
     /// <summary>The version that this node writes.</summary>
     public const int Present = 1;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
 using Baton.Node.Status;
@@ -17,6 +18,7 @@ internal sealed partial class ChannelTable(
     OpenOrders orders,
     TermWaits waits,
     CannotLead cannotLead,
+    ICluster cluster,
     NodeMetrics metrics,
     IOptions<NodeSettings> settings,
     TimeProvider time,
@@ -37,6 +39,9 @@ internal sealed partial class ChannelTable(
 
     /// <summary>The channel if this node leads it.</summary>
     public LedChannel? Find(string channel) => _slots.TryGetValue(channel, out var slot) && slot.Current is { Ended: false } led ? led : null;
+
+    /// <summary>Sets whether channels that are opened from now on enter the journal.</summary>
+    public void UseJournal(bool usesJournal) => opener.UsesJournal = orders.IsUnbounded = usesJournal;
 
     /// <summary>Everything led now.</summary>
     public IReadOnlyList<LedChannel> Held() => [.. _slots.Values.Select(s => s.Current).OfType<LedChannel>().Where(c => !c.Ended)];
@@ -180,7 +185,19 @@ internal sealed partial class ChannelTable(
         }
 
         LogLost(log, led.Name, led.Term, end);
-        if (await CloseIfStillAsync(slot, led) && end == LeadershipEnd.Faulted)
+        if (!await CloseIfStillAsync(slot, led) || end != LeadershipEnd.Faulted)
+        {
+            return;
+        }
+
+        // Only a new term repairs a log. A join gives that to every channel of this node, so it is for a node that has no other to lose.
+        if (cluster.Known?.Nodes.Values.Count(n => n.IsCandidate) > 1 && Held().Any(other => other.Name != MetadataChannel.Name))
+        {
+            slot.Failed(led.Term, time.GetTimestamp());
+            slot.HalfOpenedTerm = led.Term;
+            cannotLead.Add(led.Name, led.Term, "its log failed");
+        }
+        else
         {
             RaiseTrouble($"the log of channel {led.Name} failed at term {led.Term}");
         }

@@ -14,8 +14,8 @@ internal sealed partial class LedChannel
     /// <summary>Its retention and compaction, where it is a partition.</summary>
     public PartitionCleanup Cleanup { get; }
 
-    /// <summary>The bytes of its segments in the storage account.</summary>
-    public long SizeBytes => _writer.SizeBytes;
+    /// <summary>Its bytes in the storage account. A journalled log knows the size of its last segment only after a flush.</summary>
+    public long SizeBytes => Math.Max(_writer.SizeBytes, _writer.Manifest.IsJournalled ? Index.Read(i => i.Bytes) : 0);
 
     /// <summary>Its replicas delete their records below this LSN too. Those of a channel without a topic keep them.</summary>
     public long ErasedBelowLsn => _writer.Manifest is { FirstLsn: > 1 and var lsn } && !_around.Policies.IsPlain(Name) ? lsn : 1;

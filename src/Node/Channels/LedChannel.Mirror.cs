@@ -122,7 +122,7 @@ internal sealed partial class LedChannel
     /// <exception cref="ApiException">NotLeader.</exception>
     public async Task ConfirmLeadershipAsync(CancellationToken ct)
     {
-        if ((await _store.ReadManifestAsync(Name, ct))?.Term != Term)
+        if (await _store.ReadTermAsync(Name, ct) != Term)
         {
             throw _around.NotLeader(Name);
         }

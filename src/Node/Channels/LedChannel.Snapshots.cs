@@ -1,6 +1,7 @@
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Node.Broadcasts;
+using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels;
 
@@ -32,13 +33,25 @@ internal sealed partial class LedChannel
 
         // The machine is ahead of the log. A snapshot of what the log then never got would be a lie.
         await capture.Durable.WaitAsync(ct);
-        var content = _unlisted is { } retry && retry.Lsn == capture.Lsn ? retry.Content : capture.Encode();
+        var content = _unlisted is { } retry && retry.Lsn == capture.Lsn ? retry.Content : capture.Encode(lastMessageLsn: null);
         _unlisted = new UnlistedSnapshot(capture.Lsn, content);
         await _writer.WriteSnapshotAsync(capture.Lsn, content, ct);
         _unlisted = null;
         _around.Metrics.SnapshotWritten();
         LogSnapshot(_around.Log, Name, Term, capture.Lsn, content.Length);
         return content.Length;
+    }
+
+    /// <summary>The state for the journal's checkpoint; null where there is none to write.</summary>
+    private async Task<WalSnapshot?> CaptureStateAsync(CancellationToken ct)
+    {
+        if (await CaptureAsync(ct) is not { OwedBytes: <= MaxOwedBytes } capture)
+        {
+            return null;
+        }
+
+        await capture.Durable.WaitAsync(ct);
+        return new WalSnapshot(capture.Lsn, capture.Encode(capture.LastMessageLsn));
     }
 
     private async Task<long?> TakeSnapshotAsync(CancellationToken ct)
@@ -77,7 +90,12 @@ internal sealed partial class LedChannel
 
             var owed = _acks.Owed();
             _sizes.Keep([.. _machine.OpenTransactions.Select(t => t.TxnId)]);
-            return new Capture(_machine.LastLsn, _machine.EncodeSnapshot(), _sizes.Sorted(), owed, _metadata?.Head, Index.Encode(), _tail);
+            return new Capture(_machine.LastLsn, _machine.EncodeSnapshot(), _sizes.Sorted(), owed, _metadata?.Head, Index.Encode(), _tail)
+            {
+                LastMessageLsn = _machine.OpenTransactionCount == 0 && Kafka.Applied is ( > 0 and var all, var committed) && all == committed
+                    ? all
+                    : null,
+            };
         }
         finally
         {
@@ -130,12 +148,16 @@ internal sealed partial class LedChannel
     {
         public long OwedBytes => Owed.Sum(o => (long)(o.Request.Message.Payload?.Length ?? 0));
 
-        public byte[] Encode() => new ChannelSnapshot(
+        /// <summary>Where all of Kafka's readers find the end, if that is known. It saves a successor a read of the log.</summary>
+        public long? LastMessageLsn { get; init; }
+
+        public byte[] Encode(long? lastMessageLsn) => new ChannelSnapshot(
             ChannelSnapshot.Present,
             Machine,
             Sizes,
             [.. Owed.Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))],
             Metadata is null ? null : MetadataSnapshot.Encode(Metadata),
-            TimeIndex).Encode();
+            TimeIndex,
+            lastMessageLsn).Encode();
     }
 }

@@ -13,6 +13,7 @@ using Baton.Node.Mirror;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Retention;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Channels;
 
@@ -49,7 +50,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
     private static readonly TimeSpan RecoveredFor = TimeSpan.FromSeconds(2);
 
     private readonly ChannelMachine _machine;
-    private readonly WalWriter _writer;
+    private readonly IWalWriter _writer;
     private readonly WalStore _store;
     private readonly BroadcastAcks _acks;
     private readonly TransactionSizes _sizes;
@@ -74,7 +75,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
     public LedChannel(
         ChannelMachine machine,
-        WalWriter writer,
+        IWalWriter writer,
         WalStore store,
         BroadcastAcks acks,
         TransactionSizes sizes,
@@ -88,7 +89,10 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _readers = new LongPoll(around.Time);
         _recent = new RecentBatches(around.RecentBytes);
         _feed = new LeaderFeed(writer.LastDurableLsn, _recent);
-        _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log);
+        _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log)
+        {
+            TakesEarly = writer is not JournalledWriter,
+        };
         _expiry = new ExpiryWatch(EndExpiredAsync, around.Time);
         Secondaries = new SecondaryProgress(Name, () => LastDurableLsn, around.Mirror, around.Time);
         Copy = new CopyProgress(around.Time);
@@ -263,6 +267,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _ = WatchLogAsync();
         var isLong = _writer.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
         _snapshots.Grown(isLong ? _around.SnapshotEveryRecords : recovery.Records, recovery.PayloadBytes);
+        _ = (_writer as JournalledWriter)?.ProvideState(CaptureStateAsync);
         if (_machine.TimeToExpiry(_around.Now) is not null)
         {
             _expiry.Begun();

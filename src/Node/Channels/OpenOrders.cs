@@ -18,6 +18,9 @@ internal sealed class OpenOrders(int most, TermWaits waits)
     private readonly LinkedList<Order> _others = [];
     private int _underWay;
 
+    /// <summary>Orders begin at once, so that the journal takes them over together. It bounds their storage calls itself.</summary>
+    public bool IsUnbounded { get; set; }
+
     /// <summary>Openings under way.</summary>
     public int UnderWay
     {
@@ -127,7 +130,7 @@ internal sealed class OpenOrders(int most, TermWaits waits)
 
     private void Enqueue(Order order)
     {
-        if (_underWay < most)
+        if (_underWay < most || IsUnbounded)
         {
             _underWay++;
             _ = WorkAsync(order);

@@ -43,6 +43,9 @@ internal sealed partial class SnapshotWorker(
     private long _records;
     private long _bytes;
 
+    /// <summary>False where the journal's checkpoints keep the next opening short.</summary>
+    public bool TakesEarly { get; init; } = true;
+
     /// <summary>The log has grown.</summary>
     /// <param name="records">By so many records.</param>
     /// <param name="payloadBytes">With that much payload.</param>
@@ -74,7 +77,8 @@ internal sealed partial class SnapshotWorker(
         _stop.Dispose();
     }
 
-    private bool Due => _records >= everyRecords || _bytes >= EveryBytes || (_isSmall && _records >= Math.Max(EarlyRecords, everyRecords / 10) && time.GetElapsedTime(_lastAt) >= EarlyAfter);
+    private bool Due => _records >= everyRecords || _bytes >= EveryBytes
+        || (TakesEarly && _isSmall && _records >= Math.Max(EarlyRecords, everyRecords / 10) && time.GetElapsedTime(_lastAt) >= EarlyAfter);
 
     private async Task WorkAsync()
     {

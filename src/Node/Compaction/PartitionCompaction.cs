@@ -7,7 +7,7 @@ using Baton.Storage.Wal;
 namespace Baton.Node.Compaction;
 
 /// <summary>Compacts one led partition by its <see cref="CompactionPlan"/>. <see cref="WalCompaction"/> has the crash table.</summary>
-internal sealed class PartitionCompaction(LedChannel led, WalWriter writer, WalStore store, ChannelSurroundings around)
+internal sealed class PartitionCompaction(LedChannel led, IWalWriter writer, WalStore store, ChannelSurroundings around)
 {
     private long _attemptedLsn;
 

@@ -14,7 +14,7 @@ namespace Baton.Node.Kafka;
 /// <param name="index">What the opening has restored and replayed.</param>
 /// <param name="writer">The log.</param>
 /// <param name="records">Its records, void or not.</param>
-internal sealed class ChannelTimeIndex(TimeIndex index, WalWriter writer, ReadLog records)
+internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadLog records)
 {
     private readonly Lock _gate = new();
     private Task _refining = Task.CompletedTask;

@@ -14,7 +14,7 @@ namespace Baton.Node.Kafka;
 internal sealed record KafkaRead(FetchedChannel Found, long NextLsn, IReadOnlyList<ReadOnlyMemory<byte>> Batches);
 
 /// <summary>A led channel as Kafka's clients read it. It sees each record that is applied, and so knows where their logs end.</summary>
-internal sealed class KafkaLog(LedChannel led, WalWriter writer, ReadLog records, ChannelSurroundings around)
+internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog records, ChannelSurroundings around)
 {
     private ReadableEnds _ends = new();
     private long _lastShown;

@@ -13,7 +13,8 @@ namespace Baton.Node.Leadership;
 /// <code>
 /// a channel is   when                                                             and then
 /// served         a leaving beat has no answer yet, or its answer names it         it is waited for, until Node:DrainTimeoutMs is over
-/// taken over     its log has a segment of a higher term: its new leader serves    it is done
+/// taken over     a journal holds it at a higher term, or its log has such a       it is done
+///                segment: its new leader is about to serve
 /// left           an answer does not name it: nobody lives who could take it over  it is not waited for
 /// </code>
 /// The log, and not this node's own writer, says whether a channel is taken over: the writer of a channel that nobody writes to would not notice. What is left, or not taken
@@ -137,11 +138,15 @@ internal sealed partial class Drain(ControlPlaneClient controlPlane, ChannelTabl
     private async Task<IReadOnlyCollection<string>> TakenOverAsync(IReadOnlyCollection<LedChannel> waited, CancellationToken ct)
     {
         var taken = new ConcurrentBag<string>();
+        var journalled = waited.Count == 0 ? null : store.ReadJournalledTermsAsync(ct);
         await Parallel.ForEachAsync(waited, new ParallelOptions { MaxDegreeOfParallelism = LooksAtOnce, CancellationToken = ct }, async (led, token) =>
         {
             try
             {
-                if ((await store.ReadManifestAsync(led.Name, token))?.Segments is [.., var newest] && newest.Term > led.Term)
+                var term = (await journalled!)(led.Name) is > 0 and var held
+                    ? held
+                    : (await store.ReadManifestAsync(led.Name, token))?.Segments is [.., var newest] ? newest.Term : 0;
+                if (term > led.Term)
                 {
                     taken.Add(led.Name);
                 }

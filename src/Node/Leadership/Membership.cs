@@ -34,7 +34,6 @@ internal sealed partial class Membership(
     ControlPlaneClient controlPlane,
     ICluster cluster,
     ChannelTable channels,
-    LogsAhead logsAhead,
     ReplicaTable replicas,
     WalStore store,
     Drain drain,
@@ -173,12 +172,12 @@ internal sealed partial class Membership(
             {
                 await PrepareStorageAsync(ct);
                 var endpoint = settings.Value.Endpoint ?? BoundAddress();
-                var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance);
+                var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance, settings.Value.UseJournal);
                 _heartbeatBeganAt = time.GetTimestamp();
                 var joined = await controlPlane.JoinAsync(join, ct);
                 Incarnation = joined.Incarnation;
                 Watch = joined.Watch ?? WatchRules.Default;
-                logsAhead.Policy = Watch.LeaderPolicy;
+                channels.UseJournal(joined.UsesJournal);
                 _standing.Heard();
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
                 cannotLead.Heard(Incarnation);
@@ -254,6 +253,7 @@ internal sealed partial class Membership(
                 heard.Hear(answer.Replication);
                 metadata.Hear(answer.Metadata);
                 var state = cluster.Known;
+                channels.UseJournal(state?.UsesJournal ?? false);
                 var failover = state?.Trace is { } last && last.Version > followed ? last : null;
                 channels.Follow(answer.Assignments, failover?.Traceparent);
                 followed = state?.Version ?? followed;

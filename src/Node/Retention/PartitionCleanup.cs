@@ -23,7 +23,7 @@ internal sealed record CleanupBounds(long NeededFromLsn, bool Expires, bool Comp
 /// trim                                    the manifest, then blobs                blobs that the next sweep deletes
 /// </code>
 /// </summary>
-internal sealed partial class PartitionCleanup(LedChannel led, WalWriter writer, WalStore store, ChannelSurroundings around)
+internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer, WalStore store, ChannelSurroundings around)
 {
     /// <summary>
     /// A sweep has followed the last change. An earlier leader may have died between the two, and a quiet partition takes no snapshot.

@@ -76,6 +76,9 @@ internal sealed class NodeSettings
     /// </summary>
     public int OpensAtOnce { get; set; } = 32;
 
+    /// <summary>False on any node keeps channels from entering the journal, so that earlier versions can still lead them.</summary>
+    public bool UseJournal { get; set; } = true;
+
     /// <summary>
     /// Milliseconds that a request waits for its channel to be opened here, where it comes by a route of a higher term than this node has seen. Longer suits channels that take long to open; 0: it is answered at once,
     /// and whoever sent it asks again.

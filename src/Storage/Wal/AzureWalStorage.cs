@@ -3,6 +3,7 @@ using Azure;
 using Azure.Data.Tables;
 using Azure.Data.Tables.Models;
 using Baton.Storage.Tables;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Wal;
 
@@ -17,6 +18,16 @@ internal sealed class AzureWalStorage : IWalStorage
     // An earlier version would rewrite the manifest without the compacted segments. It finds an encoding that it does not know instead.
     private const string CompactedPrefix = "Compacted";
     private const string CompactedEncoding = "compacted log (upgrade this program)";
+
+    // The same for a log whose end may be in a journal: an earlier version would open it without its acknowledged records.
+    private const string JournalledPrefix = "Journalled";
+    private const string JournalledEncoding = "journalled log (upgrade this program)";
+
+    private const string DirectoryPartition = "__journals";
+    private const string DirectoryRow = "directory";
+
+    /// <summary>More manifests than these are read by a range query, which may pass over many others.</summary>
+    private const int MaxPointReads = 16;
 
     private readonly TableClient _manifests;
     private readonly AzureAppendBlobs _segments;
@@ -52,11 +63,9 @@ internal sealed class AzureWalStorage : IWalStorage
 
     public Task<VersionedManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken) => CallAsync(
         "read manifest",
-        async () =>
-        {
-            var read = await _manifests.GetEntityIfExistsAsync<TableEntity>(channel, ManifestRow, cancellationToken: cancellationToken).ConfigureAwait(false);
-            return read.HasValue ? new VersionedManifest(Decode(channel, read.Value!), read.Value!.ETag) : null;
-        },
+        async () => await ReadRowAsync(channel, ManifestRow, cancellationToken).ConfigureAwait(false) is { } row
+            ? new VersionedManifest(Decode(row), row.ETag)
+            : null,
         cancellationToken);
 
     public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) => CallAsync<IReadOnlyList<string>>(
@@ -86,14 +95,61 @@ internal sealed class AzureWalStorage : IWalStorage
     {
         // Term and owner also stand for themselves, for whoever looks at the table.
         var entity = new TableEntity(manifest.Channel, ManifestRow) { ["Term"] = manifest.Term, ["Owner"] = manifest.Owner };
-        LargeValue.Write(entity, manifest, manifest.Compacted is null ? "" : CompactedPrefix);
-        if (manifest.Compacted is not null)
+        var (prefix, encoding) = manifest.IsJournalled ? (JournalledPrefix, JournalledEncoding)
+            : manifest.Compacted is not null ? (CompactedPrefix, CompactedEncoding)
+            : ("", null);
+        LargeValue.Write(entity, manifest, prefix);
+        if (encoding is not null)
         {
-            (entity["Chunks"], entity["Encoding"]) = (0, CompactedEncoding);
+            (entity["Chunks"], entity["Encoding"]) = (0, encoding);
         }
 
+        return WriteAsync("write manifest", entity, expected, cancellationToken);
+    }
+
+    public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken) =>
+        CallAsync<IReadOnlyList<WalManifest>>(
+            "read manifests",
+            async () => [.. (await ReadRowsAsync(channels, cancellationToken).ConfigureAwait(false)).Select(TryDecode).OfType<WalManifest>()],
+            cancellationToken);
+
+    public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) => CallAsync(
+        "read journal directory",
+        async () => await ReadRowAsync(DirectoryPartition, DirectoryRow, cancellationToken).ConfigureAwait(false) is { } row
+            ? new VersionedDirectory(Decode("The journal directory", () => LargeValue.Read<JournalDirectory>(row)), row.ETag)
+            : null,
+        cancellationToken);
+
+    public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken)
+    {
+        var entity = new TableEntity(DirectoryPartition, DirectoryRow);
+        LargeValue.Write(entity, directory);
+        return WriteAsync("write journal directory", entity, expected, cancellationToken);
+    }
+
+    private async Task<TableEntity?> ReadRowAsync(string partition, string row, CancellationToken cancellationToken) =>
+        await _manifests.GetEntityIfExistsAsync<TableEntity>(partition, row, cancellationToken: cancellationToken).ConfigureAwait(false)
+            is { HasValue: true } read
+            ? read.Value
+            : null;
+
+    private async Task<IEnumerable<TableEntity>> ReadRowsAsync(IReadOnlyList<string> channels, CancellationToken ct)
+    {
+        if (channels.Count <= MaxPointReads)
+        {
+            return (await Task.WhenAll(channels.Select(c => ReadRowAsync(c, ManifestRow, ct))).ConfigureAwait(false)).OfType<TableEntity>();
+        }
+
+        var wanted = new SortedSet<string>(channels, StringComparer.Ordinal);
+        var range = TableClient.CreateQueryFilter($"PartitionKey ge {wanted.Min} and PartitionKey le {wanted.Max} and RowKey eq {ManifestRow}");
+        return await _manifests.QueryAsync<TableEntity>(range, cancellationToken: ct).Where(row => wanted.Contains(row.PartitionKey))
+            .ToListAsync(ct).ConfigureAwait(false);
+    }
+
+    private Task<ETag?> WriteAsync(string call, TableEntity entity, ETag? expected, CancellationToken cancellationToken)
+    {
         return CallAsync<ETag?>(
-            "write manifest",
+            call,
             async () =>
             {
                 try
@@ -140,16 +196,33 @@ internal sealed class AzureWalStorage : IWalStorage
         }
     }
 
-    private static WalManifest Decode(string channel, TableEntity entity)
+    private static WalManifest Decode(TableEntity row) => Decode(
+        $"The manifest of channel '{row.PartitionKey}'",
+        () => LargeValue.Read<WalManifest>(row, JournalledPrefix) ?? LargeValue.Read<WalManifest>(row, CompactedPrefix)
+            ?? LargeValue.Read<WalManifest>(row));
+
+    private static WalManifest? TryDecode(TableEntity row)
     {
         try
         {
-            return LargeValue.Read<WalManifest>(entity, CompactedPrefix) ?? LargeValue.Read<WalManifest>(entity)
-                ?? throw new InvalidDataException("There is no value.");
+            return Decode(row);
+        }
+        catch (WalFaultedException)
+        {
+            // The caller reads it again by itself, so that the error is this channel's alone.
+            return null;
+        }
+    }
+
+    private static T Decode<T>(string what, Func<T?> read)
+    {
+        try
+        {
+            return read() ?? throw new InvalidDataException("There is no value.");
         }
         catch (Exception failure) when (failure is InvalidDataException or JsonException)
         {
-            throw new WalFaultedException($"The manifest of channel '{channel}' cannot be read: {failure.Message}", failure);
+            throw new WalFaultedException($"{what} cannot be read: {failure.Message}", failure);
         }
     }
 }

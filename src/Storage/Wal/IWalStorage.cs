@@ -1,4 +1,5 @@
 using Azure;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Wal;
 
@@ -23,6 +24,15 @@ internal interface IWalStorage
 
     /// <summary>Writes the manifest if <paramref name="expected"/> is still its version (null: if there is none). Null when it is not.</summary>
     public Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken);
+
+    /// <summary>The manifests of many channels, in few calls. One that is absent or cannot be decoded is left out.</summary>
+    public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken);
+
+    /// <summary>The directory of the journals with its version, or null before the first journal.</summary>
+    public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken);
+
+    /// <summary>Writes the directory as <see cref="WriteManifestAsync"/> writes a manifest.</summary>
+    public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken);
 }
 
 /// <summary>A manifest as it was read.</summary>

@@ -31,10 +31,46 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
     /// <summary>Bytes that wait, those on their way to the storage among them.</summary>
     public long WaitingBytes => Volatile.Read(ref _waitingBytes);
 
-    /// <summary>Queues records as one unit. <paramref name="start"/>: nobody takes, and the caller must see to it that somebody does.</summary>
-    /// <exception cref="WalOverloadedException">Too much is waiting.</exception>
-    public WalAppend Append(IReadOnlyList<WalRecord> records, long positions, int sizeBytes, out bool start)
+    /// <summary>The size of the batch that would be taken next; 0 if there is none.</summary>
+    public long NextBatchBytes
     {
+        get
+        {
+            lock (_gate)
+            {
+                return (_full.TryPeek(out var next) ? next : _filling)?.LengthBytes ?? 0;
+            }
+        }
+    }
+
+    /// <summary>Queues records as one unit.</summary>
+    /// <param name="records">The records.</param>
+    /// <param name="maxBatchBytes">The largest batch that the storage takes.</param>
+    /// <param name="sizeBytes">Their encoded size.</param>
+    /// <param name="start">No taker runs, and the caller must start one.</param>
+    /// <exception cref="ArgumentException">No records, or too many bytes for one batch.</exception>
+    /// <exception cref="WalOverloadedException">Too much is waiting.</exception>
+    public WalAppend Append(IReadOnlyList<WalRecord> records, int maxBatchBytes, out int sizeBytes, out bool start)
+    {
+        ArgumentNullException.ThrowIfNull(records);
+        if (records.Count == 0)
+        {
+            throw new ArgumentException("An append has at least one record.", nameof(records));
+        }
+
+        var (size, positions) = (0L, 0L);
+        for (var i = 0; i < records.Count; i++)
+        {
+            positions += records[i].Positions;
+            size += WalBatchCodec.RecordSize(records[i]);
+        }
+
+        if (size > maxBatchBytes - WalBatchCodec.HeaderSizeBytes)
+        {
+            throw new ArgumentException($"An append of {size} bytes does not fit a batch of {maxBatchBytes}.", nameof(records));
+        }
+
+        sizeBytes = (int)size;
         lock (_gate)
         {
             ThrowIfClosedInside();
@@ -107,6 +143,11 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
         }
     }
 
+    /// <summary>Waits while too many bytes are queued, for <see cref="WalOptions.QueueWaitMs"/> at most.</summary>
+    /// <exception cref="WalOverloadedException">There was no room in that time.</exception>
+    public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) =>
+        HasRoom(out var room) ? ValueTask.CompletedTask : WaitAsync(room, cancellationToken);
+
     /// <summary>Whether an append would be taken now, or refused for good; else what completes when it is worth trying again.</summary>
     public bool HasRoom(out Task room)
     {
@@ -158,6 +199,25 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
             _filling = null;
             return drained;
         }
+    }
+
+    private async ValueTask WaitAsync(Task room, CancellationToken cancellationToken)
+    {
+        var limit = TimeSpan.FromMilliseconds(options.QueueWaitMs);
+        var since = time.GetTimestamp();
+        do
+        {
+            try
+            {
+                var left = limit - time.GetElapsedTime(since);
+                await room.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, time, cancellationToken).ConfigureAwait(false);
+            }
+            catch (TimeoutException)
+            {
+                throw new WalOverloadedException(channel, options.MaxQueuedBytes);
+            }
+        }
+        while (!HasRoom(out room));
     }
 
     private void ThrowIfClosedInside()

@@ -9,15 +9,15 @@ namespace Baton.Storage.Wal;
 /// marked lately, or pinned          does nothing                                                    the same
 /// marked for the retention          empties it at the next term, under nobody's id: who may still   an empty log, and litter
 ///                                   write is fenced, and every blob is litter
-/// empty                             deletes the litter, then takes the owner's name out: from now   less litter
-///                                   on the log is not listed
+/// empty                             drops it from the journals, deletes the litter, then takes the  less litter
+///                                   owner's name out: from now on the log is not listed
 /// </code>
 /// <para>Whether a channel is wanted is asked after its manifest was read, and every change is conditional on what was read: an opening in
 /// between, which only a channel that is wanted again can have, makes it fail, and takes the mark away (<see cref="WalFence"/>). An empty
 /// manifest stays, some hundred bytes: its term is what keeps
 /// the names of blobs from coming twice.</para>
 /// </remarks>
-internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, WalRetry retry, TimeProvider time)
+internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, Journals.DirectoryClient directory, WalRetry retry, TimeProvider time)
 {
     private const string Nobody = "";
     private const int ManifestsAtOnce = 100;
@@ -71,7 +71,15 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, WalRetry r
     {
         if (read.Manifest.OpenId != Nobody)
         {
-            if (Next(read.Manifest, retention, time.GetUtcNow()) is not { } next
+            var next = Next(read.Manifest, retention, time.GetUtcNow());
+            if (next is { OpenId: Nobody } && read.Manifest.IsJournalled)
+            {
+                // A journalled channel may have been led at a term that its manifest has never seen.
+                var term = (await directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf(next.Channel);
+                next = next with { Term = Math.Max(next.Term, term + 1) };
+            }
+
+            if (next is null
                 || await WriteAsync(next, read.ETag, cancellationToken).ConfigureAwait(false) is not { } etag
                 || next.OpenId != Nobody)
             {
@@ -82,6 +90,12 @@ internal sealed class WalDiscard(IWalStorage storage, WalSweep sweep, WalRetry r
         }
 
         var channel = read.Manifest.Channel;
+        if ((await directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel) > 0)
+        {
+            await directory.ChangeAsync(d => d.Without(channel, read.Manifest.Term), cancellationToken).ConfigureAwait(false);
+            await directory.SweepAsync(cancellationToken).ConfigureAwait(false);
+        }
+
         await sweep.SweepAsync(channel, cancellationToken).ConfigureAwait(false);
         var ended = read.Manifest with { Owner = Nobody, Revision = read.Manifest.Revision + 1 };
         return await WriteAsync(ended, read.ETag, cancellationToken).ConfigureAwait(false) is not null;

@@ -16,6 +16,15 @@ public sealed class WalTermRefusedException : Exception
     public long CurrentTerm { get; }
 }
 
+/// <summary>The log continues in a journal, so only a <see cref="Journals.NodeJournal"/> can open it.</summary>
+public sealed class WalJournalledException : Exception
+{
+    internal WalJournalledException(string channel)
+        : base($"Channel '{channel}' is journalled.")
+    {
+    }
+}
+
 /// <summary>Another opener has taken the channel. What fails with this is not in the log and never will be.</summary>
 public sealed class WalFencedException : Exception
 {

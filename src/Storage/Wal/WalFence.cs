@@ -7,8 +7,8 @@ namespace Baton.Storage.Wal;
 /// <para><b>Open</b> at term T: (1) read the manifest, refuse if its term is T or higher; (2) conditional update to T; (3) seal the tail
 /// segment, and meanwhile read the log; (4) read what has come into the tail since, to its final end; (5) create the new segment and
 /// write its header; (6) conditional update that adds it, beside the first appends. 5 begins beside 3, behind what was read by then:
-/// where 4 finds more, another segment is begun, and that one is litter. A node may have read the log before 1, and then needs no 1 where
-/// the manifest is as it was. <b>Roll</b> is 3 to 6 under the writer's own term. <b>Snapshot</b> is: write and seal its blob, list it,
+/// where 4 finds more, another segment is begun, and that one is litter.
+/// <b>Roll</b> is 3 to 6 under the writer's own term. <b>Snapshot</b> is: write and seal its blob, list it,
 /// delete those that it put out. <b>Trim</b> is: drop segments and raise the first LSN, delete them. <b>Pin</b> and <b>release</b>, by
 /// anybody, are one change.</para>
 /// <para>Every change is one conditional update, worked out anew from what is there when it conflicts (<see cref="WalChange"/>). All but
@@ -62,24 +62,13 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
     /// <param name="term">The term.</param>
     /// <param name="owner">Who opens.</param>
     /// <param name="openId">Which opening it is.</param>
-    /// <param name="known">The manifest as it was read a moment ago, if it was: where it has not changed since, one call does.</param>
+    /// <param name="isJournalled">The opener writes to a journal, and every later one must.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="WalTermRefusedException">The manifest's term is not below <paramref name="term"/>.</exception>
+    /// <exception cref="WalJournalledException">The log is journalled and the opener is not. Nothing was changed.</exception>
     public async Task<VersionedManifest> ClaimAsync(
-        string channel, long term, string owner, string openId, VersionedManifest? known, CancellationToken cancellationToken)
+        string channel, long term, string owner, string openId, bool isJournalled, CancellationToken cancellationToken)
     {
-        if (known is not null)
-        {
-            try
-            {
-                return await ClaimOnceAsync(known).ConfigureAwait(false);
-            }
-            catch (WalStorageUncertainException)
-            {
-                // The manifest may have changed since it was read: read it again, without a backoff.
-            }
-        }
-
         return await retry.RunAsync(
             "claim the manifest",
             async token => await ClaimOnceAsync(await ReadAsync(channel, token).ConfigureAwait(false)).ConfigureAwait(false),
@@ -99,6 +88,11 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
 
             var there = read?.Manifest ?? new WalManifest(channel, term, owner, openId, []);
             var claimed = there with { Term = term, Owner = owner, OpenId = openId, Revision = there.Revision + 1, DeletedAt = null };
+            if (there.IsJournalled != isJournalled)
+            {
+                claimed = isJournalled ? claimed with { JournalTerm = term } : throw new WalJournalledException(channel);
+            }
+
             if (there.Version < WalManifest.PresentVersion)
             {
                 var upgradedAt = there.Segments.Count > 0 ? time.GetUtcNow() : (DateTimeOffset?)null;
@@ -132,13 +126,19 @@ internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider
     /// <param name="formatVersion">
     /// The version that it needs at least. A log keeps to the newest that it has: whoever cannot read all of it is told at once.
     /// </param>
+    /// <param name="recordTerm">The term of the records that it will hold.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public async Task<WalSegmentAppender> CreateSegmentAsync(
-        WalManifest held, long nextLsn, ushort formatVersion, CancellationToken cancellationToken)
+        WalManifest held, long nextLsn, ushort formatVersion, long recordTerm, CancellationToken cancellationToken)
     {
-        var segment = new WalSegment(
-            held.Term, nextLsn)
-        { FormatVersion = held.Segments.Select(s => s.FormatVersion).Append(formatVersion).Max() };
+        // Flushed batches are not decoded, so they may be of any version. Programs that lack one refuse a journalled log anyway.
+        var segment = new WalSegment(held.Term, nextLsn)
+        {
+            FormatVersion = held.IsJournalled
+                ? WalSegmentHeader.MirrorVersion
+                : held.Segments.Select(s => s.FormatVersion).Append(formatVersion).Max(),
+            InheritedTerm = recordTerm == held.Term ? 0 : recordTerm,
+        };
         var blob = segment.BlobName(held.Channel);
         await retry.RunAsync("create a segment", token => storage.Segments.CreateAsync(blob, token), cancellationToken).ConfigureAwait(false);
         return new WalSegmentAppender(storage, retry, held.Channel, segment);

@@ -5,7 +5,8 @@ using BitFaster.Caching.Lru;
 namespace Baton.Storage.Wal;
 
 /// <summary>Reads a channel's log across its segments.</summary>
-internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rangeBytes = WalOptions.DefaultReadRangeBytes)
+internal sealed partial class WalLogReader(
+    IWalStorage storage, WalRetry retry, Journals.JournalReader journals, int rangeBytes = WalOptions.DefaultReadRangeBytes)
 {
     private const int MaxManifests = 4_096;
 
@@ -30,6 +31,29 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
                 _manifests.AddOrUpdate(manifest.Channel, manifest);
             }
         }
+
+        _held.GetValueOrDefault(manifest.Channel)?.Note(manifest);
+    }
+
+    /// <summary>A batch at or before <paramref name="lsn"/>, in the last segment that begins at or before it.</summary>
+    public WalSegmentPlace PlaceOf(WalManifest manifest, long lsn)
+    {
+        var segment = manifest.Segments.Last(s => s.FirstLsn <= lsn);
+        return Index.Find(segment.BlobName(manifest.Channel), segment, lsn);
+    }
+
+    /// <summary>See <see cref="WalWriter.PlaceBefore"/>.</summary>
+    public (long Lsn, long Offset) PlaceBefore(WalManifest manifest, long lsn) =>
+        manifest.Segments is [var first, ..] && lsn >= first.FirstLsn && PlaceOf(manifest, lsn) is var place ? (place.Lsn, place.Offset) : default;
+
+    /// <summary>See <see cref="WalWriter.NotePlace"/>.</summary>
+    public void NotePlace(WalManifest manifest, long lsn, long offset)
+    {
+        // A place with a segment's first LSN may be the end of the segment before it.
+        if (manifest.Segments.LastOrDefault(s => s.FirstLsn <= lsn) is { } segment && segment.FirstLsn < lsn)
+        {
+            Index.Note(segment.BlobName(manifest.Channel), new WalSegmentPlace(lsn, offset));
+        }
     }
 
     /// <summary>
@@ -42,9 +66,9 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
         string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken, bool compacted = false)
     {
         var batches = BatchesAsync(WalBatchForm.Decoded, channel, fromLsn, throughLsn, cancellationToken, compacted);
-        await foreach (var (segment, batch) in batches.ConfigureAwait(false))
+        await foreach (var (term, batch) in batches.ConfigureAwait(false))
         {
-            foreach (var entry in batch.Between(fromLsn, throughLsn, segment.Term))
+            foreach (var entry in batch.Between(fromLsn, throughLsn, term))
             {
                 // A pass that was listed meanwhile may have one hole for records that were given already and some that were not.
                 yield return entry.Record.Type == WalRecordType.Hole && entry.FirstLsn < fromLsn
@@ -76,20 +100,20 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
         }
     }
 
-    /// <summary>Batches from the one that holds <paramref name="fromLsn"/> to the one that holds <paramref name="throughLsn"/>, as far as the log goes now, and the segments that they are in.</summary>
+    /// <summary>Batches from the one that holds <paramref name="fromLsn"/> to the one that holds <paramref name="throughLsn"/>, as far as the channel's own segments go now, and their terms.</summary>
     /// <remarks>
     /// A manifest in memory may be old. What it lists is the log all the same, or was: later segments are missing, and the blobs of the oldest may have been deleted since. So
     /// it is read again at its end, and where a blob is missing, not before every read.
     /// </remarks>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
-    public async IAsyncEnumerable<(WalSegment Segment, T Batch)> BatchesAsync<T>(
+    private async IAsyncEnumerable<(long Term, T Batch)> StoredBatchesAsync<T>(
         WalBatchForm<T> form,
         string channel,
         long fromLsn,
         long throughLsn,
-        [EnumeratorCancellation] CancellationToken cancellationToken,
-        bool compacted = false)
+        bool compacted,
+        [EnumeratorCancellation] CancellationToken cancellationToken)
         where T : class
     {
         var next = fromLsn;
@@ -121,7 +145,7 @@ internal sealed class WalLogReader(IWalStorage storage, WalRetry retry, int rang
                 {
                     fresh = false;
                     next = form.LastLsn(batch) + 1;
-                    yield return (segment, batch);
+                    yield return (segment.RecordTerm, batch);
                     if (next > throughLsn)
                     {
                         yield break;

@@ -25,6 +25,21 @@ public sealed record WalManifest(string Channel, long Term, string Owner, string
     /// <summary>When the log was first opened after such a version had written it. Null where none has.</summary>
     public DateTimeOffset? UpgradedAt { get; init; }
 
+    /// <summary>
+    /// The term at which the log entered the journals; 0 if it has not. From then on it may continue there, and <see cref="Term"/> is that
+    /// of the last leader that flushed.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long JournalTerm { get; init; }
+
+    /// <summary>The segments may lack the log's end.</summary>
+    [JsonIgnore]
+    public bool IsJournalled => JournalTerm > 0;
+
+    /// <summary>The first LSN that is stored and was not given up: where the channel begins for its clients.</summary>
+    [JsonIgnore]
+    public long FirstWantedLsn => Math.Max(FirstStoredLsn, WantedFromLsn);
+
     /// <summary>What compaction has left of the log's beginning. It reaches at least to the LSN before <see cref="FirstLsn"/>.</summary>
     public WalCompacted? Compacted { get; init; }
 
@@ -106,6 +121,14 @@ public sealed record WalSegment(long Term, long FirstLsn, long? LastLsn = null, 
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ushort FormatVersion { get; init; }
+
+    /// <summary>The earlier term at which its records were journalled, where they were flushed by a later leader.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long InheritedTerm { get; init; }
+
+    /// <summary>The term at which its records were appended.</summary>
+    [JsonIgnore]
+    public long RecordTerm => InheritedTerm > 0 ? InheritedTerm : Term;
 
     /// <summary>In a compacted segment: the pass of its term that wrote it, from 1.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -25,6 +25,15 @@ public sealed class WalOptions
     /// More: fewer and larger calls where calls cost money, and every lone append is that much slower.</summary>
     public int LingerMs { get; set; }
 
+    /// <summary>The least time from the start of one write of a node's journal to the next, in milliseconds, unless a block is full.</summary>
+    public int PaceMs { get; set; }
+
+    /// <summary>Age at which journalled records are flushed to their channel's own segments, in milliseconds.</summary>
+    public int FlushAfterMs { get; set; } = 600_000;
+
+    /// <summary>Memory of a node for journalled records that are not flushed. Flushing begins at half of it, and writes wait at all.</summary>
+    public long MaxUnflushedBytes { get; set; } = 256L * 1024 * 1024;
+
     /// <summary>Bytes that may wait for the storage, a channel; the append that reaches it is the last one taken. Above it appends wait, then are refused, so that memory is bounded and callers feel the pressure.</summary>
     public long MaxQueuedBytes { get; set; } = 64L * 1024 * 1024;
 
@@ -73,6 +82,9 @@ public sealed class WalOptions
     /// <summary>Longest time, in milliseconds, for which one pin keeps history; a reader that takes longer sets it again. Bounds what a reader that died can hold.</summary>
     public long MaxPinMs { get; set; } = 24L * 60 * 60 * 1_000;
 
+    /// <summary>Bytes that one call of a flush carries.</summary>
+    internal long FlushBlockBytes => Math.Min(MaxBatchBytes, MaxSegmentBytes);
+
     /// <summary>Throws when a value makes no sense; the message names the setting, its value and what it may be.</summary>
     /// <exception cref="InvalidOperationException">One does not.</exception>
     public void Validate()
@@ -82,6 +94,9 @@ public sealed class WalOptions
         Require(MaxBatchBytes, 1, 16 * 1024 * 1024, nameof(MaxBatchBytes));
         Require(MaxBatchRecords, 1, 1_000_000, nameof(MaxBatchRecords));
         Require(LingerMs, 0, 10_000, nameof(LingerMs));
+        Require(PaceMs, 0, 1_000, nameof(PaceMs));
+        Require(FlushAfterMs, 1_000, 86_400_000, nameof(FlushAfterMs));
+        Require(MaxUnflushedBytes, 1024 * 1024, 64L * 1024 * 1024 * 1024, nameof(MaxUnflushedBytes));
         Require(QueueWaitMs, 0, 60_000, nameof(QueueWaitMs));
         Require(MaxQueuedBytes, 1, long.MaxValue, nameof(MaxQueuedBytes));
         Require(MaxAttempts, 1, 1_000, nameof(MaxAttempts));

@@ -4,5 +4,5 @@ namespace Baton.Storage.Wal;
 /// <param name="Term">The term under which it was written.</param>
 /// <param name="FirstLsn">LSN of its first record.</param>
 /// <param name="LastLsn">LSN of its last.</param>
-/// <param name="Bytes">All of it, header and CRC included; an array of its own.</param>
+/// <param name="Bytes">All of it, header and CRC included; never changed.</param>
 public sealed record WalRawBatch(long Term, long FirstLsn, long LastLsn, ReadOnlyMemory<byte> Bytes);

@@ -10,9 +10,3 @@ public sealed record WalReplay(Func<WalEntry, ValueTask> OnRecord, Func<WalSnaps
 /// <param name="Lsn">The last LSN that it covers.</param>
 /// <param name="Content">The state, as its owner wrote it.</param>
 public sealed record WalSnapshot(long Lsn, ReadOnlyMemory<byte> Content);
-
-/// <summary>
-/// Batches of a log from the one that holds <paramref name="fromLsn"/> on, as they stand in its segments, from a copy that is nearer
-/// than the storage.
-/// </summary>
-public delegate IAsyncEnumerable<WalRawBatch> WalCopy(long fromLsn, CancellationToken cancellationToken);

@@ -106,7 +106,7 @@ internal sealed class WalSegmentReader : IAsyncDisposable
     {
         try
         {
-            var batch = form.Open(bytes, _segment.Term);
+            var batch = form.Open(bytes, _segment.RecordTerm);
             if (form.FirstLsn(batch) != Place.Lsn)
             {
                 throw Damaged($"the batch begins at LSN {form.FirstLsn(batch)}, not {Place.Lsn}");

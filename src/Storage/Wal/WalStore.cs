@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal;
@@ -33,63 +34,45 @@ public sealed class WalStore
         _time = time;
         _retry = new WalRetry(options, time);
         _fence = new WalFence(storage, _retry, time);
-        _reader = new WalLogReader(storage, _retry, options.ReadRangeBytes);
+        Directory = new DirectoryClient(storage, _retry);
+        Journals = new JournalReader(storage, _retry, Directory);
+        _reader = new WalLogReader(storage, _retry, Journals, options.ReadRangeBytes);
         _logger = loggers.CreateLogger<WalStore>();
         var snapshots = new WalSnapshots(storage, _retry);
         _recovery = new WalRecovery(storage, _retry, _reader.Index, snapshots, options.ReadRangeBytes, _logger);
         _sweep = new WalSweep(storage, _retry);
         _history = new WalHistoryKeeper(storage, _retry, _fence, _reader, snapshots, _sweep, options, time);
-        _discard = new WalDiscard(storage, _sweep, _retry, time);
+        _discard = new WalDiscard(storage, _sweep, Directory, _retry, time);
     }
+
+    internal IWalStorage Storage => _storage;
+
+    internal WalOptions Options => _options;
+
+    internal WalRetry Retry => _retry;
+
+    internal WalFence Fence => _fence;
+
+    internal WalLogReader Reader => _reader;
+
+    internal WalRecovery Recovery => _recovery;
+
+    internal DirectoryClient Directory { get; }
+
+    internal JournalReader Journals { get; }
+
+    internal TimeProvider Time => _time;
+
+    internal ILogger Logger => _logger;
 
     /// <summary>Creates the container and the table unless they are there.</summary>
     public Task PrepareAsync(CancellationToken cancellationToken) => _azure?.PrepareAsync(cancellationToken) ?? Task.CompletedTask;
-
-    /// <summary>
-    /// Hands on what an opening would, and takes nothing over: for a node that may have to open the channel in a moment. Costs the
-    /// storage a few reads, and the opening as many fewer.
-    /// </summary>
-    /// <param name="channel">The channel.</param>
-    /// <param name="replay">Is given the log. It is the opening's from then on.</param>
-    /// <param name="copy">What need not be fetched; null where everything must be. The copy's end is compared with the log.</param>
-    /// <param name="before">What an earlier call has given the same <paramref name="replay"/>; null where there was none.</param>
-    /// <param name="cancellationToken">Gives up; what <paramref name="replay"/> was given is of no use then.</param>
-    /// <returns>What was read; null when the channel was never opened.</returns>
-    /// <exception cref="InvalidDataException">
-    /// The copy is not the log's, or <paramref name="before"/> was read under another holder: read without it, into a new state.
-    /// </exception>
-    /// <exception cref="WalDamagedException">The log cannot be read to its end.</exception>
-    /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async Task<WalReadAhead?> ReadAheadAsync(
-        string channel, WalReplay replay, WalCopy? copy, WalReadAhead? before, CancellationToken cancellationToken)
-    {
-        ChannelName.Check(channel);
-        ArgumentNullException.ThrowIfNull(replay);
-        var manifest = await _retry.RunAsync("read the manifest", token => _storage.ReadManifestAsync(channel, token), cancellationToken)
-            .ConfigureAwait(false);
-        if (manifest is null)
-        {
-            return null;
-        }
-
-        // Under another holder it may be another log: that of a deleted channel begins at LSN 1 again.
-        if (before is not null && before.Manifest.Manifest.OpenId != manifest.Manifest.OpenId)
-        {
-            throw new InvalidDataException("another writer has opened the log since it was read");
-        }
-
-        var reading = copy is null
-            ? _recovery.ReplayAsync(manifest.Manifest, replay, before?.Read, cancellationToken)
-            : _recovery.ReplayAsync(manifest.Manifest, replay, copy, before?.Read, cancellationToken);
-        return new WalReadAhead(manifest, await reading.ConfigureAwait(false));
-    }
 
     /// <summary>Takes a channel over: whoever wrote to it before can append no more, and the newest usable snapshot and every record behind it are handed on in order.</summary>
     /// <param name="channel">The channel.</param>
     /// <param name="term">The term; must be above the channel's present one.</param>
     /// <param name="owner">Who opens, for people to read.</param>
     /// <param name="replay">Is given the log before this returns; null to take the channel over without looking at what it holds.</param>
-    /// <param name="ahead">What <paramref name="replay"/> was given by <see cref="ReadAheadAsync"/>; null where that is nothing.</param>
     /// <param name="cancellationToken">Gives up; the channel is then in need of another, higher, opening.</param>
     /// <returns>
     /// The writer. It may be fenced or faulted already, since the last step, by which the new segment comes into the manifest, goes on
@@ -99,17 +82,25 @@ public sealed class WalStore
     /// <exception cref="WalFencedException">Another opener came in between.</exception>
     /// <exception cref="WalDamagedException">The log cannot be read to its end, or its beginning is deleted and no snapshot can be used.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
-    public async Task<WalWriter> OpenAsync(
-        string channel, long term, string owner, WalReplay? replay, WalReadAhead? ahead, CancellationToken cancellationToken)
+    /// <exception cref="WalJournalledException">Only a journal can open it. Nothing was changed or replayed.</exception>
+    public Task<WalWriter> OpenAsync(string channel, long term, string owner, WalReplay? replay, CancellationToken cancellationToken) =>
+        OpenAsync(channel, term, owner, Guid.NewGuid().ToString("N"), replay, termAt: null, cancellationToken);
+
+    /// <summary>Opens the own log of a journalled channel. <paramref name="termAt"/> gives the term of the record at an LSN.</summary>
+    internal Task<WalWriter> OpenForFlushesAsync(
+        string channel, long term, string owner, string openId, Func<long, long> termAt, CancellationToken cancellationToken) =>
+        OpenAsync(channel, term, owner, openId, replay: null, termAt, cancellationToken);
+
+    private async Task<WalWriter> OpenAsync(
+        string channel, long term, string owner, string openId, WalReplay? replay, Func<long, long>? termAt, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
         ArgumentOutOfRangeException.ThrowIfLessThan(term, 1);
         ArgumentException.ThrowIfNullOrWhiteSpace(owner);
-        var openId = Guid.NewGuid().ToString("N");
         VersionedManifest held;
         using (WalTrace.Step("Fence"))
         {
-            held = await _fence.ClaimAsync(channel, term, owner, openId, ahead?.Manifest, cancellationToken).ConfigureAwait(false);
+            held = await _fence.ClaimAsync(channel, term, owner, openId, termAt is not null, cancellationToken).ConfigureAwait(false);
         }
 
         _reader.Note(held.Manifest);
@@ -117,10 +108,11 @@ public sealed class WalStore
         WalSegmentAppender segment;
         using (WalTrace.Step("Replay"))
         {
-            (recovered, segment) = await SettleAsync(held.Manifest, replay, ahead, cancellationToken).ConfigureAwait(false);
+            (recovered, segment) = await SettleAsync(held.Manifest, replay, termAt ?? (_ => term), cancellationToken).ConfigureAwait(false);
         }
 
-        _logger.LogInformation(
+        _logger.Log(
+            termAt is null ? LogLevel.Information : LogLevel.Debug,
             "Opened channel {Channel} at term {Term} for {Owner}: next LSN {NextLsn}, {Segments} segments",
             channel,
             term,
@@ -138,10 +130,6 @@ public sealed class WalStore
             token => _fence.ListSegmentAsync(held, recovered.Tail, segment.Segment, recovered.DamagedSnapshots, token),
             _history);
     }
-
-    /// <summary>The same with nothing read ahead.</summary>
-    public Task<WalWriter> OpenAsync(string channel, long term, string owner, WalReplay? replay, CancellationToken cancellationToken) =>
-        OpenAsync(channel, term, owner, replay, ahead: null, cancellationToken);
 
     /// <summary>Records in order, checked, from <paramref name="fromLsn"/> to <paramref name="throughLsn"/> or to the present end of the log.</summary>
     /// <exception cref="WalTrimmedException"><paramref name="fromLsn"/> is below the retained history.</exception>
@@ -215,21 +203,52 @@ public sealed class WalStore
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<WalHistory?> ReadHistoryAsync(string channel, CancellationToken cancellationToken)
     {
+        var (history, isJournalled) = await ReadOwnHistoryAsync(channel, cancellationToken).ConfigureAwait(false);
+        if (isJournalled)
+        {
+            await foreach (var batch in RawAsync(channel, history!.CommittedLsn + 1, long.MaxValue, cancellationToken).ConfigureAwait(false))
+            {
+                history = history with { HeadLsn = batch.LastLsn, CommittedLsn = batch.LastLsn };
+            }
+        }
+
+        return history;
+    }
+
+    /// <summary>The term of the channel's last opener; 0 when it was never opened.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<long> ReadTermAsync(string channel, CancellationToken cancellationToken) =>
+        await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) switch
+        {
+            { IsJournalled: true } manifest =>
+                Math.Max(manifest.Term, (await Directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf(channel)),
+            var manifest => manifest?.Term ?? 0,
+        };
+
+    /// <summary>The terms of all channels that journals hold now, by one call: 0 for any other channel.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<Func<string, long>> ReadJournalledTermsAsync(CancellationToken cancellationToken) =>
+        (await Directory.ReadAsync(cancellationToken).ConfigureAwait(false)).TermOf;
+
+    /// <summary>The history as far as the channel's own segments go, and whether it may continue in a journal.</summary>
+    internal async Task<(WalHistory? History, bool IsJournalled)> ReadOwnHistoryAsync(string channel, CancellationToken cancellationToken)
+    {
         ChannelName.Check(channel);
         return await _retry.RunAsync("read the history", _ => ReadOnceAsync(), cancellationToken).ConfigureAwait(false);
 
-        async Task<WalHistory?> ReadOnceAsync()
+        async Task<(WalHistory?, bool)> ReadOnceAsync()
         {
             if (await ReadManifestAsync(channel, cancellationToken).ConfigureAwait(false) is not { } manifest)
             {
-                return null;
+                return default;
             }
 
+            _reader.Note(manifest);
             try
             {
                 var read = await _recovery.ReplayAsync(manifest, null, before: null, cancellationToken).ConfigureAwait(false);
                 var lastLsn = read.NextLsn - 1;
-                return new WalHistory(manifest.FirstLsn, lastLsn, lastLsn, manifest.SnapshotLsn);
+                return (new WalHistory(manifest.FirstLsn, lastLsn, lastLsn, manifest.SnapshotLsn), manifest.IsJournalled);
             }
             catch (WalDamagedException damage)
             {
@@ -256,7 +275,9 @@ public sealed class WalStore
             return null;
         }
 
-        return (await _recovery.ReplayAsync(manifest, replay, before: null, cancellationToken).ConfigureAwait(false)).NextLsn - 1;
+        return manifest.IsJournalled
+            ? throw new WalJournalledException(channel)
+            : (await _recovery.ReplayAsync(manifest, replay, before: null, cancellationToken).ConfigureAwait(false)).NextLsn - 1;
     }
 
     /// <summary>The last LSN that the newest snapshot covers of those that verify, or null when none does.</summary>
@@ -342,12 +363,12 @@ public sealed class WalStore
 
     // Steps 3 to 5.
     private async Task<(WalRecovered Recovered, WalSegmentAppender Segment)> SettleAsync(
-        WalManifest held, WalReplay? replay, WalReadAhead? ahead, CancellationToken cancellationToken)
+        WalManifest held, WalReplay? replay, Func<long, long> termAt, CancellationToken cancellationToken)
     {
         var underWay = new List<Task>();
         try
         {
-            return await SettleAsync(held, replay, ahead, underWay, cancellationToken).ConfigureAwait(false);
+            return await SettleAsync(held, replay, termAt, underWay, cancellationToken).ConfigureAwait(false);
         }
         catch (WalDamagedException)
         {
@@ -365,14 +386,12 @@ public sealed class WalStore
     // Most of the time the old leader is dead, and nothing has come since its log was read. So the new segment is begun behind what was
     // read, while the old one is sealed and looked at once more. Did something come, the new one is begun anew, and the first is litter.
     private async Task<(WalRecovered Recovered, WalSegmentAppender Segment)> SettleAsync(
-        WalManifest held, WalReplay? replay, WalReadAhead? ahead, List<Task> underWay, CancellationToken cancellationToken)
+        WalManifest held, WalReplay? replay, Func<long, long> termAt, List<Task> underWay, CancellationToken cancellationToken)
     {
         var sealing = held.Tail is { } tail ? _fence.SealAsync(held.Channel, tail, cancellationToken) : Task.CompletedTask;
         underWay.Add(sealing);
-        var read = ahead?.Covers(held) == true
-            ? ahead.Read
-            : await _recovery.ReplayAsync(held, replay, ahead?.Read, cancellationToken).ConfigureAwait(false);
-        var creating = _fence.CreateSegmentAsync(held, read.NextLsn, formatVersion: 0, cancellationToken);
+        var read = await _recovery.ReplayAsync(held, replay, before: null, cancellationToken).ConfigureAwait(false);
+        var creating = _fence.CreateSegmentAsync(held, read.NextLsn, formatVersion: 0, termAt(read.NextLsn), cancellationToken);
         underWay.Add(creating);
         await sealing.ConfigureAwait(false);
         var segment = await creating.ConfigureAwait(false);
@@ -382,7 +401,8 @@ public sealed class WalStore
         await heading.ConfigureAwait(false);
         if (settled.NextLsn != read.NextLsn)
         {
-            segment = await _fence.CreateSegmentAsync(held, settled.NextLsn, formatVersion: 0, cancellationToken).ConfigureAwait(false);
+            segment = await _fence.CreateSegmentAsync(held, settled.NextLsn, formatVersion: 0, termAt(settled.NextLsn), cancellationToken)
+                .ConfigureAwait(false);
             await _fence.WriteHeaderAsync(held, segment, cancellationToken).ConfigureAwait(false);
         }
 

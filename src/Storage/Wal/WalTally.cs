@@ -15,7 +15,7 @@ internal sealed class WalTally(WalManifest manifest)
     private int _segments;
 
     /// <summary>How far it is.</summary>
-    public WalVerifyProgress Progress => new(_segments, _allSegments, _bytes);
+    public WalVerifyProgress Progress => new(Math.Min(_segments, _allSegments), _allSegments, _bytes);
 
     /// <summary>What it came to.</summary>
     public WalVerification Result => new(manifest)

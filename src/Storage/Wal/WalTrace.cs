@@ -11,4 +11,16 @@ internal static class WalTrace
 
     /// <summary>Begins a step of the span that this code runs in; null where that is none of a failover.</summary>
     public static Activity? Step(string step) => Activity.Current?.Source.Name == Failover ? Spans.StartActivity(step) : null;
+
+    /// <summary>The span that this code runs in, if it is one of a failover.</summary>
+    public static Activity? Current => Activity.Current is { Source.Name: Failover } span ? span : null;
+
+    /// <summary>Adds a step that ends now to <paramref name="span"/>, for work that several openings share.</summary>
+    public static void Add(Activity? span, string step, DateTimeOffset began)
+    {
+        if (span is not null)
+        {
+            Spans.StartActivity(step, ActivityKind.Internal, span.Context, startTime: began)?.Dispose();
+        }
+    }
 }

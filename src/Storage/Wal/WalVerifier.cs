@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Baton.Core.Wal;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Wal;
 
@@ -9,6 +10,7 @@ public sealed class WalVerifier
     private readonly IWalStorage _storage;
     private readonly WalRetry _retry;
     private readonly WalSnapshots _snapshots;
+    private Dictionary<string, JournalTail> _tails = [];
 
     /// <summary>The logs in <paramref name="storage"/>.</summary>
     /// <exception cref="InvalidOperationException">An option makes no sense.</exception>
@@ -34,6 +36,33 @@ public sealed class WalVerifier
     /// <exception cref="WalFaultedException">The storage did not answer.</exception>
     public async Task<WalManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken) =>
         (await _retry.RunAsync("read the manifest", token => _storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false))?.Manifest;
+
+    /// <summary>
+    /// Reads the journalled ends of these logs in one pass, and keeps them for the scans that follow. Those must use the manifests that
+    /// this returns, which list what was flushed meanwhile, and name the present term and owner.
+    /// </summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<IReadOnlyList<WalManifest>> ReadJournalsAsync(IReadOnlyList<WalManifest> manifests, CancellationToken cancellationToken)
+    {
+        if (!manifests.Any(m => m.IsJournalled))
+        {
+            return manifests;
+        }
+
+        var directory = new DirectoryClient(_storage, _retry);
+        var journals = new JournalReader(_storage, _retry, directory);
+        _tails = (await journals.ReadAsync(manifests.Where(m => m.IsJournalled), afterLsn: 0, cancellationToken).ConfigureAwait(false))
+            .ToDictionary(t => t.Channel, StringComparer.Ordinal);
+        var newer = await _retry.RunAsync("read manifests", ct => _storage.ReadManifestsAsync([.. _tails.Keys], ct), cancellationToken)
+            .ConfigureAwait(false);
+        var byChannel = newer.ToDictionary(m => m.Channel, StringComparer.Ordinal);
+        return [.. manifests.Select(m => WithPresentLeader(byChannel.GetValueOrDefault(m.Channel, m)))];
+
+        WalManifest WithPresentLeader(WalManifest manifest) =>
+            directory.Known.Channels.GetValueOrDefault(manifest.Channel) is [.., var present] && present.Term > manifest.Term
+                ? manifest with { Term = present.Term, Owner = directory.Known.Find(present.Journal)!.Owner }
+                : manifest;
+    }
 
     /// <summary>Reads the whole log that <paramref name="manifest"/> lists, as far as it goes now.</summary>
     /// <param name="manifest">The channel's manifest.</param>
@@ -64,6 +93,11 @@ public sealed class WalVerifier
     {
         ArgumentNullException.ThrowIfNull(manifest);
         var uncompacted = ScanSegmentsAsync(manifest, fromLsn, throughLsn, cancellationToken);
+        if (_tails.GetValueOrDefault(manifest.Channel) is { } tail)
+        {
+            uncompacted = ThenJournalledAsync(uncompacted, tail, Math.Max(fromLsn, manifest.FirstLsnAfterSealed), throughLsn);
+        }
+
         if (manifest.Compacted is not { } compacted)
         {
             return uncompacted;
@@ -72,6 +106,38 @@ public sealed class WalVerifier
         // Until the next trim both have some LSNs, and both are shown: each is stored.
         var beginning = manifest with { Segments = compacted.Segments, FirstLsn = manifest.FirstStoredLsn };
         return ScanSegmentsAsync(beginning, fromLsn, throughLsn, cancellationToken).Concat(uncompacted);
+    }
+
+    // Journalled batches are in no segment: they are shown at offset 0 of one that stands for their term.
+    private static async IAsyncEnumerable<WalScanned> ThenJournalledAsync(
+        IAsyncEnumerable<WalScanned> stored, JournalTail tail, long next, long throughLsn)
+    {
+        await foreach (var scanned in stored.ConfigureAwait(false))
+        {
+            next = Math.Max(next, scanned.Batch?.LastLsn + 1 ?? 0);
+            yield return scanned;
+        }
+
+        var segment = new WalSegment(0, next);
+        foreach (var batch in tail.Batches.Where(b => b.LastLsn >= next && b.FirstLsn <= throughLsn))
+        {
+            segment = segment.Term == batch.Term ? segment : new WalSegment(batch.Term, batch.FirstLsn);
+            if (batch.FirstLsn > next)
+            {
+                yield return Damaged(tail.Missing(next, batch.FirstLsn - 1), next, batch.FirstLsn - 1);
+            }
+
+            yield return new WalScanned(segment, batch.FirstLsn, 0, batch.Bytes.Length, WalBatchCodec.Decode(batch.Bytes), null);
+            next = batch.LastLsn + 1;
+        }
+
+        if (tail.Damage is { } damage && next <= throughLsn)
+        {
+            yield return Damaged(damage, null, null);
+        }
+
+        WalScanned Damaged(WalDamagedException e, long? firstLsn, long? lastLsn) =>
+            new(segment, next, 0, 0, null, new WalDamage(WalDamageKind.Unreadable, tail.Channel, e.Segment, e.Offset, firstLsn, lastLsn, e.Problem));
     }
 
     private async IAsyncEnumerable<WalScanned> ScanSegmentsAsync(

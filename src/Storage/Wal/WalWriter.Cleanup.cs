@@ -95,26 +95,16 @@ public sealed partial class WalWriter
     }
 
     /// <summary>A batch at or before <paramref name="lsn"/> and its offset in its segment, as far as this process knows.</summary>
-    public (long Lsn, long Offset) PlaceBefore(long lsn) =>
-        Manifest is var manifest && manifest.Segments is [var first, ..] && lsn >= first.FirstLsn && PlaceOf(manifest, lsn) is var place
-            ? (place.Lsn, place.Offset)
-            : default;
+    public (long Lsn, long Offset) PlaceBefore(long lsn) => _reader.PlaceBefore(Manifest, lsn);
 
     /// <summary>Lets reads start at what <see cref="PlaceBefore"/> gave an earlier leader.</summary>
-    public void NotePlace(long lsn, long offset)
-    {
-        // A place with a segment's first LSN may be the end of the segment before it.
-        if (Manifest.Segments.LastOrDefault(s => s.FirstLsn <= lsn) is { } segment && segment.FirstLsn < lsn)
-        {
-            _reader.Index.Note(segment.BlobName(Channel), new WalSegmentPlace(lsn, offset));
-        }
-    }
+    public void NotePlace(long lsn, long offset) => _reader.NotePlace(Manifest, lsn, offset);
 
     private async Task RollOrEndAsync()
     {
         try
         {
-            await (_appender.Blocks > 1 ? RollAsync(LastDurableLsn + 1, formatVersion: 0) : Task.CompletedTask).ConfigureAwait(false);
+            await (_appender.Blocks > 1 ? RollAsync(LastDurableLsn + 1, formatVersion: 0, Term) : Task.CompletedTask).ConfigureAwait(false);
         }
         catch (Exception failure)
         {

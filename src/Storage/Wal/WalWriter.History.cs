@@ -18,7 +18,7 @@ public sealed partial class WalWriter
     }
 
     /// <summary>The first LSN that is retained and was not given up: where the channel begins for its clients.</summary>
-    public long FirstWantedLsn => Math.Max(_held.Manifest.FirstStoredLsn, _held.Manifest.WantedFromLsn);
+    public long FirstWantedLsn => _held.Manifest.FirstWantedLsn;
 
     /// <summary>The first LSN that was not given up, retained or not.</summary>
     public long WantedFromLsn => Math.Max(1, _held.Manifest.WantedFromLsn);
@@ -72,7 +72,8 @@ public sealed partial class WalWriter
             var held = _held;
             if (lsn > held.Manifest.SnapshotLsn)
             {
-                Hold(await _history.SnapshotAsync(held, lsn, PlaceOf(held.Manifest, lsn + 1), content, cancellationToken).ConfigureAwait(false));
+                var next = _reader.PlaceOf(held.Manifest, lsn + 1);
+                Hold(await _history.SnapshotAsync(held, lsn, next, content, cancellationToken).ConfigureAwait(false));
             }
         }
         finally
@@ -102,12 +103,6 @@ public sealed partial class WalWriter
         {
             _historyTurn.Release();
         }
-    }
-
-    private WalSegmentPlace PlaceOf(WalManifest manifest, long lsn)
-    {
-        var segment = manifest.Segments.Last(s => s.FirstLsn <= lsn);
-        return _reader.Index.Find(segment.BlobName(Channel), segment, lsn);
     }
 
     // A roll may have written a newer one meanwhile. Holding an older one would only cost a conflict, since every change starts anew from what is there.

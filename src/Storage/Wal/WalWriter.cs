@@ -31,7 +31,7 @@ public sealed record WalEnd(WalEndReason Reason, Exception? Cause);
 /// <remarks>
 /// Group commit: one call is in flight, what comes meanwhile goes with the next one. A lone append pays one round trip, a thousand at once share one.
 /// </remarks>
-public sealed partial class WalWriter : IAsyncDisposable
+public sealed partial class WalWriter : IWalWriter
 {
     /// <summary>So much gains nothing by company: the storage would only stand idle meanwhile.</summary>
     private const int WorthACallBytes = 512 * 1024;
@@ -108,25 +108,7 @@ public sealed partial class WalWriter : IAsyncDisposable
     /// <exception cref="ObjectDisposedException">The writer was closed.</exception>
     public WalAppend Append(IReadOnlyList<WalRecord> records)
     {
-        ArgumentNullException.ThrowIfNull(records);
-        if (records.Count == 0)
-        {
-            throw new ArgumentException("An append has at least one record.", nameof(records));
-        }
-
-        var (size, positions) = (0L, 0L);
-        for (var i = 0; i < records.Count; i++)
-        {
-            positions += records[i].Positions;
-            size += WalBatchCodec.RecordSize(records[i]);
-        }
-
-        if (size > WalBatchCodec.MaxSizeBytes - WalBatchCodec.HeaderSizeBytes)
-        {
-            throw new ArgumentException($"An append of {size} bytes does not fit a batch of {WalBatchCodec.MaxSizeBytes}.", nameof(records));
-        }
-
-        var append = _queue.Append(records, positions, (int)size, out var start);
+        var append = _queue.Append(records, WalBatchCodec.MaxSizeBytes, out _, out var start);
         if (start)
         {
             StartWriting();
@@ -137,8 +119,7 @@ public sealed partial class WalWriter : IAsyncDisposable
 
     /// <summary>Waits while too many bytes wait for the storage, at most <see cref="WalOptions.QueueWaitMs"/>. Of many that wait, the next <see cref="Append"/> may still come too late.</summary>
     /// <exception cref="WalOverloadedException">There was no room in that time.</exception>
-    public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) =>
-        _queue.HasRoom(out var room) ? ValueTask.CompletedTask : WaitAsync(room, cancellationToken);
+    public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => _queue.WaitForRoomAsync(cancellationToken);
 
     /// <summary>Takes no more appends, writes what is queued within <see cref="WalOptions.CloseTimeoutMs"/>, and ends. The channel stays claimed until another opens it.</summary>
     public async ValueTask DisposeAsync()
@@ -166,27 +147,8 @@ public sealed partial class WalWriter : IAsyncDisposable
         catch (Exception failure)
         {
             _listed.SetException(failure);
-            Close(Refusal(failure is WalFencedException ? WalEndReason.Fenced : WalEndReason.Faulted, failure));
+            Close(Refusal(Channel, Term, failure is WalFencedException ? WalEndReason.Fenced : WalEndReason.Faulted, failure));
         }
-    }
-
-    private async ValueTask WaitAsync(Task room, CancellationToken cancellationToken)
-    {
-        var limit = TimeSpan.FromMilliseconds(_options.QueueWaitMs);
-        var since = _time.GetTimestamp();
-        do
-        {
-            try
-            {
-                var left = limit - _time.GetElapsedTime(since);
-                await room.WaitAsync(left > TimeSpan.Zero ? left : TimeSpan.Zero, _time, cancellationToken).ConfigureAwait(false);
-            }
-            catch (TimeoutException)
-            {
-                throw new WalOverloadedException(Channel, _options.MaxQueuedBytes);
-            }
-        }
-        while (!_queue.HasRoom(out room));
     }
 
     private void Close(Func<Exception> refusal)
@@ -273,17 +235,7 @@ public sealed partial class WalWriter : IAsyncDisposable
 
     private async Task WriteAsync(WalBatchBuffer batch)
     {
-        // A segment without records cannot be followed by another: the first batch of a Kafka client may so be in one of the first
-        // version.
-        var isTooOld = batch.FormatVersion > _appender.Segment.FormatVersion;
-        if (_appender.Blocks > 1
-            && (
-                isTooOld || _appender.Blocks >= _options.MaxSegmentBlocks
-                    || _appender.Length + batch.LengthBytes > _options.MaxSegmentBytes))
-        {
-            await RollAsync(batch.FirstLsn, batch.FormatVersion).ConfigureAwait(false);
-        }
-
+        await RollIfDueAsync(batch.FirstLsn, batch.LengthBytes, batch.FormatVersion, Term).ConfigureAwait(false);
         var offset = _appender.Length;
         var bytes = batch.Complete();
         var observer = Volatile.Read(ref _observer);
@@ -303,8 +255,16 @@ public sealed partial class WalWriter : IAsyncDisposable
         }
     }
 
+    // A segment without records cannot be followed by another: the first batch of a Kafka client may so be in one of the first version.
+    private Task RollIfDueAsync(long nextLsn, long blockBytes, ushort formatVersion, long recordTerm) =>
+        _appender.Blocks > 1
+        && (formatVersion > _appender.Segment.FormatVersion || recordTerm != _appender.Segment.RecordTerm
+            || _appender.Blocks >= _options.MaxSegmentBlocks || _appender.Length + blockBytes > _options.MaxSegmentBytes)
+            ? RollAsync(nextLsn, formatVersion, recordTerm)
+            : Task.CompletedTask;
+
     // Nothing of the new segment is appended before the manifest has it.
-    private async Task RollAsync(long nextLsn, ushort formatVersion)
+    private async Task RollAsync(long nextLsn, ushort formatVersion, long recordTerm)
     {
         var ended = _appender.Segment with { LastLsn = nextLsn - 1, LengthBytes = _appender.Length };
         try
@@ -318,7 +278,7 @@ public sealed partial class WalWriter : IAsyncDisposable
             throw;
         }
 
-        var next = await _fence.CreateSegmentAsync(_held.Manifest, nextLsn, formatVersion, _stop.Token).ConfigureAwait(false);
+        var next = await _fence.CreateSegmentAsync(_held.Manifest, nextLsn, formatVersion, recordTerm, _stop.Token).ConfigureAwait(false);
         await _fence.WriteHeaderAsync(_held.Manifest, next, _stop.Token).ConfigureAwait(false);
         Hold(await _fence.ListSegmentAsync(_held, ended, next.Segment, [], _stop.Token).ConfigureAwait(false));
         _appender = next;
@@ -334,7 +294,7 @@ public sealed partial class WalWriter : IAsyncDisposable
         }
 
         // A fence or a fault met while closing is what the owner must know.
-        _queue.Close(Refusal(end.Reason, cause), out _);
+        _queue.Close(Refusal(Channel, Term, end.Reason, cause), out _);
         _logger.LogWarning(
             cause,
             "The writer of channel {Channel} at term {Term} has stopped: {Reason}, durable through LSN {LastDurableLsn}",
@@ -356,7 +316,8 @@ public sealed partial class WalWriter : IAsyncDisposable
         }
     }
 
-    private Func<Exception> Refusal(WalEndReason reason, Exception cause) => reason == WalEndReason.Fenced
-        ? () => new WalFencedException(Channel, Term, "it has stopped")
-        : () => new WalFaultedException($"The writer of channel '{Channel}' at term {Term} has stopped.", cause);
+    /// <summary>What appends get after the end of a writer.</summary>
+    internal static Func<Exception> Refusal(string channel, long term, WalEndReason reason, Exception cause) => reason == WalEndReason.Fenced
+        ? () => new WalFencedException(channel, term, "it has stopped")
+        : () => new WalFaultedException($"The writer of channel '{channel}' at term {term} has stopped.", cause);
 }

@@ -1,6 +1,7 @@
 using Azure;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal;
 
@@ -72,6 +73,15 @@ internal sealed class HeldStorage(IWalStorage inner) : IWalStorage, IAppendBlobs
     public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) => inner.ListChannelsAsync(cancellationToken);
 
     public Task<VersionedManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken) => inner.ReadManifestAsync(channel, cancellationToken);
+
+    public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken) =>
+        inner.ReadManifestsAsync(channels, cancellationToken);
+
+    public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
+        inner.ReadDirectoryAsync(cancellationToken);
+
+    public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
+        inner.WriteDirectoryAsync(directory, expected, cancellationToken);
 
     public Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken) => inner.WriteManifestAsync(manifest, expected, cancellationToken);
 

@@ -3,6 +3,7 @@ using Azure.Storage.Blobs.Models;
 using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -146,6 +147,15 @@ public sealed class WalLimitsTests(StorageFixture azurite) : IClassFixture<Stora
         public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) => _model.ListChannelsAsync(cancellationToken);
 
         public Task<VersionedManifest?> ReadManifestAsync(string channel, CancellationToken cancellationToken) => _model.ReadManifestAsync(channel, cancellationToken);
+
+        public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken) =>
+            _model.ReadManifestsAsync(channels, cancellationToken);
+
+        public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
+            _model.ReadDirectoryAsync(cancellationToken);
+
+        public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
+            _model.WriteDirectoryAsync(directory, expected, cancellationToken);
 
         public Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken) => _model.WriteManifestAsync(manifest, expected, cancellationToken);
     }

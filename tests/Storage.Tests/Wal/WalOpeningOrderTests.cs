@@ -59,21 +59,6 @@ public sealed class WalOpeningOrderTests
     }
 
     [Fact]
-    public async Task Of_a_log_that_was_read_ahead_only_what_came_since_is_read()
-    {
-        await LeadAsync(terms: 3);
-        var store = new WalStore(_model.Direct(), new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
-        var ahead = await store.ReadAheadAsync("ch", _state.Replay, copy: null, before: null, CancellationToken.None);
-        var opening = Begin(term: 4, ahead);
-        await TakeAllAsync("write manifest term 4 with 3 segments");
-
-        AssertWaiting([Seal(3), $"create {Blob(4)}"]);
-        await TakeRestAsync();
-        await opening;
-        Assert.Equal(["1", "2", "3"], _state.Texts);
-    }
-
-    [Fact]
     public async Task Not_all_segments_of_a_long_row_are_asked_for_at_once_and_each_that_was_read_makes_room_for_the_next()
     {
         await LeadAsync(terms: 13);
@@ -135,7 +120,7 @@ public sealed class WalOpeningOrderTests
         }
     }
 
-    private Task<WalWriter> Begin(long term, WalReadAhead? ahead = null)
+    private Task<WalWriter> Begin(long term)
     {
         var opened = new TaskCompletionSource<WalWriter>(TaskCreationOptions.RunContinuationsAsynchronously);
         _model.Start(Opener, async storage =>
@@ -143,7 +128,7 @@ public sealed class WalOpeningOrderTests
             try
             {
                 var store = new WalStore(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
-                opened.SetResult(await store.OpenAsync("ch", term, Opener, _state.Replay, ahead, CancellationToken.None));
+                opened.SetResult(await store.OpenAsync("ch", term, Opener, _state.Replay, CancellationToken.None));
             }
             catch (WalDamagedException damage)
             {

@@ -1,6 +1,7 @@
 using Azure;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -53,6 +54,15 @@ public sealed class WalUncertainListingTests
 
         public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) =>
             inner.ListChannelsAsync(cancellationToken);
+
+        public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken) =>
+            inner.ReadManifestsAsync(channels, cancellationToken);
+
+        public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
+            inner.ReadDirectoryAsync(cancellationToken);
+
+        public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
+            inner.WriteDirectoryAsync(directory, expected, cancellationToken);
 
         public async Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken)
         {

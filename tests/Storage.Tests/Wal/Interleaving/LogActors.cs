@@ -39,8 +39,8 @@ internal sealed class LogActors(WalOptions options)
         try
         {
             var store = Store(storage);
-            var (state, ahead) = term % 2 == 0 ? await ReadAheadAsync(store, hasCopy: term % 4 == 0) : (new LogState(), null);
-            var writer = await store.OpenAsync(Channel, term, name, state.Replay, ahead, CancellationToken.None);
+            var state = new LogState();
+            var writer = await store.OpenAsync(Channel, term, name, state.Replay, CancellationToken.None);
             See(name, state);
             for (var n = 0; n < script.Count; n++)
             {
@@ -124,30 +124,6 @@ internal sealed class LogActors(WalOptions options)
             {
                 // The next round takes the rest.
             }
-        }
-    }
-
-    // Whatever others do to the log between this and the opening, or since it was copied.
-    private static async Task<(LogState State, WalReadAhead? Ahead)> ReadAheadAsync(WalStore store, bool hasCopy)
-    {
-        try
-        {
-            var state = new LogState();
-            WalReadAhead? ahead = null;
-
-            // Who has a copy has kept up with it.
-            for (var reads = hasCopy ? 2 : 1; reads > 0; reads--)
-            {
-                WalCopy? copy = hasCopy ? (await LogCopy.OfAsync(store, Channel)).ReadAsync : null;
-                ahead = await store.ReadAheadAsync(Channel, state.Replay, copy, ahead, CancellationToken.None);
-            }
-
-            return (state, ahead);
-        }
-        catch (Exception failure) when (failure is WalFaultedException or WalDamagedException or WalTrimmedException or InvalidDataException)
-        {
-            // Calls were lost, or it was trimmed meanwhile: the opening begins with nothing.
-            return (new LogState(), null);
         }
     }
 

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text.Json;
 using Azure;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal.Interleaving;
 
@@ -36,8 +38,10 @@ internal sealed class ModelWalStorage
     private readonly Dictionary<string, Segment> _segments = new(StringComparer.Ordinal);
     private readonly SortedDictionary<string, List<PendingCall>> _pending = new(StringComparer.Ordinal);
     private readonly List<Action> _late = [];
+    private readonly HashSet<string> _live = [];
+    private readonly HashSet<string> _killed = [];
     private int _version;
-    private int _live;
+    private VersionedDirectory? _directory;
     private Exception? _failure;
 
     /// <summary>Everything that was done, to read when a schedule fails.</summary>
@@ -51,7 +55,8 @@ internal sealed class ModelWalStorage
     {
         lock (_arrivals)
         {
-            _live++;
+            _live.Add(actor);
+            _killed.Remove(actor);
         }
 
         _ = Task.Run(async () =>
@@ -68,7 +73,7 @@ internal sealed class ModelWalStorage
                 }
             }
 
-            Leave();
+            Leave(actor);
         });
     }
 
@@ -92,11 +97,11 @@ internal sealed class ModelWalStorage
     {
         lock (_arrivals)
         {
-            while (_pending.Count < _live)
+            while (!_live.All(_pending.ContainsKey))
             {
                 if (!Monitor.Wait(_arrivals, TimeSpan.FromSeconds(120)))
                 {
-                    throw new TimeoutException($"{_live} actors live, {_pending.Count} have a call: {string.Join(", ", _pending.Keys)}");
+                    throw new TimeoutException($"{_live.Count} actors live, {_pending.Count} have a call: {string.Join(", ", _pending.Keys)}");
                 }
             }
 
@@ -189,20 +194,21 @@ internal sealed class ModelWalStorage
     {
         lock (_arrivals)
         {
+            _killed.Add(actor);
             if (_pending.Remove(actor, out var others))
             {
                 others.ForEach(c => DoLate(actor, c));
             }
         }
 
-        Leave();
+        Leave(actor);
     }
 
-    private void Leave()
+    private void Leave(string actor)
     {
         lock (_arrivals)
         {
-            _live--;
+            _live.Remove(actor);
             Monitor.PulseAll(_arrivals);
         }
     }
@@ -227,6 +233,11 @@ internal sealed class ModelWalStorage
             Lose: () => answer.SetException(new WalStorageUncertainException(what)));
         lock (_arrivals)
         {
+            if (_killed.Contains(actor))
+            {
+                return answer.Task;
+            }
+
             if (!_pending.TryGetValue(actor, out var calls))
             {
                 _pending.Add(actor, calls = []);
@@ -280,6 +291,19 @@ internal sealed class ModelWalStorage
 
         public Task<IReadOnlyList<string>> ListChannelsAsync(CancellationToken cancellationToken) =>
             model.Call<IReadOnlyList<string>>(actor, "list channels", writes: false, () => [.. model._manifests.Keys.Order(StringComparer.Ordinal)]);
+
+        public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken) =>
+            model.Call<IReadOnlyList<WalManifest>>(actor, "read manifests", writes: false, () =>
+                [.. channels.Where(model._manifests.ContainsKey).Select(c => model._manifests[c].Manifest)]);
+
+        public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) =>
+            model.Call(actor, "read directory", writes: false, () => model._directory);
+
+        public Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken) =>
+            model.Call(actor, $"write directory {JsonSerializer.Serialize(directory.Channels)}", writes: true, () =>
+                model._directory?.ETag == expected
+                    ? (model._directory = new(directory, new ETag((++model._version).ToString(CultureInfo.InvariantCulture)))).ETag
+                    : null);
 
         public Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken) =>
             model.Call<ETag?>(actor, $"write manifest term {manifest.Term} with {manifest.Segments.Count} segments", writes: true, () =>

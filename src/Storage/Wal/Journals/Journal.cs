@@ -1,0 +1,325 @@
+using System.Collections.Concurrent;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Storage.Wal.Journals;
+
+/// <summary>
+/// One journal as its node writes it: group commit across channels, with one call in flight. A block has at most one batch of each
+/// channel, and takes the channels in turn. Writes are paced and not delayed: after a quiet interval a block goes at once, as does a full
+/// one.
+/// </summary>
+internal sealed class Journal : IAsyncDisposable
+{
+    /// <summary>Below this, requests that have arrived get the processor before the next block is composed, so that more share it.</summary>
+    private const int WorthACallBytes = 512 * 1024;
+
+    private readonly WalStore _store;
+    private readonly ConcurrentDictionary<string, JournalledWriter> _writers = new(StringComparer.Ordinal);
+    private readonly CancellationTokenSource _stop = new();
+    private readonly Lock _gate = new();
+    private readonly Queue<JournalledWriter> _ready = new();
+    private readonly Queue<(JournalEntry Entry, TaskCompletionSource Settled)> _states = new();
+
+    // Writers with a batch that must wait until a flush frees memory.
+    private readonly List<JournalledWriter> _parked = [];
+    private Task _writing = Task.CompletedTask;
+    private TaskCompletionSource? _full;
+    private JournalDirectory? _checked;
+    private volatile WalFaultedException? _fault;
+    private bool _isWriting;
+    private long? _lastBlockAt;
+    private long _queuedBytes;
+    private long _unflushedBytes;
+
+    public Journal(long id, WalStore store)
+    {
+        (Id, _store, Stop) = (id, store, _stop.Token);
+        Appender = new JournalAppender(id, store);
+        Upkeep = new JournalUpkeep(this, store);
+    }
+
+    public long Id { get; }
+
+    public JournalAppender Appender { get; }
+
+    public JournalUpkeep Upkeep { get; }
+
+    /// <summary>Is cancelled when the journal has ended.</summary>
+    public CancellationToken Stop { get; }
+
+    /// <summary>The channels that it holds, closed ones included until they are flushed or handed over.</summary>
+    public ICollection<JournalledWriter> Writers => _writers.Values;
+
+    public long UnflushedBytes => Volatile.Read(ref _unflushedBytes);
+
+    /// <exception cref="WalFaultedException">The journal has ended.</exception>
+    /// <exception cref="WalFencedException">The channel was opened here at a higher term meanwhile.</exception>
+    public void Attach(JournalledWriter writer)
+    {
+        JournalledWriter? before;
+        lock (_gate)
+        {
+            before = _writers.GetValueOrDefault(writer.Channel);
+            if (_fault is not null || before?.Term > writer.Term)
+            {
+                throw _fault is null ? writer.HandedOver() : new WalFaultedException(_fault.Message, _fault);
+            }
+
+            _writers[writer.Channel] = writer;
+        }
+
+        before?.End(before.HandedOver());
+    }
+
+    public void Detach(JournalledWriter writer)
+    {
+        _writers.TryRemove(KeyValuePair.Create(writer.Channel, writer));
+        Upkeep.Abandon(writer.Channel, writer.Term);
+    }
+
+    /// <summary>A writer has queued bytes, or dropped them. <paramref name="ready"/> names one that is to be asked for a batch.</summary>
+    public void Queued(long bytes, JournalledWriter? ready)
+    {
+        lock (_gate)
+        {
+            if ((_queuedBytes += bytes) >= _store.Options.MaxBatchBytes)
+            {
+                _full?.TrySetResult();
+            }
+
+            if (ready is not null)
+            {
+                _ready.Enqueue(ready);
+                StartWriting();
+            }
+        }
+    }
+
+    /// <summary>Queues a state. Completes when it is durable, or never will be.</summary>
+    public Task WriteStateAsync(JournalEntry state)
+    {
+        var settled = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (_fault is not null)
+            {
+                return Task.CompletedTask;
+            }
+
+            _states.Enqueue((state, settled));
+            Queued(state.Body.Length, ready: null);
+            StartWriting();
+        }
+
+        return settled.Task;
+    }
+
+    /// <summary>A writer keeps more batches in memory, or fewer.</summary>
+    public void UnflushedChanged(long bytes) => Interlocked.Add(ref _unflushedBytes, bytes);
+
+    /// <summary>Memory was freed: parked writers get another turn.</summary>
+    public void Unpark()
+    {
+        lock (_gate)
+        {
+            _parked.ForEach(writer => Queued(0, writer));
+            _parked.Clear();
+        }
+    }
+
+    /// <summary>Ends the writers whose channels the directory no longer assigns to this journal.</summary>
+    public void DropHandedOver()
+    {
+        var directory = _store.Directory.Known;
+        if (!ReferenceEquals(Interlocked.Exchange(ref _checked, directory), directory))
+        {
+            // Asked anew for each: a writer that was attached just now is newer than that revision.
+            foreach (var writer in Writers.Where(w => !_store.Directory.Known.Holds(Id, w.Channel, w.Term)))
+            {
+                writer.End(writer.HandedOver());
+            }
+        }
+    }
+
+    /// <summary>Stops without a flush: the next leaders take its channels over from the journal.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        End(new WalFaultedException($"Journal {Id} was closed."));
+        await Task.WhenAll(_writing, Upkeep.Stopped).ConfigureAwait(false);
+        _stop.Dispose();
+    }
+
+    private void StartWriting()
+    {
+        if (!_isWriting && _fault is null)
+        {
+            _isWriting = true;
+            using (ExecutionContext.SuppressFlow())
+            {
+                _writing = Task.Run(WriteQueuedAsync, CancellationToken.None);
+            }
+        }
+    }
+
+    // Never fails: what it meets ends the journal.
+    private async Task WriteQueuedAsync()
+    {
+        var block = new Block();
+        try
+        {
+            while (NextPause() is var (pause, full))
+            {
+                if (pause > TimeSpan.Zero)
+                {
+                    await full.WaitAsync(pause, _store.Time, Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+
+                Compose(block);
+                await (block.Entries.Count > 0 ? WriteAsync(block) : Task.CompletedTask).ConfigureAwait(false);
+                block = new Block();
+                if (Volatile.Read(ref _queuedBytes) < WorthACallBytes)
+                {
+                    await Task.Yield();
+                }
+            }
+        }
+        catch (Exception failure)
+        {
+            if (_fault is null)
+            {
+                _store.Logger.LogWarning(failure, "Journal {Journal} has failed, and with it {Channels} channels", Id, _writers.Count);
+            }
+
+            End(failure as WalFaultedException ?? new WalFaultedException($"Journal {Id} failed: {failure.Message}", failure));
+            block.Writers.ForEach(writer => writer.FailBatch(_fault!));
+            block.States.ForEach(settled => settled.TrySetResult());
+        }
+    }
+
+    /// <summary>How long the next block waits, and what ends the wait early. Null if nothing is queued: writing has then stopped.</summary>
+    private (TimeSpan Pause, Task Full)? NextPause()
+    {
+        lock (_gate)
+        {
+            _isWriting = _fault is null && _ready.Count + _states.Count > 0;
+            var interval = TimeSpan.FromMilliseconds(Math.Max(_store.Options.PaceMs, _store.Options.LingerMs));
+            var pause = _lastBlockAt is { } at && _queuedBytes < _store.Options.MaxBatchBytes
+                ? interval - _store.Time.GetElapsedTime(at)
+                : TimeSpan.Zero;
+            _full = pause > TimeSpan.Zero ? new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously) : null;
+            return _isWriting ? (pause, _full?.Task ?? Task.CompletedTask) : null;
+        }
+    }
+
+    private void Compose(Block block)
+    {
+        while (block.Bytes < _store.Options.MaxBatchBytes && NextWriter(block.Bytes) is { } writer)
+        {
+            if (writer.TakeBatch(Appender.End.Segment) is { } batch)
+            {
+                block.Writers.Add(writer);
+                block.Add(batch);
+            }
+        }
+
+        lock (_gate)
+        {
+            while (_states.TryPeek(out var next) && (block.Bytes == 0 || block.Bytes + next.Entry.Body.Length <= _store.Options.MaxBatchBytes))
+            {
+                _states.Dequeue();
+                _queuedBytes -= next.Entry.Body.Length;
+                block.States.Add(next.Settled);
+                block.Add(next.Entry);
+            }
+        }
+    }
+
+    private JournalledWriter? NextWriter(long blockBytes)
+    {
+        lock (_gate)
+        {
+            var most = _store.Options.MaxUnflushedBytes;
+            while (_ready.TryPeek(out var writer) && (blockBytes == 0 || blockBytes + writer.NextBatchBytes < JournalFormat.MaxBodyBytes / 2))
+            {
+                _ready.Dequeue();
+
+                // A channel whose own log hangs may take a quarter of the memory, so that the others go on.
+                if (writer.QueuedBytes == 0 || (UnflushedBytes < most && writer.Unflushed.Bytes < (most + 3) / 4))
+                {
+                    return writer;
+                }
+
+                _parked.Add(writer);
+                Upkeep.Wake();
+            }
+
+            return null;
+        }
+    }
+
+    private async Task WriteAsync(Block block)
+    {
+        _lastBlockAt = _store.Time.GetTimestamp();
+        var (written, segment) = await Appender.AppendAsync(block.Entries, Stop).ConfigureAwait(false);
+        var mark = Upkeep.Written(segment, written);
+        var durable = written.ToHashSet(ReferenceEqualityComparer.Instance);
+        for (var i = 0; i < block.Writers.Count; i++)
+        {
+            var writer = block.Writers[i];
+            if (durable.Contains(block.Entries[i]))
+            {
+                writer.CompleteBatch(mark);
+                Queued(0, writer);
+            }
+            else
+            {
+                writer.FailBatch(writer.HandedOver());
+            }
+        }
+
+        block.States.ForEach(settled => settled.TrySetResult());
+        DropHandedOver();
+        Upkeep.WakeIfDue(block.Writers);
+    }
+
+    private void End(WalFaultedException fault)
+    {
+        lock (_gate)
+        {
+            if (_fault is not null)
+            {
+                return;
+            }
+
+            _fault = fault;
+            while (_states.TryDequeue(out var state))
+            {
+                state.Settled.TrySetResult();
+            }
+        }
+
+        _stop.Cancel();
+        foreach (var writer in Writers)
+        {
+            writer.End(fault);
+        }
+    }
+
+    /// <summary>A block being written. Its entries are the batches of <see cref="Writers"/>, then states.</summary>
+    private sealed class Block
+    {
+        public List<JournalEntry> Entries { get; } = [];
+
+        public List<JournalledWriter> Writers { get; } = [];
+
+        public List<TaskCompletionSource> States { get; } = [];
+
+        public long Bytes { get; private set; }
+
+        public void Add(JournalEntry entry)
+        {
+            Entries.Add(entry);
+            Bytes += JournalFormat.SizeOf(entry);
+        }
+    }
+}

@@ -1,0 +1,260 @@
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Storage.Wal.Journals;
+
+/// <summary>
+/// The work behind a journal's acknowledgements: flushes to the channels' own logs, checkpoints that bound what a successor reads, and
+/// trims. None of it is needed for durability, and an idle journal whose channels are flushed costs no call.
+/// </summary>
+internal sealed class JournalUpkeep
+{
+    private const int FlushesAtOnce = 4;
+    private const int CheckpointBlocks = 500;
+    private const long CheckpointBytes = 16 * 1024 * 1024;
+
+    private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
+
+    /// <summary>The least time between two trims without a checkpoint, and the backoff after a failure.</summary>
+    private static readonly TimeSpan Rest = TimeSpan.FromSeconds(5);
+
+    /// <summary>A channel that was taken over or closed is flushed after this, when the failover is long over.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(30);
+
+    private readonly Journal _journal;
+    private readonly WalStore _store;
+    private readonly Lock _gate = new();
+    private readonly Dictionary<JournalledWriter, Task> _flushes = [];
+    private readonly HashSet<(string Channel, long Term)> _abandoned = [];
+    private volatile TaskCompletionSource _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private Task _tidying = Task.CompletedTask;
+    private long _trimmedAt;
+    private long _position;
+    private long _blocksSinceCheckpoint;
+    private long _bytesSinceCheckpoint;
+    private long _lastCheckpointBytes;
+    private JournalMark? _firstInSegment;
+    private string _sweptAt = "";
+
+    public JournalUpkeep(Journal journal, WalStore store)
+    {
+        (_journal, _store, _trimmedAt) = (journal, store, store.Time.GetTimestamp());
+        using (ExecutionContext.SuppressFlow())
+        {
+            Stopped = Task.Run(RunAsync);
+        }
+    }
+
+    /// <summary>Completes when the journal has ended and nothing is in flight. Never fails.</summary>
+    public Task Stopped { get; }
+
+    private WalOptions Options => _store.Options;
+
+    private long FlushBytes => Math.Min(Options.FlushBlockBytes, (Options.MaxUnflushedBytes + 3) / 4);
+
+    // States are written again in every checkpoint, so they are kept to a third of the journal.
+    private bool IsCheckpointDue
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return (_blocksSinceCheckpoint >= CheckpointBlocks || _bytesSinceCheckpoint >= CheckpointBytes)
+                    && _bytesSinceCheckpoint >= 2 * _lastCheckpointBytes;
+            }
+        }
+    }
+
+    public void Wake() => _woken.TrySetResult();
+
+    public void WakeIfDue(IEnumerable<JournalledWriter> written)
+    {
+        if ((IsCheckpointDue && _tidying.IsCompleted) || written.Any(w => w.Unflushed.Bytes >= FlushBytes))
+        {
+            Wake();
+        }
+    }
+
+    /// <summary>Nothing more is written at this term. If the journal still holds the channel, the next trim ends its tenure.</summary>
+    public void Abandon(string channel, long term)
+    {
+        lock (_gate)
+        {
+            _abandoned.Add((channel, term));
+        }
+    }
+
+    /// <summary>Counts a block that is durable.</summary>
+    public JournalMark Written(long segment, List<JournalEntry> entries)
+    {
+        var batchBytes = entries.Where(e => e.Kind == JournalEntryKind.Batch).Sum(JournalFormat.SizeOf);
+        lock (_gate)
+        {
+            var mark = new JournalMark(segment, _position, _store.Time.GetTimestamp());
+            _position += JournalFormat.SizeOf(entries);
+            if (batchBytes > 0)
+            {
+                (_blocksSinceCheckpoint, _bytesSinceCheckpoint) = (_blocksSinceCheckpoint + 1, _bytesSinceCheckpoint + batchBytes);
+                _firstInSegment = _firstInSegment?.Segment == segment ? _firstInSegment : mark;
+            }
+
+            return mark;
+        }
+    }
+
+    /// <summary>Writes the state of every open channel, and then tells successors to read from before those states.</summary>
+    /// <param name="rolls">Begins a new segment, so that the present one can be deleted.</param>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task CheckpointAsync(bool rolls)
+    {
+        lock (_gate)
+        {
+            (_blocksSinceCheckpoint, _bytesSinceCheckpoint) = (0, 0);
+            if (rolls)
+            {
+                _firstInSegment = null;
+                _journal.Appender.RollBeforeNextBlock();
+            }
+        }
+
+        var place = _journal.Appender.End;
+        var bytes = (await Task.WhenAll(_journal.Writers.Select(w => w.WriteStateAsync())).ConfigureAwait(false)).Sum();
+        lock (_gate)
+        {
+            _lastCheckpointBytes = bytes;
+        }
+
+        await TrimAsync(place).ConfigureAwait(false);
+    }
+
+    /// <summary>Drops what is flushed from the directory, and deletes the segments that nobody needs any more.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task TrimAsync(JournalPlace? checkpoint)
+    {
+        _journal.Stop.ThrowIfCancellationRequested();
+        _trimmedAt = _store.Time.GetTimestamp();
+        var now = await _store.Directory.ChangeAsync(TrimOf(checkpoint), _journal.Stop).ConfigureAwait(false);
+        _journal.DropHandedOver();
+
+        // Listing blobs is billed like a write, so it is left out while the same segments are needed.
+        var needed = string.Join(
+            ' ', now.Channels.Values.SelectMany(t => t).Select(t => (t.Journal, t.FirstSegment, t.LastSegment)).Distinct().Order());
+        if (needed != _sweptAt)
+        {
+            await _store.Directory.SweepAsync(_journal.Stop).ConfigureAwait(false);
+            _sweptAt = needed;
+        }
+    }
+
+    private Func<JournalDirectory, JournalDirectory> TrimOf(JournalPlace? checkpoint)
+    {
+        FlushProgress[] progress = [.. _journal.Writers.Select(w => w.Progress)];
+        lock (_gate)
+        {
+            _abandoned.RemoveWhere(c => !_store.Directory.Known.Holds(_journal.Id, c.Channel, c.Term));
+            (string, long)[] abandoned = [.. _abandoned];
+            return directory => directory.Trim(_journal.Id, checkpoint, progress).Abandon(_journal.Id, abandoned);
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        while (true)
+        {
+            await _woken.Task.WaitAsync(Tick, _store.Time, _journal.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (_journal.Stop.IsCancellationRequested)
+            {
+                await Task.WhenAll([.. _flushes.Values, _tidying]).ConfigureAwait(false);
+                return;
+            }
+
+            _woken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            _journal.DropHandedOver();
+            StartFlushes();
+            if (_tidying.IsCompleted && DueTidying() is { } tidy)
+            {
+                _tidying = TidyAsync(tidy);
+            }
+        }
+    }
+
+    private void StartFlushes()
+    {
+        foreach (var (writer, _) in _flushes.Where(f => f.Value.IsCompleted).ToList())
+        {
+            _flushes.Remove(writer);
+        }
+
+        var isShort = _journal.UnflushedBytes >= Options.MaxUnflushedBytes / 2;
+        var due = _journal.Writers
+            .Where(w => !_flushes.ContainsKey(w) && !(w.FlushFailedAt is { } at && Since(at) < Rest))
+            .Where(w => (isShort && w.Unflushed.Bytes > 0) || IsFlushDue(w))
+            .OrderByDescending(w => w.Unflushed.Bytes);
+        foreach (var writer in due.Take(FlushesAtOnce - _flushes.Count).ToList())
+        {
+            var flush = _flushes[writer] = FlushAsync(writer);
+            _ = flush.ContinueWith(_ => Wake(), CancellationToken.None, TaskContinuationOptions.None, TaskScheduler.Default);
+        }
+    }
+
+    private bool IsFlushDue(JournalledWriter writer)
+    {
+        var (progress, maxAge) = (writer.Progress, TimeSpan.FromMilliseconds(Options.FlushAfterMs));
+        var settleTime = maxAge < SettleTime ? maxAge : SettleTime;
+
+        // By position too: one quiet channel would keep all that busy ones have written since.
+        return writer.Unflushed.Bytes >= FlushBytes
+            || (writer.Unflushed.Oldest is { } oldest
+                && (Since(oldest.Timestamp) >= maxAge || (Volatile.Read(ref _position) - oldest.Position) / 2 >= Options.MaxUnflushedBytes))
+            || (progress.NeedsEarlierTenures && (Since(writer.OpenedAt) >= settleTime || writer.HasManyTenures))
+            || (writer.ClosedAt is { } closedAt && !progress.IsReleased && Since(closedAt) >= settleTime);
+    }
+
+    private async Task FlushAsync(JournalledWriter writer)
+    {
+        try
+        {
+            await writer.FlushAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            writer.FlushFailedAt = _store.Time.GetTimestamp();
+            var level = failure is WalFencedException || _journal.Stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning;
+            _store.Logger.Log(level, failure, "Failed to flush channel {Channel}; its records stay in the journal", writer.Channel);
+        }
+    }
+
+    private Func<Task>? DueTidying()
+    {
+        // Deleted records must not stay in a quiet journal for ever.
+        var isOld = _firstInSegment is { } first && Since(first.Timestamp).TotalMilliseconds >= Options.FlushAfterMs;
+        if (isOld || IsCheckpointDue)
+        {
+            return () => CheckpointAsync(rolls: isOld);
+        }
+
+        if (Since(_trimmedAt) < Rest)
+        {
+            return null;
+        }
+
+        _trimmedAt = _store.Time.GetTimestamp();
+        var known = _store.Directory.Known;
+        return ReferenceEquals(TrimOf(checkpoint: null)(known), known) ? null : () => TrimAsync(null);
+    }
+
+    private async Task TidyAsync(Func<Task> tidy)
+    {
+        try
+        {
+            await tidy().ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            var level = _journal.Stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning;
+            _store.Logger.Log(level, failure, "Failed to checkpoint or trim journal {Journal}; the next failover may take longer", _journal.Id);
+            await Task.Delay(Rest, _store.Time, _journal.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private TimeSpan Since(long timestamp) => _store.Time.GetElapsedTime(timestamp);
+}

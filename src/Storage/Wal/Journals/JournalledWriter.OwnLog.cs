@@ -1,0 +1,209 @@
+namespace Baton.Storage.Wal.Journals;
+
+/// <content>
+/// The channel's own log, which is a prefix of the truth. It is opened at the first flush, and every change of its history flushes first.
+/// </content>
+public sealed partial class JournalledWriter
+{
+    /// <summary>A channel that changes hands this often without a flush is flushed at once, which bounds the directory.</summary>
+    private const int ManyTenures = 4;
+
+    private readonly RecoveredLog _log;
+    private readonly SemaphoreSlim _flushing = new(1, 1);
+    private volatile WalManifest _manifest;
+    private volatile WalWriter? _own;
+
+    /// <inheritdoc/>
+    public WalManifest Manifest => _manifest;
+
+    /// <inheritdoc/>
+    public WalHistory History
+    {
+        get
+        {
+            var (manifest, durable) = (_manifest, LastDurableLsn);
+            return new WalHistory(manifest.FirstLsn, Math.Max(durable, _queue.LastLsn), durable, manifest.SnapshotLsn);
+        }
+    }
+
+    /// <summary>The segment that takes flushes, as it will be when everything is flushed.</summary>
+    public WalSegment OpenSegment
+    {
+        get
+        {
+            var open = _own?.OpenSegment ?? new WalSegment(Term, _manifest.FirstLsnAfterSealed) { LengthBytes = 0 };
+            return open with { LastLsn = LastDurableLsn, LengthBytes = open.LengthBytes + Unflushed.Bytes };
+        }
+    }
+
+    /// <inheritdoc/>
+    public long SizeBytes => (_own?.SizeBytes ?? _manifest.AllSegments.Sum(s => s.LengthBytes ?? 0)) + Unflushed.Bytes;
+
+    /// <inheritdoc/>
+    public bool IsListed => true;
+
+    /// <inheritdoc/>
+    public long FirstWantedLsn => _manifest.FirstWantedLsn;
+
+    /// <inheritdoc/>
+    public long WantedFromLsn => Math.Max(1, _manifest.WantedFromLsn);
+
+    internal UnflushedBatches Unflushed { get; }
+
+    internal IReadOnlyList<Tenure> EarlierTenures => _log.EarlierTenures;
+
+    internal bool HasManyTenures => _log.EarlierTenures.Count >= ManyTenures;
+
+    internal long? FlushFailedAt { get; set; }
+
+    internal FlushProgress Progress
+    {
+        get
+        {
+            lock (_gate)
+            {
+                // Read in this order, since an end clears the batches without a flush.
+                var (oldest, flushedLsn) = (Unflushed.Oldest?.Segment ?? _inFlight?.LeastSegment ?? long.MaxValue, Unflushed.FlushedLsn);
+                var isReleased = ClosedAt is not null && _own is { IsListed: true } && flushedLsn == LastDurableLsn;
+                return new FlushProgress(Channel, Term, _failure is null ? oldest : 0, flushedLsn < _log.LastLsn, isReleased);
+            }
+        }
+    }
+
+    /// <summary>None: a successor begins with the state in the journal.</summary>
+    public int SegmentsBehind(long lsn) => 0;
+
+    /// <inheritdoc/>
+    public (long Lsn, long Offset) PlaceBefore(long lsn) => lsn > Unflushed.FlushedLsn ? default : _store.Reader.PlaceBefore(_manifest, lsn);
+
+    /// <inheritdoc/>
+    public void NotePlace(long lsn, long offset) => _store.Reader.NotePlace(_manifest, lsn, offset);
+
+    /// <inheritdoc/>
+    public long ObsoleteThroughLsn(long neededFromLsn) => WalRetention.ObsoleteThroughLsn(_manifest, neededFromLsn, _store.Time.GetUtcNow());
+
+    /// <inheritdoc/>
+    public async Task RollAsync() => await (await OwnLogAsync(CancellationToken.None).ConfigureAwait(false)).RollAsync().ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public async Task<WalCompaction> BeginCompactionAsync(CancellationToken cancellationToken) =>
+        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false)).BeginCompactionAsync(cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public Task NoteRemovedTombstoneAsync(long lsn, CancellationToken cancellationToken) =>
+        ChangeAsync(own => own.NoteRemovedTombstoneAsync(lsn, cancellationToken), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task GiveUpBelowAsync(long lsn, CancellationToken cancellationToken) =>
+        ChangeAsync(own => own.GiveUpBelowAsync(lsn, cancellationToken), cancellationToken);
+
+    /// <inheritdoc/>
+    public Task BeginAtAsync(long lsn, CancellationToken cancellationToken) =>
+        ChangeAsync(own => own.BeginAtAsync(lsn, cancellationToken), cancellationToken);
+
+    /// <inheritdoc/>
+    public async Task WriteSnapshotAsync(long lsn, ReadOnlyMemory<byte> content, CancellationToken cancellationToken)
+    {
+        var own = await OwnLogAsync(cancellationToken).ConfigureAwait(false);
+        await own.WriteSnapshotAsync(lsn, content, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
+    public async Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken) =>
+        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false)).TrimAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
+
+    /// <inheritdoc/>
+    public async Task<WalTrim> EraseAsync(long neededFromLsn, CancellationToken cancellationToken) =>
+        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false)).EraseAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Appends everything that is durable now to the channel's own log. The flush goes on if the caller gives up.</summary>
+    /// <exception cref="WalFencedException">A later term has the channel.</exception>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    /// <exception cref="WalDamagedException">The backlog, or the end of the channel's own log, cannot be read.</exception>
+    internal Task<WalWriter> FlushAsync(CancellationToken ct) => FlushThroughAsync(LastDurableLsn).WaitAsync(ct);
+
+    /// <summary>Brings the backlog into memory, or finds that it is flushed.</summary>
+    internal Task LoadBacklogAsync(CancellationToken ct) => Unflushed.Backlog is null ? Task.CompletedTask : _log.Backlog.LoadAsync(this, ct);
+
+    /// <summary>A manifest of the channel was read or written in this process.</summary>
+    internal void Note(WalManifest manifest)
+    {
+        lock (_gate)
+        {
+            _manifest = manifest.Revision > _manifest.Revision ? manifest : _manifest;
+        }
+    }
+
+    private Task<WalWriter> OwnLogAsync(CancellationToken ct)
+    {
+        _queue.ThrowIfClosed();
+        return FlushAsync(ct);
+    }
+
+    // A successor reads the manifest after its hand-over, and claims it only later. So a change counts if the channel is still held after it.
+    private async Task ChangeAsync(Func<WalWriter, Task> change, CancellationToken ct)
+    {
+        await change(await OwnLogAsync(ct).ConfigureAwait(false)).ConfigureAwait(false);
+        if (!(await _store.Directory.ReadAsync(ct).ConfigureAwait(false)).Holds(_journal.Id, Channel, Term))
+        {
+            End(HandedOver());
+            throw HandedOver();
+        }
+    }
+
+    private async Task<WalWriter> FlushThroughAsync(long throughLsn)
+    {
+        await _flushing.WaitAsync(CancellationToken.None).ConfigureAwait(false);
+        try
+        {
+            ThrowIfFailed();
+            await LoadBacklogAsync(_journal.Stop).ConfigureAwait(false);
+            return await WriteOwnLogAsync(throughLsn).ConfigureAwait(false);
+        }
+        finally
+        {
+            _flushing.Release();
+            _journal.Unpark();
+        }
+    }
+
+    // A failure leaves the end of the own log unknown, and only a new term may open it again.
+    private async Task<WalWriter> WriteOwnLogAsync(long throughLsn)
+    {
+        try
+        {
+            var own = _own ??= await _store.OpenForFlushesAsync(Channel, Term, _log.Owner, _log.OpenId, TermAt, _journal.Stop)
+                .ConfigureAwait(false);
+            await own.Listed.ConfigureAwait(false);
+            for (Unflushed.Flushed(own.LastDurableLsn); own.LastDurableLsn < throughLsn; Unflushed.Flushed(own.LastDurableLsn))
+            {
+                var batches = Unflushed.Read(own.LastDurableLsn + 1, _store.Options.FlushBlockBytes);
+                ThrowIfFailed();
+                await own.AppendFlushedAsync(batches, _journal.Stop).ConfigureAwait(false);
+            }
+
+            return own;
+        }
+        catch (Exception failure)
+        {
+            var cause = failure switch
+            {
+                WalFencedException or WalFaultedException => failure,
+                WalTermRefusedException => HandedOver(),
+                _ => new WalFaultedException($"Channel '{Channel}' could not be flushed: {failure.Message}", failure),
+            };
+            End(cause);
+            throw cause;
+        }
+    }
+
+    private long TermAt(long lsn) => Unflushed.Read(lsn, maxBytes: 0) is [var batch] ? batch.Term : Term;
+
+    private void ThrowIfFailed()
+    {
+        if (_failure is not null)
+        {
+            _queue.ThrowIfClosed();
+        }
+    }
+}

@@ -1,0 +1,216 @@
+using Baton.Core.Wal;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Storage.Wal.Journals;
+
+/// <summary>The one writer of a channel at its term, whose appends are durable when they are in the node's journal.</summary>
+public sealed partial class JournalledWriter : IWalWriter
+{
+    /// <summary>A larger state is left out of checkpoints. A successor then reads the channel's own snapshot.</summary>
+    private const int MaxStateBytes = 8 * 1024 * 1024;
+
+    private readonly TaskCompletionSource<WalEnd> _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lock _gate = new();
+    private readonly WalStore _store;
+    private readonly Journal _journal;
+    private readonly WalAppendQueue _queue;
+    private InFlight? _inFlight;
+    private long _lastDurableLsn;
+    private long _closedAt;
+    private volatile Exception? _failure;
+    private volatile IWalBatchObserver? _observer;
+    private volatile Func<CancellationToken, Task<WalSnapshot?>>? _captureState;
+
+    internal JournalledWriter(WalStore store, Journal journal, RecoveredLog log)
+    {
+        (_store, _journal, _log, _manifest, _lastDurableLsn) = (store, journal, log, log.Manifest, log.LastLsn);
+        (Channel, Term, OpenedAt) = (log.Manifest.Channel, log.Term, store.Time.GetTimestamp());
+        _queue = new WalAppendQueue(Channel, store.Options, store.Time, log.LastLsn + 1);
+        Unflushed = new UnflushedBatches(log.FlushedLsn, log.LastLsn, journal.UnflushedChanged);
+    }
+
+    /// <summary>The channel.</summary>
+    public string Channel { get; }
+
+    /// <inheritdoc/>
+    public long Term { get; }
+
+    /// <inheritdoc/>
+    public long LastDurableLsn => Volatile.Read(ref _lastDurableLsn);
+
+    /// <inheritdoc/>
+    public long QueuedBytes => _queue.WaitingBytes;
+
+    /// <inheritdoc/>
+    public Task<WalEnd> Ended => _ended.Task;
+
+    internal long OpenedAt { get; }
+
+    /// <summary>When its owner closed it, with every append settled.</summary>
+    internal long? ClosedAt => _ended.Task is { IsCompleted: true, Result.Reason: WalEndReason.Closed } ? _closedAt : null;
+
+    internal long NextBatchBytes => _queue.NextBatchBytes;
+
+    /// <inheritdoc/>
+    public void Observe(IWalBatchObserver? observer) => _observer = observer;
+
+    /// <summary>Has the channel's state written to the journal, now and in every checkpoint. A successor then needs no read of its own.</summary>
+    /// <param name="capture">The state as of a durable LSN that covers every append before the call; null if there is none.</param>
+    /// <returns>Completes when the first state is settled. Never fails.</returns>
+    public Task ProvideState(Func<CancellationToken, Task<WalSnapshot?>> capture)
+    {
+        _captureState = capture;
+        return WriteStateAsync();
+    }
+
+    /// <inheritdoc/>
+    public WalAppend Append(IReadOnlyList<WalRecord> records)
+    {
+        var append = _queue.Append(records, JournalFormat.MaxBodyBytes, out var sizeBytes, out var start);
+        _journal.Queued(sizeBytes, start ? this : null);
+        return append;
+    }
+
+    /// <inheritdoc/>
+    public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => _queue.WaitForRoomAsync(cancellationToken);
+
+    /// <summary>Takes no more appends, and writes what is queued. The journal keeps the channel until it is flushed or handed over.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_ended.Task.IsCompleted)
+        {
+            return;
+        }
+
+        _queue.Close(() => new ObjectDisposedException(nameof(JournalledWriter)), out var start);
+        if (start)
+        {
+            EndClosed();
+        }
+
+        try
+        {
+            await _ended.Task.WaitAsync(TimeSpan.FromMilliseconds(_store.Options.CloseTimeoutMs), _store.Time).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            FailBatch(new WalFaultedException($"The writer of channel '{Channel}' was closed before storage responded."));
+        }
+    }
+
+    /// <summary>Returns the state's size, or 0 if none was written. Never fails.</summary>
+    internal async Task<long> WriteStateAsync()
+    {
+        try
+        {
+            if (_ended.Task.IsCompleted || _captureState is not { } capture
+                || await capture(_journal.Stop).ConfigureAwait(false) is not { Content.Length: <= MaxStateBytes } state)
+            {
+                return 0;
+            }
+
+            var entry = new JournalEntry(JournalEntryKind.State, Channel, Term, Unflushed.FlushedLsn + 1, state.Lsn, state.Content);
+            await _journal.WriteStateAsync(entry).ConfigureAwait(false);
+            return state.Content.Length;
+        }
+        catch (Exception failure)
+        {
+            var level = _ended.Task.IsCompleted || _journal.Stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning;
+            _store.Logger.Log(level, failure, "The checkpoint lacks channel {Channel}, whose next failover may take longer", Channel);
+            return 0;
+        }
+    }
+
+    /// <summary>The next batch, which the journal must complete or fail. Null if there is none: the next append then asks for a turn.</summary>
+    /// <param name="leastSegment">It will be written to this segment or a later one.</param>
+    internal JournalEntry? TakeBatch(long leastSegment)
+    {
+        if (!_queue.TryTake(out var buffer, out var isClosed))
+        {
+            if (isClosed)
+            {
+                EndClosed();
+            }
+
+            return null;
+        }
+
+        var batch = new WalRawBatch(Term, buffer.FirstLsn, buffer.LastLsn, buffer.Complete().ToArray());
+        buffer.Release();
+        _journal.Queued(WalBatchCodec.HeaderSizeBytes - batch.Bytes.Length, ready: null);
+        lock (_gate)
+        {
+            _inFlight = new InFlight(buffer, batch, leastSegment);
+        }
+
+        _observer?.Writing(batch.FirstLsn, buffer.Positions, batch.Bytes);
+        return new JournalEntry(JournalEntryKind.Batch, Channel, Term, batch.FirstLsn, batch.LastLsn, batch.Bytes);
+    }
+
+    internal void CompleteBatch(JournalMark mark)
+    {
+        InFlight? durable;
+        lock (_gate)
+        {
+            (durable, _inFlight) = (_inFlight, null);
+            if (durable is null)
+            {
+                return;
+            }
+
+            Unflushed.Add(durable.Batch, mark);
+            Volatile.Write(ref _lastDurableLsn, durable.Batch.LastLsn);
+        }
+
+        _queue.Settled(durable.Buffer);
+
+        // First: a caller that waits for the batch may look at what the observer keeps of it.
+        _observer?.Durable(durable.Batch.LastLsn);
+        durable.Buffer.Durable.SetResult();
+    }
+
+    /// <summary>Ends the writer, and fails the batch in flight with the same cause.</summary>
+    internal void FailBatch(Exception cause)
+    {
+        End(cause);
+        lock (_gate)
+        {
+            _inFlight?.Buffer.Durable.SetException(cause);
+            _inFlight = null;
+        }
+    }
+
+    /// <summary>Fails what is queued, and leaves the unflushed batches to the next leader. A batch in flight gets its own outcome.</summary>
+    internal void End(Exception cause)
+    {
+        if (Interlocked.CompareExchange(ref _failure, cause, null) is not null)
+        {
+            return;
+        }
+
+        var reason = cause is WalFencedException ? WalEndReason.Fenced : WalEndReason.Faulted;
+        _queue.Close(WalWriter.Refusal(Channel, Term, reason, cause), out _);
+        _ended.TrySetResult(new WalEnd(reason, cause));
+        foreach (var batch in _queue.Drain())
+        {
+            _journal.Queued(WalBatchCodec.HeaderSizeBytes - batch.LengthBytes, ready: null);
+            batch.Durable.SetException(cause);
+        }
+
+        _journal.Detach(this);
+        _store.Reader.Forget(this);
+        Unflushed.Clear();
+        _journal.Unpark();
+    }
+
+    internal WalFencedException HandedOver() => new(Channel, Term, "it was handed over to a later term");
+
+    private void EndClosed()
+    {
+        _closedAt = _store.Time.GetTimestamp();
+        _ended.TrySetResult(new WalEnd(WalEndReason.Closed, null));
+        _store.Reader.Forget(this);
+    }
+
+    private sealed record InFlight(WalBatchBuffer Buffer, WalRawBatch Batch, long LeastSegment);
+}

@@ -1,0 +1,248 @@
+namespace Baton.Storage.Wal.Journals;
+
+/// <summary>Opens channels in a node's journal: the one place where it is decided which journal may write a channel.</summary>
+/// <remarks>
+/// <para>A channel's log is its own segments, followed by its batches in the segments that its <see cref="Tenure"/>s name. A batch counts,
+/// and is acknowledged, when it is in a listed segment of a journal that held the channel when it listed that segment or took the
+/// channel since. No lease and no clock takes part.</para>
+/// <para><b>Takeover</b> of any number of channels: (1) read the directory. A channel that it lacks is first claimed in its own manifest,
+/// marked there as journalled, and its tail is sealed. (2) One conditional write ends each channel's tenure at its journal's last segment,
+/// and begins one here. (3) Seal that segment. (4) Read the journal from its checkpoint, and the manifests. A channel without a state
+/// there replays its own log and all its tenures. (5) Write the states, beside the first appends. <b>Roll</b>: create a segment, list it
+/// by a conditional write, drop what that revision has handed over. <b>Flush</b>: open the own log at the present term
+/// (<see cref="WalFence"/>) and append durable batches. <b>Checkpoint</b>: write states, then note the place before them. <b>Trim</b>:
+/// shorten tenures by what is flushed, then delete segments that none covers.</para>
+/// <code>
+/// stopped …                         the next successor finds                    and so
+/// with a block in flight            the block whole or not at all               seals, and reads what is there
+/// in 1, after the claim             a marked manifest and no tenure             claims and seals again; older nodes refuse the log
+/// after 2, 3 or 4                   a tenure without a state                    seals all tenures, and reads them whole
+/// in 5                              a state or none                             comes to the same records either way
+/// in a roll                         a segment that is not listed                nothing in it counts; it is swept with its journal
+/// in a flush                        an own log that is a prefix of the truth    continues at its end
+/// after a flush, before a trim      batches in both places                      skips them by LSN
+/// in a checkpoint                   the previous checkpoint                     reads more
+/// after a trim                      segments that no tenure covers              the next trim of any node deletes them
+///
+/// meets …                           outcome
+/// append, between 2 and 3           it is before the seal: read in 4, and rightly acknowledged
+/// append, after 3                   refused: the writer rolls, fails the batches of lost channels as fenced, and resends the rest
+/// roll, and 2                       one write conflicts: the tenure ends at the new segment, or the roll sees the hand-over
+/// two successors, T1 below T2       T1 after T2 is refused; T2 after T1 takes the channel from T1's journal, whatever T1 has done
+/// a deposed flusher                 appends only what is durable, at a named position, until the successor's flush fences it
+/// a slow successor, and a trim      it misses a blob, reads the directory, and is fenced: no damage
+/// a deposed DeleteRecords           it reads the directory after its change, and is fenced unless the successor will see the change
+/// </code>
+/// </remarks>
+/// <param name="store">The logs.</param>
+/// <param name="owner">The node, for people to read.</param>
+/// <param name="opensAtOnce">How many channels may have calls of their own in flight.</param>
+public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) : IAsyncDisposable
+{
+    private readonly Lock _gate = new();
+    private readonly CancellationTokenSource _stop = new();
+    private List<OpenRequest> _pending = [];
+    private Task _handingOver = Task.CompletedTask;
+    private bool _isHandingOver;
+    private string _openId = Guid.NewGuid().ToString("N");
+
+    /// <summary>Bytes that are in memory and in the journal, and not yet in their channels' own logs.</summary>
+    public long UnflushedBytes => Current?.UnflushedBytes ?? 0;
+
+    internal string Owner => owner;
+
+    internal CancellationToken Stop => _stop.Token;
+
+    internal SemaphoreSlim Opening { get; } = new(opensAtOnce, opensAtOnce);
+
+    internal SemaphoreSlim Scanning { get; } = new(1, 1);
+
+    /// <summary>The journal in use. A new one begins when it has failed, or has lost all its channels.</summary>
+    internal Journal? Current { get; private set; }
+
+    /// <summary>Takes a channel over. Calls that are made at about the same time share their storage calls.</summary>
+    /// <param name="channel">The channel.</param>
+    /// <param name="term">The term; must be above the channel's present one.</param>
+    /// <param name="replay">Is given a state and every record after it, before this completes.</param>
+    /// <exception cref="WalTermRefusedException">The channel's term is not below <paramref name="term"/>.</exception>
+    /// <exception cref="WalFencedException">A later term came in between.</exception>
+    /// <exception cref="WalDamagedException">The log cannot be read to its end.</exception>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task<JournalledWriter> OpenAsync(string channel, long term, WalReplay replay)
+    {
+        ChannelName.Check(channel);
+        ArgumentOutOfRangeException.ThrowIfLessThan(term, 1);
+        var request = new OpenRequest(channel, term, replay);
+        Enqueue(request);
+        return request.Opened.Task;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask DisposeAsync()
+    {
+        if (_stop.IsCancellationRequested)
+        {
+            return;
+        }
+
+        await _stop.CancelAsync().ConfigureAwait(false);
+        await _handingOver.ConfigureAwait(false);
+        await ReplaceAsync(null).ConfigureAwait(false);
+    }
+
+    /// <summary>Fences a leader that writes to the channel's own log, and keeps all later ones from doing so.</summary>
+    internal async Task<WalManifest> ClaimAsync(OpenRequest request)
+    {
+        var (manifest, _) = await store.Fence.ClaimAsync(request.Channel, request.Term, owner, request.OpenId, isJournalled: true, Stop)
+            .ConfigureAwait(false);
+        try
+        {
+            await (manifest.Tail is { } tail ? store.Fence.SealAsync(request.Channel, tail, Stop) : Task.CompletedTask).ConfigureAwait(false);
+        }
+        catch (WalDamagedException)
+        {
+            // What a later holder has deleted is missed here, and is no damage: then this one is fenced.
+            await store.Fence.ReadHeldAsync(manifest, Stop).ConfigureAwait(false);
+            throw;
+        }
+
+        return manifest;
+    }
+
+    private void Enqueue(OpenRequest request)
+    {
+        lock (_gate)
+        {
+            _pending.Add(request);
+            if (!_isHandingOver)
+            {
+                _isHandingOver = true;
+                using (ExecutionContext.SuppressFlow())
+                {
+                    _handingOver = Task.Run(HandOverPendingAsync, CancellationToken.None);
+                }
+            }
+        }
+    }
+
+    // Requests that arrive while the directory is read join the round. Never fails.
+    private async Task HandOverPendingAsync()
+    {
+        while (HasPending())
+        {
+            List<OpenRequest>? round = null;
+            try
+            {
+                Stop.ThrowIfCancellationRequested();
+                var directory = await store.Directory.ReadAsync(Stop).ConfigureAwait(false);
+                round = Admit(TakePending(), directory);
+                await (round.Count > 0 ? HandOverAsync(round) : Task.CompletedTask).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                (round ?? TakePending()).ForEach(r => r.Opened.TrySetException(failure));
+            }
+        }
+    }
+
+    /// <summary>The requests that are ready for step 2. Of the others, some are refused and some come back when they are claimed.</summary>
+    private List<OpenRequest> Admit(List<OpenRequest> requests, JournalDirectory directory)
+    {
+        var admitted = new Dictionary<string, OpenRequest>(StringComparer.Ordinal);
+        foreach (var request in requests.OrderByDescending(r => r.Term))
+        {
+            var term = admitted.GetValueOrDefault(request.Channel)?.Term ?? directory.TermOf(request.Channel);
+            if (term >= request.Term)
+            {
+                request.Opened.SetException(new WalTermRefusedException(request.Channel, request.Term, term));
+            }
+            else if (term == 0 && !request.IsClaimed)
+            {
+                _ = ClaimFirstAsync(request);
+            }
+            else
+            {
+                admitted.Add(request.Channel, request);
+            }
+        }
+
+        return [.. admitted.Values];
+    }
+
+    private async Task ClaimFirstAsync(OpenRequest request)
+    {
+        try
+        {
+            await Opening.WaitAsync(Stop).ConfigureAwait(false);
+            try
+            {
+                await ClaimAsync(request).ConfigureAwait(false);
+            }
+            finally
+            {
+                Opening.Release();
+            }
+
+            request.IsClaimed = true;
+            Enqueue(request);
+        }
+        catch (Exception failure)
+        {
+            request.Opened.SetException(failure);
+        }
+    }
+
+    private async Task HandOverAsync(List<OpenRequest> requests)
+    {
+        if (Current is { Stop.IsCancellationRequested: true })
+        {
+            await ReplaceAsync(null).ConfigureAwait(false);
+            _openId = Guid.NewGuid().ToString("N");
+        }
+
+        var directory = await store.Directory.ChangeAsync(d => d.HandOver(_openId, owner, requests.Select(r => (r.Channel, r.Term))), Stop)
+            .ConfigureAwait(false);
+        requests.ForEach(r => r.Trace("Fence"));
+        var id = directory.Journals.FirstOrDefault(j => j.OpenId == _openId)?.Id ?? 0;
+        var taken = requests.ToLookup(r => directory.Holds(id, r.Channel, r.Term));
+        foreach (var lost in taken[false])
+        {
+            lost.Opened.SetException(new WalTermRefusedException(lost.Channel, lost.Term, directory.TermOf(lost.Channel)));
+        }
+
+        if (taken.Contains(true))
+        {
+            await (Current?.Id == id ? Task.CompletedTask : ReplaceAsync(new Journal(id, store))).ConfigureAwait(false);
+            var takeover = new JournalTakeover(store, this, Current!, directory);
+            _ = Task.Run(() => takeover.RunAsync([.. taken[true]]), CancellationToken.None);
+        }
+    }
+
+    private async Task ReplaceAsync(Journal? next)
+    {
+        if (Current is { } before)
+        {
+            before.DropHandedOver();
+            await before.DisposeAsync().ConfigureAwait(false);
+        }
+
+        Current = next;
+    }
+
+    private bool HasPending()
+    {
+        lock (_gate)
+        {
+            return _isHandingOver = _pending.Count > 0;
+        }
+    }
+
+    private List<OpenRequest> TakePending()
+    {
+        lock (_gate)
+        {
+            (var taken, _pending) = (_pending, []);
+            return taken;
+        }
+    }
+}

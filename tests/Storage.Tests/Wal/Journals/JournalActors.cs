@@ -1,0 +1,156 @@
+using System.Collections.Concurrent;
+using Baton.Storage.Tests.Wal.Interleaving;
+using Baton.Storage.Wal;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>What the actors of a <see cref="JournalSchedule"/> do, and everything that they were told.</summary>
+internal sealed class JournalActors(WalOptions options)
+{
+    public static readonly string[] Channels = ["a", "b", "c"];
+
+    private readonly ConcurrentQueue<(string Channel, long Lsn, string Text, long? Term)> _seen = new();
+    private readonly ConcurrentQueue<(string Channel, long Lsn, long Term)> _acknowledged = new();
+    private readonly ConcurrentQueue<string> _refused = new();
+    private long _term;
+
+    public int Acknowledged => _acknowledged.Count;
+
+    public int Refused => _refused.Count;
+
+    /// <summary>Takes channels over, writes, flushes, checkpoints, trims, reads and closes, in an order that the seed gives.</summary>
+    public async Task LeadAsync(IWalStorage storage, string name, int seed)
+    {
+        var random = new Random(seed);
+        var led = new SortedDictionary<string, LedLog>(StringComparer.Ordinal);
+        await using var node = new JournalNode(storage, options);
+        for (var (step, steps) = (0, random.Next(4, 16)); step < steps; step++)
+        {
+            string[] some = [.. Channels.Where(_ => random.Next(3) > 0)];
+            LedLog[] open = [.. some.Where(led.ContainsKey).Select(c => led[c]).Where(l => !l.Writer.Ended.IsCompleted)];
+            var (action, choice) = (led.Values.All(l => l.Writer.Ended.IsCompleted) ? 0 : random.Next(20), random.Next(4));
+            var term = action < 2 ? Interlocked.Increment(ref _term) : 0;
+            await Task.WhenAll(action switch
+            {
+                < 2 => some.Select(c => MayEndAsync(async () =>
+                {
+                    var opened = await node.OpenAsync(c, term, writesState: choice > 0);
+                    See(c, opened.State);
+                    lock (led)
+                    {
+                        led[c] = opened;
+                    }
+                })),
+                < 11 => open.Select(l => AppendAsync(l.Writer.Channel, l.Writer.Term, $"{name}.{step}.{l.Writer.Channel}", l.Append)),
+                < 13 => open.Take(2).Select(l => MayEndAsync(() => l.Writer.FlushAsync(CancellationToken.None))),
+                < 16 => [MayEndAsync(() => choice == 0 ? node.Upkeep.TrimAsync(null) : node.Upkeep.CheckpointAsync(rolls: choice > 1))],
+                < 18 => open.Take(1).Select(l => ReadAsync(node.Store, l.Writer.Channel, l.Writer.Manifest.FirstLsn)),
+                < 19 => open.Take(1).Select(l => MayEndAsync(() => SnapshotAndTrimAsync(l))),
+                _ => open.Take(1).Select(l => MayEndAsync(async () =>
+                {
+                    await l.Writer.DisposeAsync();
+                    await l.Writer.FlushAsync(CancellationToken.None);
+                    await node.Upkeep.TrimAsync(null);
+                })),
+            });
+        }
+    }
+
+    /// <summary>A leader that writes to the channel's own log, as one does before all nodes know the journal.</summary>
+    public Task LeadDirectlyAsync(IWalStorage storage, string name, string channel) => MayEndAsync(async () =>
+    {
+        await using var node = new JournalNode(storage, options);
+        var state = new LogState();
+        var writer = await node.Store.OpenAsync(channel, Interlocked.Increment(ref _term), name, state.Replay, CancellationToken.None);
+        See(channel, state);
+        for (var n = 0; n < 6 && !writer.Ended.IsCompleted; n++)
+        {
+            await AppendAsync(channel, writer.Term, $"{name}.{n}", text => writer.Append([WalTestExtensions.Message(text)]));
+        }
+    });
+
+    /// <summary>A process that leads nothing: it must see everything that was acknowledged before it began to read.</summary>
+    public async Task WatchAsync(IWalStorage storage, int rounds)
+    {
+        await using var node = new JournalNode(storage, options);
+        for (var round = 0; round < rounds; round++)
+        {
+            var channel = Channels[round % Channels.Length];
+            var leastLsn = _acknowledged.Where(a => a.Channel == channel).Select(a => a.Lsn).DefaultIfEmpty().Max();
+            await ReadAsync(node.Store, channel, 1, leastLsn);
+            await MayEndAsync(() => node.Store.Directory.SweepAsync(CancellationToken.None));
+        }
+    }
+
+    public async Task ReadAsync(WalStore store, string channel, long fromLsn, long leastLsn = 0)
+    {
+        await MayEndAsync(async () =>
+        {
+            await foreach (var entry in store.ReadAsync(channel, fromLsn, long.MaxValue, CancellationToken.None))
+            {
+                Assert.Equal(fromLsn++, entry.Lsn);
+                _seen.Enqueue((channel, entry.Lsn, entry.Record.Text(), entry.Term));
+            }
+
+            Assert.True(fromLsn > leastLsn, $"a read of {channel} ended before LSN {leastLsn}, which was acknowledged");
+        });
+    }
+
+    /// <summary>Compares all that anybody was told with the log as it is in the end.</summary>
+    public void Check(string channel, IReadOnlyList<string> log)
+    {
+        Assert.Equal(log.Distinct(), log);
+        Assert.Empty(log.Intersect(_refused));
+        foreach (var seen in _seen.Where(s => s.Channel == channel).GroupBy(s => s.Lsn))
+        {
+            Assert.All(seen, s => Assert.Equal(s.Text, log.ElementAtOrDefault((int)s.Lsn - 1)));
+            Assert.True(seen.Select(s => s.Term).OfType<long>().Distinct().Count() <= 1, $"{channel} {seen.Key} has changed its term");
+        }
+    }
+
+    private static async Task SnapshotAndTrimAsync(LedLog led)
+    {
+        if (await led.CaptureAsync(CancellationToken.None) is { Lsn: > 0 } snapshot)
+        {
+            await led.Writer.WriteSnapshotAsync(snapshot.Lsn, snapshot.Content, CancellationToken.None);
+            await led.Writer.TrimAsync(snapshot.Lsn + 1, CancellationToken.None);
+        }
+    }
+
+    // Damage is not among these: no order of calls may cause it.
+    private static async Task MayEndAsync(Func<Task> action)
+    {
+        try
+        {
+            await action();
+        }
+        catch (Exception e) when (e is WalTermRefusedException or WalFencedException or WalJournalledException or WalTrimmedException
+            or OperationCanceledException or WalFaultedException { InnerException: not WalDamagedException })
+        {
+            // The ways in which work may end when it is deposed, or calls are lost.
+        }
+    }
+
+    private Task AppendAsync(string channel, long term, string text, Func<string, WalAppend> append) => MayEndAsync(async () =>
+    {
+        try
+        {
+            var queued = append(text);
+            await queued.Durable;
+            _seen.Enqueue((channel, queued.LastLsn, text, term));
+            _acknowledged.Enqueue((channel, queued.LastLsn, term));
+        }
+        catch (WalFencedException)
+        {
+            _refused.Enqueue(text);
+        }
+    });
+
+    private void See(string channel, LogState state)
+    {
+        foreach (var (index, text) in state.Texts.Index())
+        {
+            _seen.Enqueue((channel, index + 1, text, null));
+        }
+    }
+}

@@ -1,0 +1,46 @@
+using System.Globalization;
+using Baton.Testing;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>
+/// The real journal under seeded schedules. A node sends some calls from several threads, so a seed may take another course when it is run
+/// again: a failure prints every call.
+/// </summary>
+public sealed class JournalInterleavingTests
+{
+    private const int MaxSeedsToFindAFault = 3_000;
+
+    public static TheoryData<PlantedFault> Faults => [.. Enum.GetValues<PlantedFault>().Where(f => f != PlantedFault.None)];
+
+    [Fact]
+    public void Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
+    {
+        var given = Environment.GetEnvironmentVariable("BATON_SCHEDULES");
+        var schedules = int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(400, all: 2_000);
+        var (acknowledged, refused, deleted) = (0, 0, 0);
+        for (var seed = 0; seed < schedules; seed++)
+        {
+            var run = new JournalSchedule(seed);
+            if (Record.Exception(run.Execute) is { } failure)
+            {
+                throw new InvalidOperationException($"Schedule {seed}: {failure.Message}\n{string.Join('\n', run.Trace)}", failure);
+            }
+
+            acknowledged += run.Actors.Acknowledged;
+            refused += run.Actors.Refused > 0 ? 1 : 0;
+            deleted += run.Trace.Exists(call => call.Contains("delete __journals", StringComparison.Ordinal)) ? 1 : 0;
+        }
+
+        Assert.True(
+            acknowledged > 5 * schedules && refused > schedules / 5 && deleted > schedules / 20,
+            $"{schedules} schedules acknowledged {acknowledged} appends; {refused} fenced one, and {deleted} deleted a segment");
+    }
+
+    [Theory]
+    [MemberData(nameof(Faults))]
+    public void The_model_finds_a_planted_fault(PlantedFault fault) =>
+        Assert.Contains(
+            Enumerable.Range(0, MaxSeedsToFindAFault),
+            seed => Record.Exception(new JournalSchedule(seed, fault).Execute) is not (null or TimeoutException));
+}

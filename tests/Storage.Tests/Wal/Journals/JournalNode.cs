@@ -1,0 +1,70 @@
+using Baton.Storage.Tests.Wal.Interleaving;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>A node as far as the journal goes. Its clock stands still, so nothing is flushed or trimmed unless a test says so.</summary>
+internal sealed class JournalNode : IAsyncDisposable
+{
+    public JournalNode(IWalStorage storage, WalOptions? options = null)
+    {
+        Store = new WalStore(storage, options ?? WalTestExtensions.Quick, Time, NullLoggerFactory.Instance);
+        Journal = new NodeJournal(Store, "node", opensAtOnce: 32);
+    }
+
+    public FakeTimeProvider Time { get; } = new(DateTimeOffset.UtcNow);
+
+    public WalStore Store { get; }
+
+    public NodeJournal Journal { get; }
+
+    public JournalUpkeep Upkeep => Journal.Current!.Upkeep;
+
+    public async Task<LedLog> OpenAsync(string channel, long term, bool writesState = true)
+    {
+        var state = new LogState();
+        var led = new LedLog(await Journal.OpenAsync(channel, term, state.Replay), state);
+        await (writesState ? led.Writer.ProvideState(led.CaptureAsync) : Task.CompletedTask);
+        return led;
+    }
+
+    public ValueTask DisposeAsync() => Journal.DisposeAsync();
+}
+
+/// <summary>An open channel, whose state is ahead of its log as a node's is.</summary>
+internal sealed class LedLog(JournalledWriter writer, LogState state)
+{
+    private readonly Lock _gate = new();
+    private Task _last = Task.CompletedTask;
+
+    public JournalledWriter Writer => writer;
+
+    public LogState State => state;
+
+    public WalAppend Append(string text)
+    {
+        lock (_gate)
+        {
+            var append = writer.Append([WalTestExtensions.Message(text)]);
+            state.Add(text);
+            _last = append.Durable;
+            return append;
+        }
+    }
+
+    public async Task<WalSnapshot?> CaptureAsync(CancellationToken ct)
+    {
+        WalSnapshot snapshot;
+        Task durable;
+        lock (_gate)
+        {
+            (snapshot, durable) = (new WalSnapshot(state.Texts.Count, state.Content), _last);
+        }
+
+        await durable.WaitAsync(ct);
+        return snapshot;
+    }
+}

@@ -1,0 +1,80 @@
+using Azure.Core;
+using Azure.Data.Tables;
+using Baton.Storage.Tables;
+using Baton.Storage.Wal;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>The journal on the real storage protocol: its counts of calls, and what other programs find.</summary>
+public sealed class JournalOnAzuriteTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+{
+    private readonly string _channel = WalTestExtensions.NewChannel();
+
+    [Fact]
+    public async Task A_takeover_of_a_hundred_channels_until_each_has_a_new_record_takes_a_few_calls()
+    {
+        string[] channels = [.. Enumerable.Range(0, 100).Select(n => $"{_channel}-{n}")];
+        await using var first = await NodeAsync();
+        var before = await Task.WhenAll(channels.Select(c => first.OpenAsync(c, 1)));
+        await Task.WhenAll(before.Select(l => l.Append("old").Durable));
+        var calls = new FaultInjectingPolicy();
+        await using var second = await NodeAsync(calls);
+        var prepared = calls.Calls.Count;
+
+        var after = await Task.WhenAll(channels.Select(c => second.OpenAsync(c, 2)));
+        await Task.WhenAll(after.Select(l => l.Append("new").Durable));
+
+        Assert.InRange(calls.Calls.Count - prepared, 1, 30);
+        Assert.All(after, l => Assert.Equal(["old", "new"], l.State.Texts));
+        Assert.Equal(["old", "new"], await (await azurite.NewWalAsync()).ReadTextsAsync(channels[42]));
+    }
+
+    [Fact]
+    public async Task A_log_enters_the_journal_whole_and_neither_its_last_leader_nor_an_earlier_version_can_write_to_it()
+    {
+        var store = await azurite.NewWalAsync();
+        await using var direct = await store.OpenAsync(_channel, 1);
+        await direct.AppendAsync("direct");
+        await using var node = await NodeAsync();
+
+        await (await node.OpenAsync(_channel, 2)).Append("journalled").Durable;
+
+        await Assert.ThrowsAsync<WalFencedException>(() => direct.AppendAsync("late"));
+        await Assert.ThrowsAsync<WalJournalledException>(() => store.OpenAsync(_channel, 3));
+        Assert.Equal(["direct", "journalled"], await store.ReadTextsAsync(_channel));
+        Assert.Equal(2, (await store.ReadHistoryAsync(_channel, default))!.CommittedLsn);
+
+        // As both released versions read a manifest.
+        var row = (await azurite.Open().Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>(_channel, "manifest")).Value;
+        var refusal = Assert.Throws<InvalidDataException>(() => LargeValue.Read<WalManifest>(row, "Compacted") ?? LargeValue.Read<WalManifest>(row));
+        Assert.Contains("upgrade this program", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_verifier_shows_flushed_and_journalled_records_once_each_under_the_present_term()
+    {
+        await using var first = await NodeAsync();
+        var before = await first.OpenAsync(_channel, 1);
+        await before.Append("flushed").Durable;
+        await before.Writer.FlushAsync(default);
+        await before.Append("inherited").Durable;
+        await using var second = await NodeAsync();
+        await (await second.OpenAsync(_channel, 2)).Append("new").Durable;
+
+        var verifier = new WalVerifier(azurite.Open(), new WalOptions(), TimeProvider.System);
+        var manifest = (await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync(_channel, default))!], default))[0];
+        var scanned = await verifier.ScanAsync(manifest, 1, long.MaxValue, default).ToListAsync();
+
+        Assert.Equal(2, manifest.Term);
+        Assert.Equal([("flushed", 1), ("inherited", 1), ("new", 2)], scanned.Select(s => (s.Batch!.Records[0].Text(), s.Segment.RecordTerm)));
+    }
+
+    private async Task<JournalNode> NodeAsync(FaultInjectingPolicy? calls = null)
+    {
+        var storage = new AzureWalStorage(azurite.Open(Count, Count));
+        await storage.PrepareAsync(default);
+        return new JournalNode(storage);
+
+        void Count(ClientOptions options) => options.AddPolicy(calls ?? new FaultInjectingPolicy(), HttpPipelinePosition.BeforeTransport);
+    }
+}

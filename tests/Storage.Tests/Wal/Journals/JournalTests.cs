@@ -1,0 +1,188 @@
+using System.Collections.Concurrent;
+using Baton.Storage.Tests.Wal.Interleaving;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>Group commit, pacing, flushing and the bounds of a journal.</summary>
+public sealed class JournalTests
+{
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private readonly ModelWalStorage _model = new();
+
+    [Fact]
+    public async Task A_paced_journal_writes_at_once_after_a_quiet_interval_and_then_one_block_per_interval_for_all_channels()
+    {
+        var storage = new WatchedStorage(_model.Direct());
+        await using var node = new JournalNode(storage, new WalOptions { PaceMs = 100 });
+        var logs = await Task.WhenAll(Enumerable.Range(0, 50).Select(n => node.OpenAsync($"ch{n}", 1, writesState: false)));
+
+        await logs[0].Append("first").Durable.WaitAsync(Patience);
+        var all = Task.WhenAll(logs.Select(l => l.Append("next").Durable));
+        node.Time.Advance(TimeSpan.FromMilliseconds(99));
+        Assert.Single(storage.Blocks);
+        await AdvanceUntilAsync(node, TimeSpan.FromMilliseconds(1), () => all.IsCompleted);
+
+        await all;
+        Assert.Equal(2, storage.Blocks.Count);
+    }
+
+    [Fact]
+    public async Task A_full_block_does_not_wait_for_the_interval()
+    {
+        await using var node = new JournalNode(_model.Direct(), new WalOptions { PaceMs = 1_000, MaxBatchBytes = 1_000 });
+        var log = await node.OpenAsync("ch", 1, writesState: false);
+        await log.Append("first").Durable;
+
+        await log.Append(new string('x', 1_000)).Durable.WaitAsync(Patience);
+
+        Assert.Equal(2, log.Writer.LastDurableLsn);
+    }
+
+    [Fact]
+    public async Task A_quiet_channel_is_flushed_by_age_and_its_records_then_leave_the_journal()
+    {
+        await using var node = new JournalNode(_model.Direct());
+        var log = await node.OpenAsync("ch", 1);
+        await log.Append("secret").Durable;
+        var first = Assert.Single(await JournalBlobsAsync());
+
+        await AdvanceUntilAsync(node, TimeSpan.FromMinutes(1), () => !JournalBlobsAsync().Result.Contains(first));
+
+        Assert.Equal(0, node.Journal.UnflushedBytes);
+        Assert.Equal(1, (await node.Store.ReadOwnHistoryAsync("ch", default)).History!.CommittedLsn);
+    }
+
+    [Fact]
+    public async Task A_channel_whose_own_log_hangs_is_held_to_a_quarter_of_the_memory_and_the_others_go_on()
+    {
+        var storage = new WatchedStorage(_model.Direct()) { Hangs = "stuck/" };
+        await using var node = new JournalNode(storage, new WalOptions { MaxUnflushedBytes = 1024 * 1024 });
+        var (stuck, other) = (await node.OpenAsync("stuck", 1, writesState: false), await node.OpenAsync("other", 1, writesState: false));
+        var text = new string('x', 300 * 1024);
+        await stuck.Append(text).Durable;
+
+        var parked = stuck.Append(text).Durable;
+        for (var n = 0; n < 20; n++)
+        {
+            await other.Append(text).Durable.WaitAsync(Patience);
+            Assert.InRange(node.Journal.UnflushedBytes, 0, 1024 * 1024);
+        }
+
+        Assert.False(parked.IsCompleted);
+        storage.Release();
+        await parked.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task A_successor_writes_before_it_has_read_the_backlog_and_flushes_it_with_its_terms()
+    {
+        await using var first = new JournalNode(_model.Direct());
+        var before = await first.OpenAsync("ch", 1);
+        await before.Append("old").Durable;
+        await first.Upkeep.CheckpointAsync(rolls: true);
+        await before.Append("recent").Durable;
+
+        await using var second = new JournalNode(_model.Direct());
+        var after = await second.OpenAsync("ch", 2);
+        await after.Append("new").Durable;
+
+        Assert.Equal((0, 2), after.Writer.Unflushed.Backlog);
+        await Assert.ThrowsAsync<WalFencedException>(() => before.Append("late").Durable);
+        await after.Writer.FlushAsync(default);
+        var read = await second.Store.ReadAsync("ch", 1, long.MaxValue, default).Select(e => (e.Record.Text(), e.Term)).ToListAsync();
+        Assert.Equal([("old", 1), ("recent", 1), ("new", 2)], read);
+    }
+
+    [Fact]
+    public async Task A_deposed_leader_cannot_acknowledge_a_deletion_that_its_successor_has_not_seen()
+    {
+        await using var first = new JournalNode(_model.Direct());
+        var before = await first.OpenAsync("ch", 1);
+        await before.Append("a").Durable;
+        await using var second = new JournalNode(_model.Direct());
+        await second.OpenAsync("ch", 2);
+
+        await Assert.ThrowsAsync<WalFencedException>(() => before.Writer.GiveUpBelowAsync(2, default));
+    }
+
+    [Fact]
+    public async Task A_deleted_log_leaves_the_journal_of_a_dead_node_and_a_later_log_of_its_name_begins_empty()
+    {
+        await using (var dead = new JournalNode(_model.Direct()))
+        {
+            await dead.OpenAsync("ch", 1);
+            await (await dead.OpenAsync("ch", 7)).Append("gone").Durable;
+        }
+
+        await using var node = new JournalNode(_model.Direct());
+        for (var look = 0; look < 2; look++)
+        {
+            await node.Store.DiscardAsync(_ => Task.FromResult<IReadOnlySet<string>>(new HashSet<string>()), TimeSpan.Zero, default);
+        }
+
+        Assert.Empty(await JournalBlobsAsync());
+        await Assert.ThrowsAsync<WalTermRefusedException>(() => node.OpenAsync("ch", 7));
+        Assert.Empty((await node.OpenAsync("ch", 9)).State.Texts);
+    }
+
+    [Fact]
+    public async Task A_damaged_journal_keeps_its_channels_closed_and_does_not_keep_the_successors_segments()
+    {
+        await using (var dead = new JournalNode(_model.Direct()))
+        {
+            await (await dead.OpenAsync("ch", 1)).Append("a").Durable;
+        }
+
+        var damaged = Assert.Single(await JournalBlobsAsync());
+        _model.Tamper(damaged, bytes => [.. bytes.SkipLast(1), (byte)~bytes[^1]]);
+        await using var node = new JournalNode(_model.Direct());
+        await node.OpenAsync("other", 1);
+
+        Assert.Equal(damaged, (await Assert.ThrowsAsync<WalDamagedException>(() => node.OpenAsync("ch", 2))).Segment);
+        await AdvanceUntilAsync(node, TimeSpan.FromSeconds(5), () => node.Store.Directory.Known.Channels["ch"][^1].LastSegment is not null);
+        var verifier = new WalVerifier(_model.Direct(), new WalOptions(), TimeProvider.System);
+        var manifests = await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync("ch", default))!], default);
+        Assert.Equal(damaged, Assert.Single((await verifier.VerifyAsync(manifests[0], null, default)).Damages).Segment);
+    }
+
+    // The journal sets its timers on other threads, so time is advanced until one has been set and has fired.
+    private static async Task AdvanceUntilAsync(JournalNode node, TimeSpan step, Func<bool> holds)
+    {
+        using var limit = new CancellationTokenSource(Patience);
+        while (!holds())
+        {
+            node.Time.Advance(step);
+            await Task.Delay(1, limit.Token);
+        }
+    }
+
+    private Task<IReadOnlyList<string>> JournalBlobsAsync() => _model.Direct().Segments.ListAsync(JournalFormat.Folder, default);
+
+    private sealed class WatchedStorage(IWalStorage inner) : InterceptedStorage(inner)
+    {
+        private readonly TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public ConcurrentQueue<int> Blocks { get; } = new();
+
+        /// <summary>Appends to blobs with this prefix wait for <see cref="Release"/>.</summary>
+        public string? Hangs { get; init; }
+
+        public void Release() => _released.SetResult();
+
+        public override async Task<AppendOutcome> AppendAsync(
+            string blob, long position, ReadOnlyMemory<byte> block, CancellationToken cancellationToken)
+        {
+            if (IsJournal(blob) && position > 0)
+            {
+                Blocks.Enqueue(block.Length);
+            }
+
+            var hangs = Hangs is not null && blob.StartsWith(Hangs, StringComparison.Ordinal);
+            await (hangs ? _released.Task.WaitAsync(cancellationToken) : Task.CompletedTask);
+            return await base.AppendAsync(blob, position, block, cancellationToken);
+        }
+    }
+}

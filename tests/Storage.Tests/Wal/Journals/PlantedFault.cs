@@ -1,0 +1,73 @@
+using Azure;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>A step of the journal's protocol that is left out or done wrong.</summary>
+public enum PlantedFault
+{
+    None,
+    JournalIsNotSealed,
+    OwnLogIsNotSealed,
+    DirectoryWriteIsUnconditional,
+    RollIgnoresAConflict,
+    ResendIgnoresThePosition,
+    HandOverForgetsEarlierTenures,
+    TrimPassesUnflushedBatches,
+    ManifestLosesTheJournalMark,
+    FlushLosesTheTerm,
+}
+
+/// <summary>Plants a fault in the calls that the real code makes.</summary>
+internal sealed class FaultyStorage(IWalStorage inner, PlantedFault fault) : InterceptedStorage(inner)
+{
+    private JournalDirectory _written = JournalDirectory.Empty;
+
+    public override Task SealAsync(string blob, CancellationToken cancellationToken) =>
+        fault == (IsJournal(blob) ? PlantedFault.JournalIsNotSealed : PlantedFault.OwnLogIsNotSealed)
+            ? Task.CompletedTask
+            : base.SealAsync(blob, cancellationToken);
+
+    public override async Task<AppendOutcome> AppendAsync(
+        string blob, long position, ReadOnlyMemory<byte> block, CancellationToken cancellationToken)
+    {
+        var outcome = await base.AppendAsync(blob, position, block, cancellationToken);
+        return fault == PlantedFault.ResendIgnoresThePosition && outcome == AppendOutcome.PositionMoved && IsJournal(blob)
+            ? await base.AppendAsync(blob, position + block.Length, block, cancellationToken)
+            : outcome;
+    }
+
+    public override Task<ETag?> WriteManifestAsync(WalManifest manifest, ETag? expected, CancellationToken cancellationToken) =>
+        base.WriteManifestAsync(
+            fault switch
+            {
+                PlantedFault.ManifestLosesTheJournalMark => manifest with { JournalTerm = 0 },
+                PlantedFault.FlushLosesTheTerm => manifest with { Segments = [.. manifest.Segments.Select(s => s with { InheritedTerm = 0 })] },
+                _ => manifest,
+            },
+            expected,
+            cancellationToken);
+
+    public override async Task<ETag?> WriteDirectoryAsync(JournalDirectory directory, ETag? expected, CancellationToken cancellationToken)
+    {
+        var isRoll = ReferenceEquals(directory.Channels, _written.Channels);
+        _written = directory;
+        if (fault == PlantedFault.DirectoryWriteIsUnconditional)
+        {
+            expected = (await ReadDirectoryAsync(cancellationToken))?.ETag;
+        }
+
+        var stored = directory with { Channels = directory.Channels.ToDictionary(c => c.Key, c => Spoiled(c.Value)) };
+        return await base.WriteDirectoryAsync(stored, expected, cancellationToken)
+            ?? (fault == PlantedFault.RollIgnoresAConflict && isRoll ? expected : null);
+
+        IReadOnlyList<Tenure> Spoiled(IReadOnlyList<Tenure> tenures) => fault switch
+        {
+            PlantedFault.HandOverForgetsEarlierTenures => [tenures[^1]],
+            PlantedFault.TrimPassesUnflushedBatches =>
+                [.. tenures.SkipLast(1), tenures[^1] with { FirstSegment = Math.Max(1, directory.Find(tenures[^1].Journal)!.LastSegment) }],
+            _ => tenures,
+        };
+    }
+}
