@@ -1232,6 +1232,18 @@ paths:
         '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
+  /produce:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: openProduceStream
+      summary: Upgrades the connection to a stream of Kafka batches, for gateways.
+      description: Requires an HTTP/1.1 upgrade to `baton-produce/1`.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      responses:
+        '101': {description: The connection carries binary frames from here on.}
+        default: {$ref: '#/components/responses/Problem'}
+
   # Nodes: requests from the control plane, other nodes and other clusters.
 
   /channels/open:

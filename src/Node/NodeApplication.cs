@@ -100,6 +100,7 @@ internal static class NodeApplication
         app.MapRoute();
         app.MapClusterStatus();
         app.MapMessages();
+        app.MapProduce();
         app.MapFetch();
         app.MapDeletion();
         app.MapTransactions();

@@ -22,9 +22,10 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     public const int MostUnderWay = 10;
 
     /// <summary>
-    /// How long a leader lets a batch that is ahead wait for the one before it: the error that it would get at once ends its producer.
+    /// The same for a producer id of a gateway (<see cref="KafkaStamp.FirstGatewayId"/>). A client without idempotence does not limit its
+    /// requests in flight: 1,000 a second that take 200 ms each are 200.
     /// </summary>
-    public static readonly TimeSpan SequenceWait = TimeSpan.FromSeconds(2);
+    public const int MaxInFlightOfGateway = 256;
 
     /// <summary>What the check of its records found; null where they unpack to too much to be checked.</summary>
     public RecordSummary? Summary { get; init; }
@@ -73,6 +74,9 @@ public enum RecordFault
 /// <param name="FirstSequence">Sequence of the batch's first message in its partition; 0 follows 2^31 − 1.</param>
 public sealed record KafkaStamp(long ProducerId, short Epoch, int FirstSequence)
 {
+    /// <summary>Producer ids from here on are those that gateways give to the batches of clients without idempotence.</summary>
+    public const long FirstGatewayId = 1L << 62;
+
     /// <summary>Stands before the id of a Kafka producer, where no other producer's id can begin so.</summary>
     private const char Mark = 'K';
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Core.Wal;
 
 namespace Baton.Core.Channels;
@@ -11,6 +12,12 @@ namespace Baton.Core.Channels;
 internal sealed class ProducerTable(int producers, int sequences)
 {
     private const int SequenceBits = 31;
+
+    /// <summary>
+    /// A gateway stops sending when a batch has no response for a few seconds. So a batch that is this much older than its producer's
+    /// latest is no longer in flight, and a slow producer keeps the table small.
+    /// </summary>
+    private const long InFlightTicks = 10_000L * TimeTicks.PerMillisecond;
 
     private readonly Dictionary<string, LinkedListNode<Producer>> _byId = new(StringComparer.Ordinal);
     private readonly LinkedList<Producer> _oldestFirst = [];
@@ -75,7 +82,7 @@ internal sealed class ProducerTable(int producers, int sequences)
             ? new ApiError(
                 ApiErrorCode.DuplicateSequence,
                 $"producer {stamp.ProducerId}: sequences {stamp.FirstSequence} to {stamp.FirstSequence + (long)count - 1} were written, "
-                    + $"and are not among the {KafkaBatch.MostUnderWay} batches remembered")
+                    + $"and are not among the {writes.Count} batches remembered")
             : new ApiError(
                 ApiErrorCode.OutOfOrderSequence,
                 $"producer {stamp.ProducerId}: sequence {stamp.FirstSequence} does not follow the last one; the next is {next}");
@@ -199,6 +206,9 @@ internal sealed class ProducerTable(int producers, int sequences)
 
         public List<Write> Writes { get; } = [];
 
+        private bool IsOfGateway { get; } =
+            id.StartsWith('K') && long.TryParse(id.AsSpan(1), CultureInfo.InvariantCulture, out var n) && n >= KafkaStamp.FirstGatewayId;
+
         public long Last => Writes[^1].Sequence;
 
         // The records of one write follow each other in the log, since they were one batch.
@@ -218,10 +228,13 @@ internal sealed class ProducerTable(int producers, int sequences)
             }
 
             Writes.Add(new Write(sequence, new WriteAnswer(lsn - record.Positions + 1, lsn, record.TimeTick)));
-            if (Writes.Count > keep)
+            var forgotten = Math.Max(0, Writes.Count - (IsOfGateway ? KafkaBatch.MaxInFlightOfGateway : keep));
+            while (Writes.Count - forgotten > keep && record.TimeTick - Writes[forgotten].Answer.TimeTick > InFlightTicks)
             {
-                Writes.RemoveRange(0, Writes.Count - keep);
+                forgotten++;
             }
+
+            Writes.RemoveRange(0, forgotten);
         }
     }
 }

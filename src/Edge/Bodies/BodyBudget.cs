@@ -57,6 +57,18 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         }
     }
 
+    /// <summary>Takes room for a whole body of any size, without waiting; false where there is none.</summary>
+    public bool TryTake(int bytes)
+    {
+        lock (_lock)
+        {
+            ref var taken = ref LargePartOf(bytes) > 0 ? ref _largeBytes : ref _smallBytes;
+            var fits = taken + bytes <= maxBytes;
+            taken += fits ? bytes : 0;
+            return fits;
+        }
+    }
+
     /// <summary>Gives a body that has <paramref name="bytes"/> room for <paramref name="larger"/> in their stead.</summary>
     /// <exception cref="ApiException">429: there was no room in time; the body has what it had.</exception>
     public async ValueTask GrowAsync(int bytes, int larger, CancellationToken ct)
@@ -126,7 +138,8 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
         }
     }
 
-    private ApiException Overloaded() => new(
+    /// <summary>The 429 for a body that found no room.</summary>
+    public ApiException Overloaded() => new(
         ApiErrorCode.Overloaded,
         $"the bodies of the requests in flight have reached the limit of {maxBytes} bytes ({setting})")
     {

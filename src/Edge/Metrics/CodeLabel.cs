@@ -12,7 +12,9 @@ public static class CodeLabel
     public static string Of(HttpContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        var status = Math.Min(context.Response.StatusCode, Codes.Length - 1);
-        return context.RequestAborted.IsCancellationRequested ? "abandoned" : Codes[status];
+        return Of(context.Response.StatusCode, context.RequestAborted.IsCancellationRequested);
     }
+
+    /// <summary>The same without a request.</summary>
+    public static string Of(int status, bool isAbandoned) => isAbandoned ? "abandoned" : Codes[Math.Min(status, Codes.Length - 1)];
 }

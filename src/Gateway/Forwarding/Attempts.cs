@@ -60,6 +60,9 @@ internal sealed class Attempts : IDisposable
         }));
     }
 
+    /// <summary><c>Gateway:AttemptTimeoutMs</c>.</summary>
+    public TimeSpan Timeout => _timeout;
+
     /// <summary>One attempt.</summary>
     /// <param name="request">What is sent.</param>
     /// <param name="stamp">The stamp that goes with it, if any.</param>
@@ -80,7 +83,14 @@ internal sealed class Attempts : IDisposable
         CancellationToken ct)
     {
         var result = await TryAsync(request, stamp, leader, destination, waitLeft, isFirst, mostLeft, ct);
-        if (result.Setback is { } setback)
+        Record(result.Setback, leader, destination);
+        return result;
+    }
+
+    /// <summary>Counts a failed attempt, and reports its node if that is unreachable.</summary>
+    public void Record(Setback? setback, RouteEntry leader, Destination destination)
+    {
+        if (setback is not null)
         {
             _metrics.Retried(setback.Reason);
 
@@ -91,8 +101,26 @@ internal sealed class Attempts : IDisposable
                 _reports.Unreachable(leader.NodeId, leader.Incarnation, setback.Detail);
             }
         }
+    }
 
-        return result;
+    /// <summary>Asks a node to switch a connection to <paramref name="protocol"/>. The setback says that another server responded.</summary>
+    public async Task<(HttpResponseMessage Response, Setback? Stranger)> UpgradeAsync(
+        RouteEntry node, string path, string protocol, CancellationToken ct)
+    {
+        using var message = new HttpRequestMessage(HttpMethod.Get, node.Endpoint.AbsoluteUri.TrimEnd('/') + path);
+        message.Headers.TryAddWithoutValidation("Authorization", _authorization);
+        message.Headers.TryAddWithoutValidation("Connection", "Upgrade");
+        message.Headers.TryAddWithoutValidation("Upgrade", protocol);
+        var response = await _http.SendAsync(message, ct);
+        try
+        {
+            return (response, await StrangerAsync(response, node, ct));
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
+        }
     }
 
     public void Dispose() => _http.Dispose();
@@ -121,10 +149,9 @@ internal sealed class Attempts : IDisposable
         {
             using var message = Message(request, stamp, leader, waitLeft, isFirst);
             response = await _http.SendAsync(message, attempt.Token);
-            if (await AnswerOrigin.StrangerAsync(
-                response, leader.Endpoint, leader.NodeId, _routes.ClusterId, _http.SendAsync, attempt.Token) is { } stranger)
+            if (await StrangerAsync(response, leader, attempt.Token) is { } stranger)
             {
-                return AttemptResult.Of(RetryReason.Stranger, $"the address of node {leader.NodeId} is served by {stranger}");
+                return new AttemptResult(null, stranger);
             }
 
             var answer = await NodeAnswer.ReadAsync(response, _memory, attempt, _timeout);
@@ -137,7 +164,7 @@ internal sealed class Attempts : IDisposable
             (response, attempt) = (null, null);
             using (answer)
             {
-                return Refusal(answer, leader);
+                return new AttemptResult(null, Setback.Of((int)answer.Status, answer.Problem(), leader.NodeId));
             }
         }
         catch (Exception e) when (attempt!.IsCancellationRequested && (e is OperationCanceledException or HttpRequestException or IOException))
@@ -170,13 +197,10 @@ internal sealed class Attempts : IDisposable
         }
     }
 
-    private static AttemptResult Refusal(NodeAnswer answer, RouteEntry leader)
-    {
-        var problem = answer.Problem();
-        return answer.Status == HttpStatusCode.MisdirectedRequest
-            ? AttemptResult.Of(RetryReason.NotLeader, $"node {leader.NodeId} is not the leader", problem?.Leader)
-            : AttemptResult.Of(RetryReason.Unavailable, $"node {leader.NodeId}: {problem?.Detail ?? "503"}");
-    }
+    private async ValueTask<Setback?> StrangerAsync(HttpResponseMessage response, RouteEntry node, CancellationToken ct) =>
+        await AnswerOrigin.StrangerAsync(response, node.Endpoint, node.NodeId, _routes.ClusterId, _http.SendAsync, ct) is { } stranger
+            ? new Setback(RetryReason.Stranger, $"the address of node {node.NodeId} is served by {stranger}", null)
+            : null;
 
     private HttpRequestMessage Message(ForwardedRequest request, string? stamp, RouteEntry leader, TimeSpan waitLeft, bool isFirst)
     {

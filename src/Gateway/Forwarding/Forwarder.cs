@@ -19,6 +19,8 @@ internal sealed class Forwarder(
     RouteTable routes, RouteDemand demand, Attempts attempts, ProducerPools producers, HeldRequests held,
         Stopping stopping, GatewayMetrics metrics, IOptions<GatewaySettings> settings, TimeProvider time)
 {
+    private static readonly RepeatableBody NoBody = new(ReadOnlyMemory<byte>.Empty, null);
+
     /// <summary>Forwards <paramref name="request"/> and passes the answer on.</summary>
     /// <exception cref="ApiException">404 for a channel that does not exist; 429 and 503 where it cannot be held, or was for too long.</exception>
     public async Task ForwardAsync(ForwardedRequest request, HttpResponse response, CancellationToken aborted)
@@ -47,19 +49,40 @@ internal sealed class Forwarder(
     public async Task<NodeAnswer> AnswerAsync(ForwardedRequest request, TimeSpan most, CancellationToken aborted)
     {
         using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted);
-        var answer = await AnswerAsync(request, hold, aborted);
-        if (hold.HeldFor is { } heldFor)
-        {
-            metrics.Held(heldFor);
-        }
+        var isFirst = true;
+        return (await RetryAsync(request, hold, SendAsync, result => result.Setback)).Answer!;
 
-        return answer;
+        Task<AttemptResult> SendAsync(RouteEntry to, Destination destination, string? stamp)
+        {
+            var sending = attempts.SendAsync(request, stamp, to, destination, hold.WaitLeft, isFirst, hold.Left, aborted);
+            isFirst = false;
+            return sending;
+        }
     }
 
-    private async Task<NodeAnswer> AnswerAsync(ForwardedRequest request, Hold hold, CancellationToken aborted)
+    /// <summary>The same for a write that the caller sends itself, and that is safe to repeat.</summary>
+    /// <param name="channel">Its channel.</param>
+    /// <param name="most">How long it may be held.</param>
+    /// <param name="attemptAsync">Makes one attempt within the given time.</param>
+    /// <param name="setbackOf">Why an attempt must be repeated; null if it need not.</param>
+    /// <param name="aborted">The client has gone.</param>
+    /// <exception cref="ApiException">As above.</exception>
+    public async Task<T> HoldAsync<T>(
+        string channel,
+        TimeSpan most,
+        Func<RouteEntry, Destination, TimeSpan, Task<T>> attemptAsync,
+        Func<T, Setback?> setbackOf,
+        CancellationToken aborted)
+    {
+        using var hold = new Hold(held, demand, TimeSpan.Zero, most, stopping, time, aborted);
+        var request = new ForwardedRequest(HttpMethod.Post, channel, "", QueryString.Empty, NoBody);
+        return await RetryAsync(request, hold, (to, destination, _) => attemptAsync(to, destination, hold.Left), setbackOf);
+    }
+
+    private async Task<T> RetryAsync<T>(
+        ForwardedRequest request, Hold hold, Func<RouteEntry, Destination, string?, Task<T>> attemptAsync, Func<T, Setback?> setbackOf)
     {
         var anyNode = Random.Shared.Next();
-        var isFirst = true;
         RouteEntry? hint = null;
         PooledProducer? producer = null;
         try
@@ -106,14 +129,16 @@ internal sealed class Forwarder(
                 // lead any more, the next wait asks for a route again.
                 hold.NeedsNoRoute();
 
-                var (answer, setback) =
-                    await attempts.SendAsync(request, producer?.Stamp
-                    ?? request.ClientStamp, to, destination, hold.WaitLeft, isFirst, hold.Left, aborted);
-                isFirst = false;
-                if (answer is not null)
+                var result = await attemptAsync(to, destination, producer?.Stamp ?? request.ClientStamp);
+                if (setbackOf(result) is not { } setback)
                 {
                     destination.Turns.Open();
-                    return answer;
+                    if (hold.HeldFor is { } heldFor)
+                    {
+                        metrics.Held(heldFor);
+                    }
+
+                    return result;
                 }
 
                 if (setback is { Reason: RetryReason.NotLeader, Hint: null } && request.Channel is { } unknown && routes.Find(unknown) is null)
@@ -123,8 +148,8 @@ internal sealed class Forwarder(
                     continue;
                 }
 
-                hint = After(setback!, to, destination, request);
-                if (setback!.Reason == RetryReason.HoldOver)
+                hint = After(setback, to, destination, request);
+                if (setback.Reason == RetryReason.HoldOver)
                 {
                     hold.AtLast(setback.Detail);
                 }

@@ -74,13 +74,18 @@ internal sealed class NodeAnswer : IDisposable
     {
         if ((int)Status >= 400)
         {
-            var problem = Problem();
-            var error = new ApiError(
-                Enum.TryParse<ApiErrorCode>(problem?.Code, out var code) ? code : ApiErrorCode.Internal,
-                problem?.Detail ?? $"the node responded {(int)Status}");
-            throw new ApiException(error with { Primary = problem?.Primary, Records = problem?.Records });
+            throw ErrorOf((int)Status, Problem()).ToException();
         }
     }
+
+    /// <summary>The error that a node's response stands for.</summary>
+    public static ApiError ErrorOf(int status, Problem? problem) => new(
+        Enum.TryParse<ApiErrorCode>(problem?.Code, out var code) ? code : ApiErrorCode.Internal,
+        problem?.Detail ?? $"the node responded {status}")
+    {
+        Primary = problem?.Primary,
+        Records = problem?.Records,
+    };
 
     /// <summary>Waits for memory for the whole body, at most for <c>Gateway:AttemptTimeoutMs</c>; false where there is none.</summary>
     public async ValueTask<bool> TryReserveAsync(CancellationToken giveUp)

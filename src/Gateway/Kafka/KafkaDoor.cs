@@ -8,6 +8,7 @@ using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Routing;
 using Microsoft.AspNetCore.Connections;
@@ -46,7 +47,9 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<CreatePartitionsHandler>();
         builder.Services.AddSingleton<DescribeConfigsHandler>();
         builder.Services.AddSingleton<AlterConfigsHandler>();
-        builder.Services.AddSingleton<Appends>();
+        builder.Services.AddSingleton<NodeStreams>();
+        builder.Services.AddSingleton<BatchSender>();
+        builder.Services.AddSingleton<ProduceHandler>();
         builder.Services.AddSingleton<ChannelReads>();
         builder.Services.AddSingleton<Fetches>();
         builder.Services.AddSingleton<OffsetLists>();

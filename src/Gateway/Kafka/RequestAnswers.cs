@@ -4,6 +4,7 @@ using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Status;
 using Baton.Kafka;
@@ -22,7 +23,7 @@ internal sealed class RequestAnswers(
     CreatePartitionsHandler createPartitions,
     DescribeConfigsHandler describeConfigs,
     AlterConfigsHandler alterConfigs,
-    Appends appends,
+    ProduceHandler produce,
     Fetches fetches,
     OffsetLists offsets,
     RecordDeletions deletions,
@@ -101,7 +102,7 @@ internal sealed class RequestAnswers(
         ApiVersionsRequest => Versions,
         SaslHandshakeRequest r => call.Client.Login.Begin(r, call.Header.Version),
         SaslAuthenticateRequest r => await call.Client.Login.StepAsync(r, call.Aborted),
-        ProduceRequest r => await appends.AnswerAsync(r, call),
+        ProduceRequest r => await produce.AnswerAsync(r, call),
         FetchRequest r => await fetches.AnswerAsync(r, call),
         ListOffsetsRequest r => await offsets.AnswerAsync(r, call.Aborted),
         MetadataRequest r => await topics.AnswerAsync(r, call),
@@ -156,6 +157,6 @@ internal sealed class RequestAnswers(
 
     /// <summary>A producer that raises its epoch does so itself.</summary>
     private static InitProducerIdResponse ProducerId(InitProducerIdRequest request) => request.TransactionalId is null
-        ? new InitProducerIdResponse(0, KafkaError.None, BatchLines.NewProducerId(), 0)
+        ? new InitProducerIdResponse(0, KafkaError.None, ProducerIds.ForClient(), 0)
         : new InitProducerIdResponse(0, KafkaError.TransactionalIdAuthorizationFailed, -1, -1);
 }

@@ -56,9 +56,6 @@ internal sealed partial class LedChannel : IAsyncDisposable
     private readonly ChannelSurroundings _around;
     private readonly SemaphoreSlim _exclusive = new(1, 1);
     private readonly DurableProgress _progress = new();
-
-    /// <summary>A stamped batch of Kafka's was taken, and is not yet durable: one that has overtaken it may now share its write.</summary>
-    private readonly DurableProgress _batchTaken = new();
     private readonly LongPoll _readers;
     private readonly RecentBatches _recent;
     private readonly TaskCompletionSource<LeadershipEnd> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -331,7 +328,6 @@ internal sealed partial class LedChannel : IAsyncDisposable
             _metadata?.End();
             Cdc.Stop();
             _progress.Pulse();
-            _batchTaken.Pulse();
             _around.Mirror.News.Pulse();
             _feed.End();
         }

@@ -9,18 +9,17 @@ internal static class KafkaBodies
 {
     /// <summary>The append of a body that is one batch.</summary>
     /// <param name="body">The body.</param>
-    /// <param name="header">The sender's stamp, for a batch that has none of its own.</param>
+    /// <param name="given">The sender's stamp, for a batch that has none of its own.</param>
     /// <param name="isPipelined">See <see cref="KafkaBatch.IsPipelined"/>.</param>
     /// <exception cref="ApiException">400 where it is none that may be taken.</exception>
-    public static AppendRequest Parse(ReadOnlyMemory<byte> body, string header, bool isPipelined)
+    public static AppendRequest Parse(ReadOnlyMemory<byte> body, KafkaStamp? given, bool isPipelined)
     {
         try
         {
             var batch = RecordBatch.FromProducer(body, out var summary);
-            var stamp = batch.ProducerId >= 0 ? new KafkaStamp(batch.ProducerId, batch.ProducerEpoch, batch.FirstSequence)
-                : KafkaStamp.TryRead(header, out var given) ? given
-                : null;
-            return new AppendRequest([]) { Kafka = new KafkaBatch(body, batch.Count, stamp) { Summary = summary, IsPipelined = isPipelined } };
+            var stamp = batch.ProducerId >= 0 ? new KafkaStamp(batch.ProducerId, batch.ProducerEpoch, batch.FirstSequence) : given;
+            var kafka = new KafkaBatch(body, batch.Count, stamp) { Summary = summary, IsPipelined = isPipelined };
+            return new AppendRequest([]) { Kafka = kafka };
         }
         catch (KafkaFormatException e)
         {

@@ -76,8 +76,8 @@ internal static class AppendBody
     {
         if (form == Form.KafkaBatch)
         {
-            return KafkaBodies.Parse(
-                body, request.Headers[BatonHeaders.Producer].ToString(), request.ContentType == KafkaBatch.PipelinedMediaType);
+            var stamp = KafkaStamp.TryRead(request.Headers[BatonHeaders.Producer].ToString(), out var given) ? given : null;
+            return KafkaBodies.Parse(body, stamp, request.ContentType == KafkaBatch.PipelinedMediaType);
         }
 
         if (form == Form.Json)

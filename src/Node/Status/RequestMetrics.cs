@@ -8,6 +8,7 @@ namespace Baton.Node.Status;
 internal sealed class RequestMetrics
 {
     private const string None = "none";
+    private const string AppendRoute = "/channels/{channel}/messages";
 
     private readonly ConcurrentDictionary<RouteEndpoint, (string Route, string Method)> _labels = new();
     private readonly Counter _requests;
@@ -50,6 +51,25 @@ internal sealed class RequestMetrics
         _requests.WithLabels([route, method, CodeLabel.Of(context)]).Inc();
         _seconds.Record(elapsed, route, method);
         if (context.Response.StatusCode == StatusCodes.Status429TooManyRequests && context.GetRouteValue("channel") is string channel)
+        {
+            _node.Overloaded(channel);
+        }
+    }
+
+    /// <summary>A batch on a produce stream counts as an append request. Returns the timestamp for <see cref="BatchEnded"/>.</summary>
+    public long BatchStarted()
+    {
+        Interlocked.Increment(ref _inProgress);
+        return _time.GetTimestamp();
+    }
+
+    /// <summary>The batch has its response.</summary>
+    public void BatchEnded(string channel, int status, bool isAbandoned, long started)
+    {
+        Interlocked.Decrement(ref _inProgress);
+        _requests.WithLabels([AppendRoute, HttpMethods.Post, CodeLabel.Of(status, isAbandoned)]).Inc();
+        _seconds.Record(_time.GetElapsedTime(started), AppendRoute, HttpMethods.Post);
+        if (status == StatusCodes.Status429TooManyRequests)
         {
             _node.Overloaded(channel);
         }

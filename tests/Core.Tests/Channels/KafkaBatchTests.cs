@@ -35,6 +35,24 @@ public sealed class KafkaBatchTests
     }
 
     [Fact]
+    public void Of_a_gateways_producer_all_that_may_be_in_flight_are_remembered_and_only_ten_once_it_slows_down()
+    {
+        const int Window = KafkaBatch.MaxInFlightOfGateway;
+        Prepared<WriteAnswer> append(int sequence) => _channel.Append(
+            new([]) { Kafka = new KafkaBatch(new byte[61], 1, new KafkaStamp(KafkaStamp.FirstGatewayId, 0, sequence)) });
+        var answers = Enumerable.Range(0, Window + 1).Select(i => append(i).Answer).ToArray();
+
+        Assert.Equal(answers[1], append(1).Answer);
+        Assert.Equal(ApiErrorCode.DuplicateSequence, append(0).Error?.Code);
+
+        _channel.AtMs += 11_000;
+        append(Window + 1);
+
+        Assert.Equal(answers[Window - 8], append(Window - 8).Answer);
+        Assert.Equal(ApiErrorCode.DuplicateSequence, append(Window - 9).Error?.Code);
+    }
+
+    [Fact]
     public void A_batch_that_was_overtaken_before_its_producer_was_known_is_not_told_that_it_was_written()
     {
         _channel.Append(Batch(2, sequence: 3));

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Access;
+using Baton.Edge.Produce;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -14,13 +15,18 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Gateway.Tests.Harness;
 
 /// <summary>A request as a fake node got it.</summary>
-internal sealed record ReceivedRequest(string Method, string Path, string Query, string? ContentType, string? Authorization, string? Term, string? Stamp, byte[] Body);
+internal sealed record ReceivedRequest(string Method, string Path, string Query, string? ContentType, string? Authorization, string? Term, string? Stamp, byte[] Body)
+{
+    /// <summary>It is a batch that came on a produce stream.</summary>
+    public bool IsStreamed { get; init; }
+}
 
 /// <summary>A node whose answers the test writes. Its address stays its own while it is down.</summary>
 internal sealed class FakeNode : IAsyncDisposable
 {
     private WebApplication? _app;
     private Socket? _place;
+    private int _streamRequests;
 
     private FakeNode(string id) => (Id, Name) = (id, AnswerOrigin.NameOf("a", id));
 
@@ -45,6 +51,15 @@ internal sealed class FakeNode : IAsyncDisposable
 
     /// <summary>Serves <c>GET /metadata/users</c>, which does not count as received. By default 404, as an old node does.</summary>
     public Func<HttpContext, Task> Users { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
+
+    /// <summary>Whether it serves the produce stream. Otherwise 404, as an old node does.</summary>
+    public bool ServesStream { get; set; } = true;
+
+    /// <summary>How often it was asked for the stream, which does not count as received.</summary>
+    public int StreamRequests => Volatile.Read(ref _streamRequests);
+
+    /// <summary>Delays the response to a batch on the stream, but not the batches behind it.</summary>
+    public Func<ReceivedRequest, Task> Durable { get; set; } = _ => Task.CompletedTask;
 
     public static async Task<FakeNode> StartAsync(string id)
     {
@@ -131,6 +146,13 @@ internal sealed class FakeNode : IAsyncDisposable
                 return;
             }
 
+            if (context.Request.Path == ProduceFrames.Path)
+            {
+                Interlocked.Increment(ref _streamRequests);
+                await (ServesStream ? new FakeProduceStream(this, context).ServeAsync() : Refused(context, ApiErrorCode.NotFound));
+                return;
+            }
+
             var received = new ReceivedRequest(
                 context.Request.Method,
                 context.Request.Path,
@@ -140,12 +162,17 @@ internal sealed class FakeNode : IAsyncDisposable
                 headers[BatonHeaders.Term],
                 headers[BatonHeaders.Producer],
                 body.ToArray());
-            var before = Received.Count;
-            Received.Enqueue(received);
-            await Answer(context, received, before);
+            await ReceiveAsync(context, received);
         });
         await _app.StartAsync();
         Address = new Uri(_app.Urls.First());
+    }
+
+    public Task ReceiveAsync(HttpContext context, ReceivedRequest request)
+    {
+        var before = Received.Count;
+        Received.Enqueue(request);
+        return Answer(context, request, before);
     }
 
     /// <summary>Ends it as a kill does: connections are cut, and new ones refused.</summary>

@@ -54,7 +54,7 @@ public sealed class ConfluentFaultTests : ConfluentTests
         {
             try
             {
-                Scene.Logs["busy-0"].Append(request.Body, request.Stamp);
+                Scene.Logs["busy-0"].Append(request);
             }
             catch (ApiException)
             {

@@ -26,6 +26,8 @@ internal sealed class KafkaScene : IAsyncDisposable
 
     public FakeNode Node { get; }
 
+    public ScriptedControlPlane Plane => _plane;
+
     public TestGateway Gateway { get; private set; }
 
     /// <summary>For <c>bootstrap.servers</c>.</summary>
@@ -58,6 +60,14 @@ internal sealed class KafkaScene : IAsyncDisposable
     }
 
     private AdvertisedBroker Broker => Gateway.Services.GetRequiredService<AdvertisedBroker>();
+
+    /// <summary>Another node with the same logs. The caller disposes of it.</summary>
+    public async Task<FakeNode> AddNodeAsync(string id)
+    {
+        var node = await FakeNode.StartAsync(id);
+        (node.Route, node.Users, node.Answer) = (Node.Route, Node.Users, Node.Answer);
+        return node;
+    }
 
     /// <summary>Stops the gateway as SIGTERM does, and starts another at its port.</summary>
     public async Task ReplaceGatewayAsync()
@@ -123,7 +133,7 @@ internal sealed class KafkaScene : IAsyncDisposable
                     new OffsetsAnswer([.. Parse<OffsetsRequest>(request).Channels!.Select(c => Logs[c.Channel].Find(c))]),
                     BatonJson.Options),
                 ["channels", var channel, "messages"] =>
-                    context.Response.WriteAsJsonAsync(Logs[channel].Append(request.Body, request.Stamp), BatonJson.Options),
+                    context.Response.WriteAsJsonAsync(Logs[channel].Append(request), BatonJson.Options),
                 _ => throw new ApiException(ApiErrorCode.NotFound, request.Path),
             });
         }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Gateway.Tests.Harness;
 using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Tests.Kafka;
@@ -39,8 +40,14 @@ internal sealed class MemoryLog
         }
     }
 
+    /// <summary>A repeat gets its offsets only if it is among so many of the last batches.</summary>
+    public int Remembered { get; set; } = int.MaxValue;
+
+    public AppendResponse Append(ReceivedRequest request) =>
+        Append(request.Body, request.Stamp, request.ContentType == KafkaBatch.PipelinedMediaType);
+
     /// <summary>Appends a batch once, however often it comes; refuses one whose producer has left out another.</summary>
-    public AppendResponse Append(ReadOnlyMemory<byte> body, string? stamp)
+    public AppendResponse Append(ReadOnlyMemory<byte> body, string? stamp, bool isPipelined = false)
     {
         var batch = body.Length <= ChannelLimits.KafkaBatchBytes
             ? RecordBatch.FromProducer(body)
@@ -53,10 +60,12 @@ internal sealed class MemoryLog
         {
             if (_answered.TryGetValue(key, out var before))
             {
-                return before;
+                return _batches.Count(b => b.FirstLsn > before.FirstLsn) < Remembered
+                    ? before
+                    : throw new ApiException(ApiErrorCode.DuplicateSequence, "written long ago");
             }
 
-            if (_next.TryGetValue(producer, out var next) ? next != sequence : stamp is not null && sequence > 0)
+            if (_next.TryGetValue(producer, out var next) ? next != sequence : isPipelined)
             {
                 throw new ApiException(ApiErrorCode.OutOfOrderSequence, $"sequence {sequence} came, {next} is next");
             }

@@ -103,33 +103,36 @@ public sealed class ProduceTests : IAsyncLifetime
     public async Task A_batch_is_marked_as_pipelined_while_the_one_before_it_has_no_response()
     {
         await StartAsync();
-        var hasOvertaken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        _scene.Fault = async (_, request) =>
-        {
-            var sequence = request.Path == Appends ? RecordBatch.First(request.Body).FirstSequence : 0;
-            if (sequence == 2)
-            {
-                hasOvertaken.TrySetResult();
-            }
+        var isDurable = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _scene.Node.Durable = _ => isDurable.Task;
 
-            await (sequence == 1 ? hasOvertaken.Task : Task.CompletedTask);
-            return false;
-        };
+        await _client.SendAsync(Produce(Batch(1, sequence: 0)));
+        await _client.SendAsync(Produce(Batch(1, sequence: 1)));
+        await Eventually.HoldsAsync(() => _scene.Logs["t-0"].Batches.Count == 2, "both are at the node");
+        isDurable.SetResult();
+        Assert.Equal((0, 1), ((await ProducedAsync()).BaseOffset, (await ProducedAsync()).BaseOffset));
+        await _client.SendAsync(Produce(Batch(1, sequence: 2)));
+        await ProducedAsync();
 
-        for (var sequence = 0; sequence < 3; sequence++)
-        {
-            await _client.SendAsync(Produce(Batch(1, sequence)));
-        }
-
-        for (var offset = 0; offset < 3; offset++)
-        {
-            Assert.Equal(offset, (await ProducedAsync()).BaseOffset);
-        }
-
-        var firstAttempts = _scene.Node.Received.Where(r => r.Path == Appends).DistinctBy(r => RecordBatch.First(r.Body).FirstSequence);
         Assert.Equal(
-            [KafkaBatch.MediaType, KafkaBatch.MediaType, KafkaBatch.PipelinedMediaType],
-            firstAttempts.OrderBy(r => RecordBatch.First(r.Body).FirstSequence).Select(r => r.ContentType));
+            [KafkaBatch.MediaType, KafkaBatch.PipelinedMediaType, KafkaBatch.MediaType],
+            _scene.Node.Received.Where(r => r.Path == Appends).Select(r => r.ContentType));
+    }
+
+    [Fact]
+    public async Task A_batch_that_arrives_after_its_predecessor_has_failed_does_not_start_its_producer()
+    {
+        await StartAsync();
+        Refuse(batch => batch.FirstTimestamp == 1, ApiErrorCode.CorruptMessage);
+        var errors = new List<KafkaError>();
+
+        foreach (var batch in new[] { Batch(1, sequence: 0), Batch(2, sequence: 1), Batch(3, sequence: 0), Batch(2, sequence: 1) })
+        {
+            await _client.SendAsync(Produce(batch));
+            errors.Add((await ProducedAsync()).Error);
+        }
+
+        Assert.Equal([KafkaError.CorruptMessage, KafkaError.OutOfOrderSequenceNumber, KafkaError.None, KafkaError.None], errors);
     }
 
     [Fact]

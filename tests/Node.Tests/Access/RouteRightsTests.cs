@@ -43,6 +43,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
     private static readonly string[] SuperuserRoutes =
     [
         "GET /metrics", "GET /route", "GET /status/cluster", "GET /metadata/users", "POST /metadata/wanted-topics", "POST /outage",
+        "GET /produce",
         "POST /groups/join", "POST /groups/sync", "POST /groups/heartbeat", "POST /groups/leave", "POST /groups/commit",
         "POST /groups/offsets", "POST /groups/forget", "POST /groups/describe", "POST /groups/list", "POST /groups/delete",
         "POST /channels/open", "POST /channels/{channel}/open", "POST /channels/{channel}/close", "POST /channels/{channel}/control",

@@ -142,10 +142,10 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
         byte[] stamped(int sequence) => Stamped(RecordBatch.Of([Record(0, null, $"{sequence}")]), producerId: 7, sequence);
         await AppendAsync(stamped(0));
 
-        var second = AppendAsync(stamped(2));
-        var first = AppendAsync(stamped(1));
+        using var early = await PostAsync(stamped(2));
 
-        Assert.Equal((2, 3), ((await first).FirstLsn, (await second).FirstLsn));
+        Assert.Equal(HttpStatusCode.Conflict, early.StatusCode);
+        Assert.Equal((2, 3), ((await AppendAsync(stamped(1))).FirstLsn, (await AppendAsync(stamped(2))).FirstLsn));
         Assert.Equal(3, (await AppendAsync(stamped(2))).FirstLsn);
         Assert.Equal([(0, "0"), (1, "1"), (2, "2")], Texts((await FetchAsync(1)).Batches));
         using var ahead = await PostAsync(stamped(9));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Gateway.Kafka.Login;
+using Baton.Gateway.Kafka.Produce;
 
 namespace Baton.Gateway.Kafka.Connections;
 
@@ -18,8 +19,8 @@ internal sealed class KafkaClient(string host, ClientLogin login)
     /// <summary>It has sent a request that only a primary takes. From then on a secondary directs it there.</summary>
     public bool HasWritten { get; set; }
 
-    /// <summary>Its batches under way.</summary>
-    public BatchLines Lines { get; } = new();
+    /// <summary>Its batches in flight.</summary>
+    public PartitionQueues Queues { get; } = new();
 
     /// <summary>Its requests in flight.</summary>
     public RequestOrder Order { get; } = new();

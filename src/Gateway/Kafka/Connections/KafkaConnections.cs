@@ -26,7 +26,7 @@ internal sealed partial class KafkaConnections(
     ILogger<KafkaConnections> log) : ConnectionHandler
 {
     /// <summary>Requests of one connection that are worked on together; librdkafka sends as many as it is let.</summary>
-    private const int MaxUnderWay = 128;
+    private const int MaxUnderWay = 512;
 
     /// <summary>
     /// Their bytes, above which the connection is not read on. More would only wait here instead of at the client, in the room of others.

@@ -108,14 +108,16 @@ internal sealed class RequestBuffer : IDisposable
 
     private async ValueTask FillAsync(PipeReader input, CancellationToken ct)
     {
-        // What is announced takes room from others while it comes.
-        using var slow = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        slow.CancelAfter(BodyLimits.LeastRate.GracePeriod + TimeSpan.FromSeconds(Bytes.Length / BodyLimits.LeastRate.BytesPerSecond));
+        CancellationTokenSource? slow = null;
         try
         {
             for (var filled = 0; filled < Bytes.Length;)
             {
-                var read = await input.ReadAsync(slow.Token);
+                if (!input.TryRead(out var read))
+                {
+                    read = await input.ReadAsync((slow ??= Deadline(ct)).Token);
+                }
+
                 var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, Bytes.Length - filled));
                 part.CopyTo(_buffer.AsSpan(filled));
                 filled += (int)part.Length;
@@ -131,5 +133,17 @@ internal sealed class RequestBuffer : IDisposable
         {
             throw new KafkaFormatException(KafkaError.InvalidRequest, $"timed out reading a request of {Bytes.Length} bytes", e);
         }
+        finally
+        {
+            slow?.Dispose();
+        }
+    }
+
+    // What is announced takes room from others while it comes.
+    private CancellationTokenSource Deadline(CancellationToken ct)
+    {
+        var slow = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        slow.CancelAfter(BodyLimits.LeastRate.GracePeriod + TimeSpan.FromSeconds(Bytes.Length / BodyLimits.LeastRate.BytesPerSecond));
+        return slow;
     }
 }

@@ -34,7 +34,7 @@ internal enum State
 /// <param name="Writes">What it writes.</param>
 /// <param name="Group">The group whose offsets and members it touches; null for any group.</param>
 /// <param name="IsPipelined">
-/// Requests with this footprint start in order, but do not wait for each other. Batches are kept in order by their sequences, and topics
+/// Requests with this footprint start in order, but do not wait for each other. Batches are kept in order by their queues, and topics
 /// that are created on demand come out the same in any order.
 /// </param>
 internal readonly record struct RequestFootprint(State Reads, State Writes = State.None, string? Group = null, bool IsPipelined = false)

@@ -21,6 +21,14 @@ internal sealed class RequestOrder
     /// <param name="handleAsync">Handles a request. Pipelined requests run in order up to their first await.</param>
     public Task<object?> RunAsync(object request, RequestFootprint footprint, KafkaCall call, Func<object, Task<object?>> handleAsync)
     {
+        // Behind a started request of its own kind there is nothing to wait for. That spares a producer a scan of all in flight.
+        if (footprint.IsPipelined && _pending is [.., { Started.IsCompleted: true } previous] && previous.Footprint == footprint)
+        {
+            _pending.RemoveRange(0, _pending.FindIndex(p => !p.Response.IsCompleted) is >= 0 and var done ? done : _pending.Count);
+            _pending.Add(new Pending(footprint, call, Task.CompletedTask, handleAsync(request), null));
+            return _pending[^1].Response;
+        }
+
         _pending.RemoveAll(p => p.Response.IsCompleted);
         var earlier = _pending.FindAll(p => footprint.WaitsFor(p.Footprint));
         var commit = request as OffsetCommitRequest;

@@ -1,0 +1,154 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Routing;
+using Baton.Kafka;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Produce;
+
+/// <summary>
+/// Gets the oldest batch of a <see cref="PartitionQueue"/> written. A batch waits for a leader longer than other requests do, because
+/// many clients report the first error that they get.
+/// </summary>
+internal sealed class BatchSender(
+    TopicDirectory topics,
+    RouteTable routes,
+    Forwarder forwarder,
+    Attempts attempts,
+    NodeStreams streams,
+    IOptions<KafkaSettings> settings,
+    TimeProvider time)
+{
+    /// <summary>Added to the attempt timeout: a node may wait for the channel to open, and then for room in its log.</summary>
+    public static readonly TimeSpan Slack = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The time for a batch that has waited behind others until its own was over.</summary>
+    private static readonly TimeSpan LastTry = TimeSpan.FromSeconds(1);
+
+    /// <summary>Gives the client offset -1.</summary>
+    private static readonly AppendResponse UnknownOffset = new(0, 0, 0, 0);
+
+    /// <exception cref="ApiException">The batch has failed.</exception>
+    public async ValueTask<AppendResponse> WriteAsync(PartitionQueue queue, QueuedBatch batch)
+    {
+        // An attempt behind other batches may have failed because of them, so only its success counts.
+        if (batch.Sent is not null && await OutcomeAsync(queue, batch, LeftFor(batch)) is { Written: { } pipelined })
+        {
+            return pipelined;
+        }
+
+        while (true)
+        {
+            batch.Aborted.ThrowIfCancellationRequested();
+            var known = await topics.FindAsync(queue.Topic, queue.Partition, batch.Aborted);
+            queue.Exists = known is not null;
+            if (known is null)
+            {
+                throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {queue.Partition} of topic {queue.Topic}");
+            }
+
+            try
+            {
+                var outcome = await forwarder.HoldAsync(
+                    known.Channel,
+                    LeftFor(batch),
+                    (to, destination, holdLeft) => AttemptAsync(queue, batch, known.Channel, to, destination, holdLeft),
+                    outcome => outcome.Setback,
+                    batch.Aborted);
+                return outcome.Written ?? throw outcome.Error!.ToException();
+            }
+            catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
+            {
+                await AwaitCreationAsync(queue, batch, known);
+            }
+            catch (ApiException e) when (e.ToKafka() == KafkaError.RequestTimedOut && LeftFor(batch) > LastTry)
+            {
+                // The client would retry it too, but behind the batches that it has sent since.
+                await Task.Delay(Backoff, time, batch.Aborted);
+            }
+            catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && batch.Stamp?.FirstSequence > 0)
+            {
+                queue.Renumber();
+            }
+            catch (ApiException e) when (e.Error.Code == ApiErrorCode.DuplicateSequence && batch.Stamp is not null)
+            {
+                // It is written. An older leader remembers the offsets of fewer batches than were in flight.
+                return UnknownOffset;
+            }
+        }
+    }
+
+    private async Task<BatchOutcome> AttemptAsync(
+        PartitionQueue queue, QueuedBatch batch, string channel, RouteEntry to, Destination destination, TimeSpan holdLeft)
+    {
+        queue.Open(new Pipeline(streams.To(to), channel, to, destination, routes, batch.Aborted));
+        var outcome = await OutcomeAsync(queue, batch, holdLeft);
+        if (!ReferenceEquals(outcome, BatchOutcome.NoStream))
+        {
+            return outcome;
+        }
+
+        var (stamp, isPipelined) = queue.NumberOldest();
+        var body = new RepeatableBody(batch.Records.Bytes, isPipelined ? KafkaBatch.PipelinedMediaType : KafkaBatch.MediaType);
+        var request = new ForwardedRequest(HttpMethod.Post, channel, $"/channels/{channel}/messages", QueryString.Empty, body)
+        {
+            Slack = Slack,
+        };
+        try
+        {
+            var result = await attempts.SendAsync(
+                request, stamp?.ToHeader(), to, destination, TimeSpan.Zero, isFirst: true, holdLeft, batch.Aborted);
+            using var answer = result.Answer;
+            return answer is null ? new BatchOutcome(Setback: result.Setback)
+                : (int)answer.Status >= 400 ? new BatchOutcome(Error: NodeAnswer.ErrorOf((int)answer.Status, answer.Problem()))
+                : new BatchOutcome(
+                    JsonSerializer.Deserialize<AppendResponse>((await answer.BodyAsync(batch.Aborted)).Span, BatonJson.Options));
+        }
+        finally
+        {
+            await body.ReleasedAsync();
+        }
+    }
+
+    private async ValueTask<BatchOutcome> OutcomeAsync(PartitionQueue queue, QueuedBatch batch, TimeSpan holdLeft)
+    {
+        var pipeline = queue.Pipeline!;
+        var outcome = await pipeline.OutcomeAsync(batch.Sent!, attempts.Timeout, holdLeft);
+        if (outcome.Written is null)
+        {
+            batch.Aborted.ThrowIfCancellationRequested();
+            attempts.Record(outcome.Setback, pipeline.Leader, pipeline.Destination);
+            queue.Rewind();
+        }
+
+        return outcome;
+    }
+
+    // A channel that no node has was deleted, or is still being created: a partition is in the metadata before it has a channel.
+    private async Task AwaitCreationAsync(PartitionQueue queue, QueuedBatch batch, KnownPartition missing)
+    {
+        if ((await topics.LookUpAsync(queue.Topic, batch.Aborted))?.Find(queue.Partition)?.Channel != missing.Channel)
+        {
+            return;
+        }
+
+        if (LeftFor(batch) <= LastTry)
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"partition {queue.Partition} of topic {queue.Topic} has no leader yet after {settings.Value.HoldMs} ms (Kafka:HoldMs): "
+                + "send it again");
+        }
+
+        await Task.Delay(Backoff, time, batch.Aborted);
+    }
+
+    private TimeSpan LeftFor(QueuedBatch batch) =>
+        TimeSpan.FromMilliseconds(settings.Value.HoldMs) - time.GetElapsedTime(batch.Arrived) is var left && left > LastTry
+            ? left
+            : LastTry;
+}

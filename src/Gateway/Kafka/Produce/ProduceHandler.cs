@@ -1,0 +1,79 @@
+using Baton.Core.Channels;
+using Baton.Gateway.Kafka.Connections;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
+
+namespace Baton.Gateway.Kafka.Produce;
+
+/// <summary>Produce: puts each batch into its connection's <see cref="PartitionQueue"/>, unchanged.</summary>
+internal sealed class ProduceHandler(BatchSender sender, TimeProvider time)
+{
+    /// <summary>What became of each batch; null where the producer does not want to know.</summary>
+    /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
+    public async Task<ProduceResponse?> AnswerAsync(ProduceRequest request, KafkaCall call)
+    {
+        // All are begun before any is waited for, so that the next request finds them in their places.
+        var begun = request.Topics
+            .Select(t => (t.Name, Partitions: t.Partitions.Select(p => AppendAsync(t.Name, p, request, call)).ToArray()))
+            .ToArray();
+        var produced = new List<ProducedTopic>(begun.Length);
+        foreach (var (name, partitions) in begun)
+        {
+            produced.Add(new ProducedTopic(name, await Task.WhenAll(partitions)));
+        }
+
+        if (request.Acks != 0)
+        {
+            return new ProduceResponse(produced);
+        }
+
+        var failed = produced.SelectMany(t => t.Partitions).FirstOrDefault(p => p.Error != KafkaError.None);
+        return failed is null ? null : throw new KafkaFormatException(
+            failed.Error, $"a batch with acks=0 was not written: {failed.Error} {failed.ErrorMessage}");
+    }
+
+    // The rest is for the leader to check, which knows the topic's policy.
+    private static RecordBatch BatchOf(ProducePartition partition, ProduceRequest request)
+    {
+        if (request.TransactionalId is not null)
+        {
+            throw new KafkaFormatException(KafkaError.TransactionalIdAuthorizationFailed, "Baton does not support Kafka transactions");
+        }
+
+        if (request.Acks is not (0 or 1 or -1))
+        {
+            throw new KafkaFormatException(KafkaError.InvalidRequiredAcks, $"acks is {request.Acks}: set it to 0, 1 or -1 (all)");
+        }
+
+        var records = partition.Records.GetValueOrDefault();
+        if (records.Length > ChannelLimits.LargestKafkaBatchBytes)
+        {
+            throw new KafkaFormatException(
+                KafkaError.MessageTooLarge,
+                $"the batch has {records.Length} bytes, and no topic's max.message.bytes is above {ChannelLimits.LargestKafkaBatchBytes}");
+        }
+
+        var batch = RecordBatch.First(records);
+        return batch.Bytes.Length == records.Length
+            ? batch
+            : throw new KafkaFormatException(KafkaError.InvalidRecord, "more than one batch for a partition");
+    }
+
+    private Task<ProducedPartition> AppendAsync(string topic, ProducePartition partition, ProduceRequest request, KafkaCall call)
+    {
+        RecordBatch batch;
+        try
+        {
+            batch = BatchOf(partition, request);
+        }
+        catch (KafkaFormatException e)
+        {
+            return Task.FromResult(new ProducedPartition(partition.Index, e.Error, ErrorMessage: e.Message));
+        }
+
+        // With acks=0 a client may disconnect at once, and takes the batch for sent.
+        var queued = new QueuedBatch(batch, time.GetTimestamp(), request.Acks == 0 ? default : call.Aborted);
+        return call.Client.Queues.Of(topic, partition.Index, sender, time).AddAsync(queued);
+    }
+}
