@@ -256,6 +256,7 @@ internal static class NodeApplication
             ConnectTimeout = TimeSpan.FromSeconds(2),
             SslOptions = s.GetRequiredService<TlsTrust>().ClientOptions(),
         })));
+        services.AddSingleton<ForwardingLoop>();
         services.AddSingleton<MetadataForwarder>();
         services.AddSingleton<PartitionForwarder>();
         services.AddSingleton<MetadataFollower>();

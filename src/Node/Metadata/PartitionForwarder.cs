@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Channels;
@@ -6,7 +5,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Time;
 using Baton.Core.Users;
-using Baton.Edge.Producers;
 using Baton.Node.Access;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
@@ -23,25 +21,20 @@ namespace Baton.Node.Metadata;
 /// Channels that are no topic's are not sent on: their clients follow the leader by the answers, or use a gateway.
 /// </summary>
 internal sealed class PartitionForwarder(
-    PeerAnswers peers,
+    ForwardingLoop loop,
     MetadataCopy copy,
     MetadataForwarder metadata,
     MetadataWriter writer,
-    ForwardStamps stamps,
     ChannelTable channels,
     MetadataFollower follower,
     LeaderHints hints,
     PeerReports reports,
-    EarlyBeat early,
     HeardStanding heard,
     MirrorRole role,
-    IOptions<NodeSettings> node,
     IOptions<ClusterSettings> cluster,
     IOptions<MetadataSettings> settings,
     TimeProvider time)
 {
-    private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(50);
-
     /// <summary>A leader that hangs is given up after it: the stamp makes it safe to ask the next one.</summary>
     private static readonly TimeSpan LongestAttempt = TimeSpan.FromSeconds(2);
 
@@ -71,72 +64,21 @@ internal sealed class PartitionForwarder(
         Func<AppendRequest, string?, Task<IResult>> hereAsync,
         CancellationToken aborted)
     {
-        var limit = new TimeLimit(TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), time);
+        var limit = loop.NewLimit();
         if (copy.State.FindPartition(channel) is null)
         {
             await CreateAsync(channel, context, read, limit, aborted);
         }
 
-        PooledProducer? own = null;
-        LeaderHint? named = null;
-        var reason = "it has no leader yet";
-        try
+        var target = new ForwardTarget(channel, () => LeaderOf(channel), () => copy.Moved, Missed) { AttemptTimeout = LongestAttempt };
+        return await loop.AnswerAsync(target, request, (_, own) => hereAsync(read(), own), limit, aborted);
+
+        void Missed(LeaderHint leader, string? unreachable)
         {
-            while (true)
+            if (unreachable is not null)
             {
-                var moved = copy.Moved;
-                if (channels.Find(channel) is not null)
-                {
-                    try
-                    {
-                        return await hereAsync(read(), own?.Stamp);
-                    }
-                    catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotLeader)
-                    {
-                        (reason, named) = (e.Message, null);
-                    }
-                }
-                else if (LeaderOf(channel, named) is { } to)
-                {
-                    named = null;
-                    if (string.Equals(to.NodeId, node.Value.Id, StringComparison.Ordinal))
-                    {
-                        early.Ask();
-                        await channels.WaitForTermAsync(channel, to.Term, aborted);
-                        reason = "this node is about to open it";
-                    }
-                    else
-                    {
-                        own ??= request.NeedsStamp ? await stamps.TakeAsync(limit, aborted) : null;
-                        (var answer, named, reason) = await SendAsync(channel, request, to, own?.Stamp, limit, aborted);
-                        if (answer is not null)
-                        {
-                            return answer;
-                        }
-                    }
-                }
-
-                if (limit.Left <= TimeSpan.Zero)
-                {
-                    throw new ApiException(
-                        ApiErrorCode.Unavailable,
-                        $"no leader of channel {channel} responded within {settings.Value.ForwardTimeoutMs} ms "
-                        + $"(Metadata:ForwardTimeoutMs): {reason}; the request may have taken effect")
-                    {
-                        RetryAfterSeconds = 1,
-                    };
-                }
-
-                if (named is null && channels.Find(channel) is null)
-                {
-                    await Task.WhenAny(moved, Task.Delay(RetryPause, time, aborted));
-                    aborted.ThrowIfCancellationRequested();
-                }
+                reports.Unreachable(channel, leader, unreachable);
             }
-        }
-        finally
-        {
-            own?.Dispose();
         }
     }
 
@@ -256,61 +198,13 @@ internal sealed class PartitionForwarder(
         }
     }
 
-    // Whoever says the highest term: the node that was asked last, the route, or the catalogue, which is what a new topic's leaders are known by first.
-    private LeaderHint? LeaderOf(string channel, LeaderHint? named)
+    // The higher term of the route and the metadata, which knows a new topic's leaders first.
+    private LeaderHint? LeaderOf(string channel)
     {
-        var state = copy.State;
-        var best = named;
-        if (hints.Find(channel) is { } hint && hint.Term > (best?.Term ?? 0))
-        {
-            best = hint;
-        }
-
+        var (state, best) = (copy.State, hints.Find(channel));
         return state.FindPartition(channel) is var (topic, partition) && topic.Partitions.TryGetValue(partition, out var known)
             && known.Leader is { } leader && known.Term > (best?.Term ?? 0) && state.Nodes.TryGetValue(leader, out var at)
             ? new LeaderHint(leader, at.Endpoint, known.Term)
             : best;
-    }
-
-    private async Task<(IResult? Answer, LeaderHint? Named, string Reason)> SendAsync(string channel, ForwardedRequest request, LeaderHint to, string? stamp, TimeLimit limit, CancellationToken aborted)
-    {
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        attempt.CancelAfter(limit.Left < LongestAttempt ? limit.Left : LongestAttempt);
-        try
-        {
-            using var message = request.To(to, node.Value.Id, stamp);
-            using var response = await peers.SendAsync(message, to, attempt.Token);
-            var answer = await ForwardedAnswer.ReadAsync(response, attempt.Token);
-            return response.StatusCode switch
-            {
-                HttpStatusCode.MisdirectedRequest =>
-                    (null, LeaderIn(answer) is { } leader && leader.Term > to.Term ? leader : null, $"node {to.NodeId} is not the leader"),
-                HttpStatusCode.ServiceUnavailable when limit.Left > RetryPause * 2 =>
-                    (null, null, $"node {to.NodeId} is temporarily unavailable"),
-                _ => (answer, null, ""),
-            };
-        }
-        catch (HttpRequestException e)
-        {
-            reports.Unreachable(channel, to, e.Message);
-            return (null, null, $"node {to.NodeId} cannot be reached");
-        }
-        catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
-        {
-            return (null, null, $"node {to.NodeId} did not respond");
-        }
-    }
-
-    private static LeaderHint? LeaderIn(ForwardedAnswer answer)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize<Problem>(answer.Body.Span, BatonJson.Options)?.Leader;
-        }
-        catch (JsonException)
-        {
-            // Not a node's answer: whoever stands before it knows no leader.
-            return null;
-        }
     }
 }
