@@ -101,6 +101,7 @@ internal static class NodeApplication
         app.MapRoute();
         app.MapClusterStatus();
         app.MapMessages();
+        app.MapProduce();
         app.MapFetch();
         app.MapDeletion();
         app.MapTransactions();
@@ -259,6 +260,7 @@ internal static class NodeApplication
             ConnectTimeout = TimeSpan.FromSeconds(2),
             SslOptions = s.GetRequiredService<TlsTrust>().ClientOptions(),
         })));
+        services.AddSingleton<ForwardingLoop>();
         services.AddSingleton<MetadataForwarder>();
         services.AddSingleton<PartitionForwarder>();
         services.AddSingleton<MetadataFollower>();
