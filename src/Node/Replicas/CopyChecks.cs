@@ -4,11 +4,11 @@ namespace Baton.Node.Replicas;
 
 /// <summary>
 /// How often the copies of this node look at their own files, and how many read them at once: however many there are, it costs no more
-/// than a thousand looks a second and one read.
+/// than fifty checks a second and one read.
 /// </summary>
 internal sealed class CopyChecks(TimeProvider time) : IDisposable
 {
-    private const double LooksPerSecond = 1_000;
+    private const double LooksPerSecond = 50;
 
     private readonly SemaphoreSlim _reading = new(1, 1);
     private int _watched;

@@ -25,6 +25,7 @@ public sealed partial class ReplicaDisk(ReplicaLogOptions options, TimeProvider 
     private const int FilesPerReplica = 4;
 
     private readonly Lock _gate = new();
+    private readonly DiskThreads _threads = new();
     private readonly SemaphoreSlim _evicting = new(1, 1);
     private readonly Dictionary<string, Account> _accounts = new(StringComparer.Ordinal);
     private TaskCompletionSource? _settled;
@@ -47,12 +48,17 @@ public sealed partial class ReplicaDisk(ReplicaLogOptions options, TimeProvider 
     public async Task<ReplicaLog> OpenAsync(string channel, CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
+        options.Validate();
         var account = await AdmitAsync(channel, cancellationToken).ConfigureAwait(false);
         try
         {
             var bytes = Math.Max(0, ReplicaSpace.EmptyBytes - account.Bytes);
             using var reservation = await account.ReserveAsync(bytes, cancellationToken).ConfigureAwait(false);
-            var log = await ReplicaLog.OpenAsync(channel, options, time, logger, cancellationToken).ConfigureAwait(false);
+            var log = await _threads.RunAsync(() =>
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                return ReplicaLog.Open(channel, ReplicaFolder.Open(options.Folder, channel, options.Owner), options, time, logger);
+            }).ConfigureAwait(false);
             log.ChargeTo(account);
             lock (_gate)
             {
@@ -182,6 +188,8 @@ public sealed partial class ReplicaDisk(ReplicaLogOptions options, TimeProvider 
     internal sealed class Account(ReplicaDisk disk, string channel)
     {
         public string Channel { get; } = channel;
+
+        public DiskThreads Threads => disk._threads;
 
         public long Bytes { get; set; }
 

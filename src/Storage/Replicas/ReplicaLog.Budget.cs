@@ -30,6 +30,15 @@ public sealed partial class ReplicaLog
         },
         cancellationToken);
 
+    /// <summary>Runs a disk call that may block for long.</summary>
+    private Task<T> OnDiskAsync<T>(Func<T> call) => _account?.Threads.RunAsync(call) ?? Task.Run(call);
+
+    private Task<bool> OnDiskAsync(Action call) => OnDiskAsync(() =>
+    {
+        call();
+        return true;
+    });
+
     // With _change held, after every change.
     private void Charge() => _account?.Charge(ReplicaSpace.EmptyBytes + _segments.Sum(s => ReplicaSpace.OfFile(s.LengthBytes)));
 }

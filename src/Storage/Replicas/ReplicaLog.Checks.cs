@@ -75,7 +75,7 @@ public sealed partial class ReplicaLog
         try
         {
             ThrowIfUnusable();
-            return await Task.Run(look, CancellationToken.None).ConfigureAwait(false);
+            return await OnDiskAsync(look).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsRefusal(failure))
         {

@@ -73,7 +73,7 @@ public sealed partial class ReplicaLog
             try
             {
                 ThrowIfUnusable();
-                await Task.Run(change, CancellationToken.None).ConfigureAwait(false);
+                await OnDiskAsync(change).ConfigureAwait(false);
                 Charge();
             }
             catch (Exception failure) when (IsRefusal(failure))

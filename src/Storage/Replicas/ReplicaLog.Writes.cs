@@ -40,32 +40,37 @@ public sealed partial class ReplicaLog
         try
         {
             await SyncAsync().ConfigureAwait(false);
-            if (_tail is { } ended)
-            {
-                _recovery.WriteIndex(ended);
-                _tailFile!.Dispose();
-                ended.WholeAt = UtcNow;
-            }
-
-            _tail = new ReplicaSegment(term, firstLsn);
-            _tailFile = _files.Create(_tail.Name);
-            var header = _recovery.Header(_tail);
-            _tailFile.Write(0, header);
-            (_tail.LengthBytes, _tail.WrittenAt, _tail.WholeAt) = (header.Length, _tailFile.WrittenAt, UtcNow);
-            _files.FlushFolder();
-            if (_marker is { } marker)
-            {
-                _files.Delete(marker.Name);
-                _files.FlushFolder();
-                _marker = null;
-            }
+            await OnDiskAsync(() => BeginFile(term, firstLsn)).ConfigureAwait(false);
         }
         finally
         {
             _flush.Release();
         }
 
-        TrimToSize();
+        await OnDiskAsync(TrimToSize).ConfigureAwait(false);
+    }
+
+    private void BeginFile(long term, long firstLsn)
+    {
+        if (_tail is { } ended)
+        {
+            _recovery.WriteIndex(ended);
+            _tailFile!.Dispose();
+            ended.WholeAt = UtcNow;
+        }
+
+        _tail = new ReplicaSegment(term, firstLsn);
+        _tailFile = _files.Create(_tail.Name);
+        var header = _recovery.Header(_tail);
+        _tailFile.Write(0, header);
+        (_tail.LengthBytes, _tail.WrittenAt, _tail.WholeAt) = (header.Length, _tailFile.WrittenAt, UtcNow);
+        _files.FlushFolder();
+        if (_marker is { } marker)
+        {
+            _files.Delete(marker.Name);
+            _files.FlushFolder();
+            _marker = null;
+        }
     }
 
     // With _flush held: the last file stays the last.
@@ -81,7 +86,7 @@ public sealed partial class ReplicaLog
             }
         }
 
-        await Task.Run(_tailFile!.Flush).ConfigureAwait(false);
+        await OnDiskAsync(_tailFile!.Flush).ConfigureAwait(false);
         lock (_state)
         {
             _synced = written;
