@@ -1328,6 +1328,20 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/ReplicateResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /feeds:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: openLink
+      summary: Opens the WebSocket on which a node follows all of its channels that this node leads.
+      description: 400 without a WebSocket upgrade.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      parameters:
+        - {name: replica, in: query, required: true, description: The follower's node id., schema: {$ref: '#/components/schemas/Id'}}
+      responses:
+        '101': {description: The link is open.}
+        default: {$ref: '#/components/responses/Problem'}
+
   /channels/{channel}/feed:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:

@@ -26,6 +26,7 @@ using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
+using Baton.Node.Replicas.Links;
 using Baton.Node.Replication;
 using Baton.Node.Retention;
 using Baton.Node.Settings;
@@ -106,6 +107,7 @@ internal static class NodeApplication
         app.MapControl();
         app.MapReplicate();
         app.MapFeed();
+        app.MapLinks();
         app.MapRecovery();
         app.MapMetadata();
         app.MapGroups();

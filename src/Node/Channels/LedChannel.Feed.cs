@@ -1,6 +1,8 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
+using Baton.Core.Wal;
 using Baton.Node.Replicas.Feed;
+using Baton.Storage;
+using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels;
 
@@ -12,18 +14,35 @@ internal sealed partial class LedChannel
     /// <summary>How many replicas follow.</summary>
     public int Feeds => _feed.Count;
 
+    /// <summary>What the log retains, and how far it is durable.</summary>
+    public WalHistory History => _writer.History;
+
+    /// <summary>A durable record's position, if it is known without a read.</summary>
+    public LogPosition? KnownPosition(long lsn) => _feed.KnownPosition(lsn);
+
+    /// <summary>As <see cref="WalStore.ReadPositionAsync"/>.</summary>
+    public Task<LogPosition?> ReadPositionAsync(long lsn, CancellationToken ct) => _store.ReadPositionAsync(Name, lsn, ct);
+
+    /// <summary>As <see cref="WalStore.ReadBatchesAsync"/>.</summary>
+    public IAsyncEnumerable<WalRawBatch> ReadBatchesAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+        _store.ReadBatchesAsync(Name, fromLsn, throughLsn, ct);
+
+    /// <summary>As <see cref="WalStore.FindSnapshotAsync"/>.</summary>
+    public Task<long?> FindSnapshotAsync(CancellationToken ct) => _store.FindSnapshotAsync(Name, ct);
+
     /// <summary>Begins to push to a replica that follows at <paramref name="term"/>.</summary>
     /// <exception cref="ApiException">Conflict where that is not the term led here; NotLeader where the leadership has ended; Overloaded where too many follow.</exception>
-    public (FeedSubscriber Subscriber, FeedStart Start) Subscribe(long term, string nodeId, ReplicaMode mode, int queueBytes)
+    public void Subscribe(long term, IFeedSubscriber subscriber)
     {
         CheckTerm(term);
-        return _feed.Subscribe(Name, nodeId, mode, queueBytes) is var (subscriber, nextLsn, durableLsn)
-            ? (subscriber, new FeedStart(Term, nextLsn, durableLsn))
-            : throw _around.NotLeader(Name);
+        if (!_feed.Subscribe(Name, subscriber))
+        {
+            throw _around.NotLeader(Name);
+        }
     }
 
     /// <summary>A replica's connection is gone.</summary>
-    public void Unsubscribe(FeedSubscriber subscriber) => _feed.Unsubscribe(subscriber);
+    public void Unsubscribe(IFeedSubscriber subscriber) => _feed.Unsubscribe(subscriber);
 
     /// <summary>A replica tells how far it is.</summary>
     /// <exception cref="ApiException">Conflict where it follows another term.</exception>
@@ -31,6 +50,15 @@ internal sealed partial class LedChannel
     {
         CheckTerm(term);
         _feed.Progress(nodeId, flushedLsn);
+    }
+
+    private void NoteLastRecord(IReadOnlyCollection<WalEntry> recovered)
+    {
+        if (recovered.Count > 0)
+        {
+            var last = recovered.Last();
+            _feed.OpenedAt(new LogPosition(last.Lsn, last.Term, WalRecordChecksum.Of(last.Record)));
+        }
     }
 
     private void CheckTerm(long term)

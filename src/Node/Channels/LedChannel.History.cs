@@ -31,7 +31,7 @@ internal sealed partial class LedChannel
     {
         try
         {
-            return await _store.ReadPositionAsync(Name, lsn, ct);
+            return KnownPosition(lsn) ?? await ReadPositionAsync(lsn, ct);
         }
         catch (WalTrimmedException)
         {

@@ -87,7 +87,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _publishedLsn = writer.LastDurableLsn;
         _readers = new LongPoll(around.Time);
         _recent = new RecentBatches(around.RecentBytes);
-        _feed = new LeaderFeed(writer.LastDurableLsn, _recent);
+        _feed = new LeaderFeed(writer.Term, writer.LastDurableLsn, _recent);
         _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log);
         _expiry = new ExpiryWatch(EndExpiredAsync, around.Time);
         Secondaries = new SecondaryProgress(Name, () => LastDurableLsn, around.Mirror, around.Time);
@@ -258,6 +258,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         Index.Begin(_machine.LastLsn, _machine.LastTimeTick);
         _metadata?.Durable(_metadata.Head);
         _recent.Begin(recovery.Last);
+        NoteLastRecord(recovery.Last);
         _ = ForgetRecoveredAsync();
         _writer.Observe(_feed);
         _ = WatchLogAsync();

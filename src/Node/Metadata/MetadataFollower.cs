@@ -31,7 +31,6 @@ internal sealed partial class MetadataFollower(
     MetadataLeader leader,
     ChannelTable channels,
     WalStore store,
-    LogsAhead logsAhead,
     FeedClient feeds,
     MetadataMetrics metrics,
     IOptions<NodeSettings> node,
@@ -120,10 +119,6 @@ internal sealed partial class MetadataFollower(
                 if (e is FeedException broken && followed is { } silent)
                 {
                     leader.Missed(silent, broken.IsBroken ? e.Message : null);
-                    if (broken.IsBroken)
-                    {
-                        logsAhead.LeaderLost(MetadataChannel.Name);
-                    }
                 }
 
                 await Task.WhenAny(heard, opened, Task.Delay(Backoff(retries++), time, stoppingToken));
@@ -192,61 +187,22 @@ internal sealed partial class MetadataFollower(
     private async Task FollowAsync(LeaderHint known, Action works, CancellationToken ct)
     {
         var assignment = new Assignment(MetadataChannel.Name, Assignments.Replica, known.Term, known.Endpoint, ReplicaMode.Async);
-        await using var feed = await feeds.OpenAsync(assignment, ct);
-        LogFollowing(log, known.NodeId, known.Term, feed.Start.DurableLsn, copy.State.LastLsn);
-        var buffer = new FeedBuffer(feed.Start.DurableLsn, follow.Value.HeldBytes);
+        var buffer = new FeedBuffer(durableLsn: 0, follow.Value.HeldBytes);
+
+        // Not on a link: commands wait for these reports, so they must not queue behind the partitions' batches.
+        await using var feed = await feeds.SubscribeAsync(assignment, buffer, ct);
+        LogFollowing(log, known.NodeId, known.Term, buffer.DurableLsn, copy.State.LastLsn);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var reading = feed.ReadIntoAsync(buffer, stop.Token);
-        var reporting = ReportAsync(assignment, stop.Token);
+        var reporting = ReportAsync(feed, stop.Token);
         try
         {
-            await TakeAsync(known, buffer, works, ct);
+            await FeedReader.RunAsync(buffer, new Sink(this, copy, leader, channels, metrics, known, buffer, works), ct);
         }
         finally
         {
-            // Both never fail.
+            // It never fails.
             await stop.CancelAsync();
-            await Task.WhenAll(reading, reporting);
-        }
-    }
-
-    private async Task TakeAsync(LeaderHint known, FeedBuffer buffer, Action works, CancellationToken ct)
-    {
-        while (!_differs.Task.IsCompleted)
-        {
-            // A former leader that nobody writes to does not notice, and its stream would go on for ever.
-            var (heard, opened, moved) = (leader.Changed, channels.Opened, buffer.Moved);
-            if (leader.Known?.Term > known.Term || channels.Find(MetadataChannel.Name) is not null)
-            {
-                return;
-            }
-
-            var step = buffer.Next(copy.State.LastLsn);
-            if (step.Batch is { } batch)
-            {
-                Apply(WalBatchCodec.Decode(batch));
-            }
-            else if (step.FetchThroughLsn > 0)
-            {
-                metrics.Gap();
-                var before = copy.State.LastLsn;
-                await ReadAsync(step.FetchThroughLsn, ct);
-                if (copy.State.LastLsn == before)
-                {
-                    throw new FeedException(
-                        $"the leader reports LSN {step.FetchThroughLsn} as durable, but the log in storage ends at LSN {before}");
-                }
-            }
-            else if (buffer.Ended(out var failure))
-            {
-                throw failure as FeedException ?? new FeedException(failure is null ? "the leader ended the stream" : $"the stream broke: {failure.Message}", failure);
-            }
-            else
-            {
-                works();
-                copy.SeenLeaderAt(buffer.DurableLsn);
-                await Task.WhenAny(moved, heard, opened, _differs.Task).WaitAsync(ct);
-            }
+            await reporting;
         }
     }
 
@@ -280,7 +236,7 @@ internal sealed partial class MetadataFollower(
     }
 
     /// <summary>Tells the leader how far this copy is: at once where answers wait for that, else now and then. Ends when it is told to, and never fails.</summary>
-    private async Task ReportAsync(Assignment assignment, CancellationToken ct)
+    private async Task ReportAsync(IFeed feed, CancellationToken ct)
     {
         using var places = new SemaphoreSlim(MaxReports, MaxReports);
         var reports = new List<Task>();
@@ -295,7 +251,7 @@ internal sealed partial class MetadataFollower(
                     await places.WaitAsync(ct);
                     told = copy.State.LastLsn;
                     reports.RemoveAll(r => r.IsCompleted);
-                    reports.Add(ReportOnceAsync(assignment, told, places, ct));
+                    reports.Add(ReportOnceAsync(feed, told, places, ct));
                 }
                 else
                 {
@@ -314,11 +270,11 @@ internal sealed partial class MetadataFollower(
         }
     }
 
-    private async Task ReportOnceAsync(Assignment assignment, long lsn, SemaphoreSlim places, CancellationToken ct)
+    private async Task ReportOnceAsync(IFeed feed, long lsn, SemaphoreSlim places, CancellationToken ct)
     {
         try
         {
-            await feeds.ReportAsync(assignment, lsn, ct);
+            await feed.ReportAsync(lsn, ct);
         }
         catch (Exception e) when (e is FeedException or OperationCanceledException)
         {
@@ -365,4 +321,47 @@ internal sealed partial class MetadataFollower(
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to report LSN {Lsn} to the metadata leader: {Reason}")]
     private static partial void LogNotTold(ILogger log, long lsn, string reason);
+
+    private sealed class Sink(
+        MetadataFollower follower,
+        MetadataCopy copy,
+        MetadataLeader leader,
+        ChannelTable channels,
+        MetadataMetrics metrics,
+        LeaderHint known,
+        FeedBuffer buffer,
+        Action works) : IFeedSink
+    {
+        private Task _heard = Task.CompletedTask;
+        private Task _opened = Task.CompletedTask;
+
+        public long LastLsn => copy.State.LastLsn;
+
+        public ValueTask<bool> PrepareAsync(CancellationToken ct)
+        {
+            // A former leader that nobody writes to does not notice, and its stream would go on for ever.
+            (_heard, _opened) = (leader.Changed, channels.Opened);
+            var isReplaced = leader.Known?.Term > known.Term || channels.Find(MetadataChannel.Name) is not null;
+            return ValueTask.FromResult(!isReplaced && !follower._differs.Task.IsCompleted);
+        }
+
+        public Task AppendAsync(ReadOnlyMemory<byte> batch, CancellationToken ct)
+        {
+            follower.Apply(WalBatchCodec.Decode(batch));
+            return Task.CompletedTask;
+        }
+
+        public Task FetchAsync(long throughLsn, CancellationToken ct)
+        {
+            metrics.Gap();
+            return follower.ReadAsync(throughLsn, ct);
+        }
+
+        public Task WaitAsync(Task moved, CancellationToken ct)
+        {
+            works();
+            copy.SeenLeaderAt(buffer.DurableLsn);
+            return Task.WhenAny(moved, _heard, _opened, follower._differs.Task).WaitAsync(ct);
+        }
+    }
 }

@@ -12,7 +12,13 @@ internal sealed class FollowSettings
     /// <summary>Nodes that may follow the metadata at a time: all of a cluster do.</summary>
     public const int MaxMetadataSubscribers = 1_000;
 
-    /// <summary>Bytes that a leader keeps for one replica that does not take them. Beyond it the replica is disconnected, and fetches from the storage what it missed.</summary>
+    /// <summary>What all channels share is this many times a channel's limit: a link's queue, and the feed buffers of a node.</summary>
+    public const int SharedBuffers = 8;
+
+    /// <summary>
+    /// Bytes that a leader queues for one channel's own connection; a link gets <see cref="SharedBuffers"/> times as much. Beyond it the
+    /// feed ends, and the replica fetches what it missed.
+    /// </summary>
     public int FeedQueueBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>Milliseconds without a push after which a leader says that it is still there.</summary>
@@ -21,7 +27,10 @@ internal sealed class FollowSettings
     /// <summary>Milliseconds without a word from its leader after which a replica gives the connection up; several times <see cref="FeedIdleMs"/>. It is also what connecting may take.</summary>
     public int SilenceMs { get; set; } = 4_000;
 
-    /// <summary>Bytes of pushed batches that a replica keeps while they are not durable yet, or not yet on its disk. Beyond it they are dropped and fetched from the storage.</summary>
+    /// <summary>
+    /// Bytes of pushed batches that a replica keeps until they are durable and on its disk; all replicas of a node together keep
+    /// <see cref="SharedBuffers"/> times as much. Beyond it they are dropped and fetched again.
+    /// </summary>
     public int HeldBytes { get; set; } = 16 * 1024 * 1024;
 
     /// <summary>Milliseconds before a replica tries again after a failure; doubled up to <see cref="RetryMaxDelayMs"/>.</summary>

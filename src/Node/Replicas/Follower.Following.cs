@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Replicas.Feed;
+using Baton.Node.Replicas.Sources;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 
@@ -8,43 +9,81 @@ namespace Baton.Node.Replicas;
 /// <content>Following by itself: compare, catch up, subscribe, append what is durable; and again from the beginning whenever something breaks.</content>
 internal sealed partial class Follower
 {
-    /// <summary>Batches after which the copy is said to have grown. Each was a call to the storage, and keeping up takes two.</summary>
-    private const int GrownByBatches = 100;
-
     /// <summary>Follows until it is stopped, or until only an order or another assignment can help.</summary>
     private Task<bool> FollowAsync(Assignment assignment, CancellationToken ct) => RetryAsync(
         async log =>
         {
-            var state = await CompareAsync(log, ct);
-            SetState(state);
-            if (state != FollowState.CatchingUp)
+            if (_state == FollowState.Following)
             {
-                LogParked(around.Log, Channel, state, log.LastLsn);
-                return false;
-            }
-
-            await FetchAsync(log, long.MaxValue, order: null, ct);
-            if (assignment.Term < KnownTerm || assignment.LeaderEndpoint is null)
-            {
-                // The log is of a later term than the assignment, or nobody leads: another assignment will come.
                 SetState(FollowState.Disconnected);
-                return false;
             }
 
-            await StreamAsync(log, assignment, ct);
-            return null;
+            // Without a leader the log is open, so that heartbeats report it, and another assignment will come.
+            return assignment.LeaderEndpoint is null
+                ? false
+                : await FromSourceAsync((source, token) => FollowAsync(log, source, token), ct);
         },
         ct);
 
+    private async Task<bool?> FollowAsync(ReplicaLog log, ILogSource source, CancellationToken ct)
+    {
+        var state = await CompareAsync(log, source, ct);
+        SetState(state);
+        if (state != FollowState.CatchingUp)
+        {
+            LogParked(around.Log, Channel, state, log.LastLsn);
+            return false;
+        }
+
+        await FetchAsync(log, source, long.MaxValue, order: null, ct);
+        if (source.Assignment.Term < KnownTerm)
+        {
+            // The log is of a later term than the assignment: another assignment will come.
+            SetState(FollowState.Disconnected);
+            return false;
+        }
+
+        await StreamAsync(log, source, ct);
+        return null;
+    }
+
+    /// <summary>Runs <paramref name="use"/> with the source for the newest assignment.</summary>
+    /// <exception cref="FeedException">Nobody leads, or the assignment changed, which ends a wait for a dead leader.</exception>
+    private async Task<T> FromSourceAsync<T>(Func<ILogSource, CancellationToken, Task<T>> use, CancellationToken ct)
+    {
+        Assignment? wanted;
+        CancellationToken reassigned;
+        lock (_gate)
+        {
+            (wanted, reassigned) = (_wanted, _reassigned.Token);
+        }
+
+        if (wanted?.LeaderEndpoint is null)
+        {
+            throw new FeedException("the channel has no leader");
+        }
+
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(ct, reassigned);
+        try
+        {
+            return await use(await around.Sources.ChooseAsync(wanted, either.Token), either.Token);
+        }
+        catch (OperationCanceledException) when (either.IsCancellationRequested)
+        {
+            ct.ThrowIfCancellationRequested();
+            throw new FeedException("the assignment has changed");
+        }
+    }
+
     /// <summary>Whether the log here is a beginning of the channel's: its last record is the same there. An empty one is made to begin where the history does.</summary>
     /// <returns>CatchingUp: it is. Diverged: it is not. NeedsRebuild: what could tell, or what comes next, is gone.</returns>
-    private async Task<FollowState> CompareAsync(ReplicaLog log, CancellationToken ct)
+    private async Task<FollowState> CompareAsync(ReplicaLog log, ILogSource source, CancellationToken ct)
     {
         // Read once: an eviction can empty the log at any moment.
         var last = log.Last;
         if (last.Lsn == 0)
         {
-            await BeginAsync(log, ct);
+            await BeginAsync(log, source, ct);
             _compared = true;
             return FollowState.CatchingUp;
         }
@@ -52,7 +91,7 @@ internal sealed partial class Follower
         bool same;
         try
         {
-            same = await around.Store.ReadPositionAsync(Channel, last.Lsn, ct) == last;
+            same = await source.PositionAsync(last.Lsn, ct) == last;
         }
         catch (WalTrimmedException)
         {
@@ -71,24 +110,24 @@ internal sealed partial class Follower
         return same ? FollowState.CatchingUp : FollowState.Diverged;
     }
 
-    private async Task BeginAsync(ReplicaLog log, CancellationToken ct)
+    private static async Task BeginAsync(ReplicaLog log, ILogSource source, CancellationToken ct)
     {
-        var (first, end) = await around.Store.ReadHistoryAsync(Channel, ct) is { } history ? (history.FirstLsn, history.CommittedLsn) : (1, 0);
+        var (first, end) = await source.BoundsAsync(ct);
         if (log.FirstLsn < first || log.FirstLsn > end + 1)
         {
             await log.ResetAsync(first, ct);
         }
     }
 
-    /// <summary>Takes over batches from the storage, where everything is durable, through <paramref name="throughLsn"/> or to the end.</summary>
-    private async Task FetchAsync(ReplicaLog log, long throughLsn, PullOrder? order, CancellationToken ct)
+    /// <summary>Fetches durable batches through <paramref name="throughLsn"/> or to the end.</summary>
+    private async Task FetchAsync(ReplicaLog log, ILogSource source, long throughLsn, PullOrder? order, CancellationToken ct)
     {
         if (throughLsn <= log.LastLsn)
         {
             return;
         }
 
-        await foreach (var batch in around.Store.ReadBatchesAsync(Channel, log.LastLsn + 1, throughLsn, ct))
+        await foreach (var batch in source.ReadAsync(log.LastLsn + 1, throughLsn, ct))
         {
             await log.AppendAsync(batch.Term, batch.Bytes, ct);
             order?.Took(batch.Bytes.Length);
@@ -98,15 +137,13 @@ internal sealed partial class Follower
     }
 
     /// <summary>Takes over what the leader pushes, until the stream is over.</summary>
-    private async Task StreamAsync(ReplicaLog log, Assignment assignment, CancellationToken ct)
+    private async Task StreamAsync(ReplicaLog log, ILogSource source, CancellationToken ct)
     {
-        await using var feed = await around.Client.OpenAsync(assignment, ct);
-        LogSubscribed(around.Log, Channel, assignment.Term, assignment.LeaderEndpoint!, feed.Start.NextLsn, log.LastLsn);
-        var buffer = new FeedBuffer(feed.Start.DurableLsn, around.Settings.HeldBytes);
+        await using var feed = await source.SubscribeAsync(ct);
+        LogSubscribed(around.Log, Channel, source.Assignment.Term, source.Assignment.LeaderEndpoint!, feed.Buffer.DurableLsn, log.LastLsn);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var reading = feed.ReadIntoAsync(buffer, stop.Token);
-        var reporting = ReportAsync(log, assignment, stop.Token);
-        var taking = TakeAsync(log, assignment.Term, buffer, stop.Token);
+        var reporting = ReportAsync(log, feed, stop.Token);
+        var taking = FeedReader.RunAsync(feed.Buffer, new Sink(this, log, source, feed.Buffer), stop.Token);
         var watching = around.Checks.WatchAsync(log, stop.Token);
         try
         {
@@ -117,59 +154,12 @@ internal sealed partial class Follower
         {
             // What the buffer still holds is not durable, and is forgotten. Of what fails now, the first failure is the reason.
             await stop.CancelAsync();
-            await Task.WhenAll(reading, reporting, taking, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
-
-    private async Task TakeAsync(ReplicaLog log, long term, FeedBuffer buffer, CancellationToken ct)
-    {
-        var (pushed, erasedBelowLsn) = (0L, 0L);
-        while (true)
-        {
-            var moved = buffer.Moved;
-            Raise(ref _durableLsn, buffer.DurableLsn);
-            var before = log.LastLsn;
-            if (buffer.FirstLsn is var firstLsn && firstLsn > erasedBelowLsn && firstLsn <= before + 1)
-            {
-                await log.EraseAsync(erasedBelowLsn = firstLsn, ct);
-            }
-
-            var step = buffer.Next(before);
-            if (step.Batch is { } batch)
-            {
-                await log.AppendAsync(term, batch, ct);
-                Appended(log.LastLsn);
-                InStep();
-                if (++pushed % GrownByBatches == 0)
-                {
-                    around.CopyGrown(Channel);
-                }
-            }
-            else if (step.FetchThroughLsn > 0)
-            {
-                SetState(FollowState.CatchingUp);
-                await FetchAsync(log, step.FetchThroughLsn, order: null, ct);
-                if (log.LastLsn == before)
-                {
-                    throw new FeedException(
-                        $"the leader reports LSN {step.FetchThroughLsn} as durable, but the log in storage ends at LSN {before}");
-                }
-            }
-            else if (buffer.Ended(out var failure))
-            {
-                throw failure as FeedException ?? new FeedException(failure is null ? "the leader ended the stream" : $"the stream broke: {failure.Message}", failure);
-            }
-            else
-            {
-                SetState(FollowState.Following);
-                _retries = 0;
-                await moved.WaitAsync(ct);
-            }
+            await Task.WhenAll(reporting, taking, watching).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
     /// <summary>Tells the leader how far this replica is, whenever that has changed, but not more often than it is told to. Never fails.</summary>
-    private async Task ReportAsync(ReplicaLog log, Assignment assignment, CancellationToken ct)
+    private async Task ReportAsync(ReplicaLog log, IFeed feed, CancellationToken ct)
     {
         var interval = TimeSpan.FromMilliseconds(around.Settings.ProgressIntervalMs);
         var retries = 0;
@@ -184,7 +174,7 @@ internal sealed partial class Follower
                 {
                     try
                     {
-                        await around.Client.ReportAsync(assignment, flushed, ct);
+                        await feed.ReportAsync(flushed, ct);
                         (reported, retries) = (flushed, 0);
                     }
                     catch (FeedException e)
@@ -254,6 +244,44 @@ internal sealed partial class Follower
 
     [LoggerMessage(
         Level = LogLevel.Information,
-        Message = "Channel {Channel} (term {Term}): subscribed to {Leader} from LSN {NextLsn}; the replica ends at LSN {LastLsn}")]
-    private static partial void LogSubscribed(ILogger log, string channel, long term, Uri leader, long nextLsn, long lastLsn);
+        Message = "Channel {Channel} (term {Term}): subscribed to {Leader} at LSN {DurableLsn}; the replica ends at LSN {LastLsn}")]
+    private static partial void LogSubscribed(ILogger log, string channel, long term, Uri leader, long durableLsn, long lastLsn);
+
+    private sealed class Sink(Follower follower, ReplicaLog log, ILogSource source, FeedBuffer buffer) : IFeedSink
+    {
+        private long _erasedBelowLsn;
+
+        public long LastLsn => log.LastLsn;
+
+        public async ValueTask<bool> PrepareAsync(CancellationToken ct)
+        {
+            Raise(ref follower._durableLsn, buffer.DurableLsn);
+            if (buffer.FirstLsn is var firstLsn && firstLsn > _erasedBelowLsn && firstLsn <= log.LastLsn + 1)
+            {
+                await log.EraseAsync(_erasedBelowLsn = firstLsn, ct);
+            }
+
+            return true;
+        }
+
+        public async Task AppendAsync(ReadOnlyMemory<byte> batch, CancellationToken ct)
+        {
+            await log.AppendAsync(source.Assignment.Term, batch, ct);
+            follower.Appended(log.LastLsn);
+            follower.InStep();
+        }
+
+        public Task FetchAsync(long throughLsn, CancellationToken ct)
+        {
+            follower.SetState(FollowState.CatchingUp);
+            return follower.FetchAsync(log, source, throughLsn, order: null, ct);
+        }
+
+        public Task WaitAsync(Task moved, CancellationToken ct)
+        {
+            follower.SetState(FollowState.Following);
+            follower._retries = 0;
+            return moved.WaitAsync(ct);
+        }
+    }
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Node.Replicas.Feed;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 
@@ -27,7 +28,7 @@ internal sealed partial class Follower
 
                     // What was on its way to the disk would come up between this answer and the next.
                     await held.FlushAsync(limit);
-                    SetState(await CompareAsync(held, limit));
+                    SetState(await FromSourceAsync((source, token) => CompareAsync(held, source, token), limit));
                     StartActivity(Mode.Hold);
                 }
                 catch
@@ -86,7 +87,7 @@ internal sealed partial class Follower
                 await log.TruncateAsync(lsn, CancellationToken.None);
                 LogTruncated(around.Log, Channel, sessionId, lsn);
                 Volatile.Write(ref _durableLsn, 0);
-                SetState(await CompareAsync(log, limit));
+                SetState(await FromSourceAsync((source, token) => CompareAsync(log, source, token), limit));
                 return Position(log);
             }
             finally
@@ -199,7 +200,7 @@ internal sealed partial class Follower
             return await step(limit.Token);
         }
         catch (Exception e) when (e is WalFaultedException or WalDamagedException or ReplicaFaultedException or ReplicaDamagedException
-            or ReplicaCutException or ReplicaDiskFullException or TimeoutException
+            or ReplicaCutException or ReplicaDiskFullException or TimeoutException or FeedException
             || (e is OperationCanceledException && limit.IsCancellationRequested))
         {
             LogStep(around.Log, e, Channel);

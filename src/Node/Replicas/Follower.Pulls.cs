@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Node.Replicas.Sources;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
@@ -6,7 +7,7 @@ namespace Baton.Node.Replicas;
 /// <content>Orders that run on behind their answers: to come to a target from where the replica is, or from nothing.</content>
 internal sealed partial class Follower
 {
-    /// <summary>Fetches from the storage what is missing up to a target.</summary>
+    /// <summary>Fetches what is missing up to a target.</summary>
     public async Task<ReplicaCatchUpResponse> CatchUpAsync(ReplicaCatchUpRequest request, CancellationToken ct)
     {
         var order = await OrderAsync(request.SessionId, null, request.TargetLsn, ct);
@@ -58,7 +59,7 @@ internal sealed partial class Follower
         bool done;
         try
         {
-            done = await RetryAsync(log => PullAsync(order, log, ct), ct);
+            done = await RetryAsync(log => FromSourceAsync((source, token) => PullAsync(order, log, source, token), ct), ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
@@ -76,11 +77,11 @@ internal sealed partial class Follower
         return done;
     }
 
-    private async Task<bool?> PullAsync(PullOrder order, ReplicaLog log, CancellationToken ct)
+    private async Task<bool?> PullAsync(PullOrder order, ReplicaLog log, ILogSource source, CancellationToken ct)
     {
         if (order.Source is not null && !order.Prepared)
         {
-            if (await SourceAsync(order, ct) is not { } firstLsn)
+            if (await FirstLsnAsync(order, source, ct) is not { } firstLsn)
             {
                 return false;
             }
@@ -95,7 +96,7 @@ internal sealed partial class Follower
 
         if (!_compared)
         {
-            SetState(await CompareAsync(log, ct));
+            SetState(await CompareAsync(log, source, ct));
         }
 
         if (_state is FollowState.Diverged or FollowState.NeedsRebuild)
@@ -107,7 +108,7 @@ internal sealed partial class Follower
         var before = log.LastLsn;
         if (before < order.TargetLsn)
         {
-            await FetchAsync(log, order.TargetLsn, order, ct);
+            await FetchAsync(log, source, order.TargetLsn, order, ct);
         }
 
         await log.FlushAsync(ct);
@@ -121,14 +122,14 @@ internal sealed partial class Follower
     }
 
     /// <summary>The LSN at which the new copy begins; null where there is no such source.</summary>
-    private async Task<long?> SourceAsync(PullOrder order, CancellationToken ct)
+    private async Task<long?> FirstLsnAsync(PullOrder order, ILogSource source, CancellationToken ct)
     {
         if (order.Source == ReplicaRebuildRequest.FullBase)
         {
-            return (await around.Store.ReadManifestAsync(Channel, ct))?.FirstLsn ?? 1;
+            return (await source.BoundsAsync(ct)).FirstLsn;
         }
 
-        if (await around.Store.FindSnapshotAsync(Channel, ct) is not { } snapshotLsn)
+        if (await source.SnapshotAsync(ct) is not { } snapshotLsn)
         {
             order.End(false, new ApiException(ApiErrorCode.Conflict, $"channel {Channel} has no snapshot that can be used: rebuild it from {ReplicaRebuildRequest.FullBase}"));
             return null;

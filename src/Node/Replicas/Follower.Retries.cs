@@ -30,11 +30,6 @@ internal sealed partial class Follower
             }
             catch (FeedException e)
             {
-                if (e.IsBroken)
-                {
-                    around.LeaderLost(Channel);
-                }
-
                 LogFeed(around.Log, Channel, e.Message);
             }
             catch (Exception e) when (e is ReplicaGapException or ReplicaTermRefusedException or WalFormatException)

@@ -28,6 +28,9 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
     private readonly ReplicaSession _session = new(around.Time, TimeSpan.FromMilliseconds(around.Settings.SessionIdleMs));
     private readonly DurableProgress _progress = new();
     private CancellationTokenSource _stop = new();
+
+    // Cancelled and replaced when another assignment is wanted. It has no timer, so a replaced one needs no disposal.
+    private CancellationTokenSource _reassigned = new();
     private Task _activity = Task.CompletedTask;
     private Task _applying = Task.CompletedTask;
     private Assignment? _wanted;
@@ -107,6 +110,8 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
 
             _knownTerm = Math.Max(_knownTerm, assignment?.Term ?? 0);
             _wanted = assignment;
+            _ = _reassigned.CancelAsync();
+            _reassigned = new CancellationTokenSource();
             _applying = ApplyAfterAsync(_applying);
         }
     }
@@ -244,6 +249,11 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
                 SetState(FollowState.Disconnected);
                 _progress.Pulse();
                 return;
+            }
+
+            if (_state is FollowState.Following or FollowState.CatchingUp)
+            {
+                SetState(FollowState.Disconnected);
             }
 
             LogFollows(around.Log, Channel, wanted.Term, wanted.LeaderEndpoint, wanted.Mode ?? ReplicaMode.Sync);

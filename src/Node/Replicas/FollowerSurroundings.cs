@@ -1,24 +1,17 @@
 using Baton.Core.Retries;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Replicas.Sources;
 using Baton.Storage.Replicas;
-using Baton.Storage.Wal;
 
 namespace Baton.Node.Replicas;
 
 /// <summary>What every follower of a node shares.</summary>
-/// <param name="Store">The logs in the storage.</param>
-/// <param name="LeaderLost">Hears of channels whose leader does not answer.</param>
-/// <param name="CopyGrown">Hears now and then of channels whose leader pushes.</param>
-/// <param name="Client">Calls to leaders.</param>
+/// <param name="Sources">Where they read their channels' logs.</param>
 /// <param name="Options">The replicas' own logs.</param>
 /// <param name="Settings">How to follow.</param>
 /// <param name="Time">The clock.</param>
 /// <param name="Log">The log of all followers.</param>
 internal sealed record FollowerSurroundings(
-    WalStore Store,
-    Action<string> LeaderLost,
-    Action<string> CopyGrown,
-    FeedClient Client,
+    LogSources Sources,
     ReplicaLogOptions Options,
     FollowSettings Settings,
     TimeProvider Time,

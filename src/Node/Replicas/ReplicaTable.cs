@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
 using Baton.Node.Replicas.Feed;
+using Baton.Node.Replicas.Sources;
 using Baton.Node.Settings;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
@@ -16,7 +17,6 @@ namespace Baton.Node.Replicas;
 /// </summary>
 internal sealed class ReplicaTable(
     WalStore store,
-    LogsAhead logsAhead,
     FeedClient client,
     ChannelTable channels,
     IOptions<NodeSettings> node,
@@ -28,10 +28,7 @@ internal sealed class ReplicaTable(
 {
     private readonly ConcurrentDictionary<string, Follower> _followers = new(StringComparer.Ordinal);
     private readonly FollowerSurroundings _around = new(
-        store,
-        logsAhead.LeaderLost,
-        logsAhead.CopyGrown,
-        client,
+        new LogSources(store, client, settings.Value, time, log),
         Of($"{cluster.Value.Id}/{node.Value.Id}", options.Value),
         settings.Value,
         time,
@@ -107,6 +104,7 @@ internal sealed class ReplicaTable(
             follower.Dispose();
         }
 
+        _around.Sources.Dispose();
         _around.Checks.Dispose();
         _around.Disk.Dispose();
     }

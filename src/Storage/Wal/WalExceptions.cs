@@ -86,7 +86,8 @@ public sealed class WalDamagedException : Exception
 /// <summary>Asked for records below the retained history: they are gone for good. Go on from a snapshot, or from <see cref="FirstLsn"/>.</summary>
 public sealed class WalTrimmedException : Exception
 {
-    internal WalTrimmedException(string channel, long wantedLsn, long firstLsn)
+    /// <summary>The log is retained from <paramref name="firstLsn"/>, which is above <paramref name="wantedLsn"/>.</summary>
+    public WalTrimmedException(string channel, long wantedLsn, long firstLsn)
         : base(string.Create(CultureInfo.InvariantCulture, $"Channel '{channel}' is retained from LSN {firstLsn}: LSN {wantedLsn} is gone."))
     {
         Channel = channel;

@@ -47,7 +47,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         "POST /groups/offsets", "POST /groups/forget", "POST /groups/describe", "POST /groups/list", "POST /groups/delete",
         "POST /channels/open", "POST /channels/{channel}/open", "POST /channels/{channel}/close", "POST /channels/{channel}/control",
         "POST /channels/{channel}/replicate", "GET /channels/{channel}/feed", "GET /channels/{channel}/history",
-        "POST /channels/{channel}/replicas/{nodeId}",
+        "POST /channels/{channel}/replicas/{nodeId}", "GET /feeds",
         "POST /replicas/{channel}/connect", "POST /replicas/{channel}/handshake", "POST /replicas/{channel}/position",
         "POST /replicas/{channel}/catch-up", "POST /replicas/{channel}/truncate", "POST /replicas/{channel}/rebuild",
         "POST /replicas/{channel}/release",

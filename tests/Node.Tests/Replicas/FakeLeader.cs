@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Node.Tests.Replicas;
 
-/// <summary>A leader whose stream the test writes, frame by frame.</summary>
+/// <summary>A leader of a version without links, whose stream the test writes frame by frame.</summary>
 internal sealed class FakeLeader : IAsyncDisposable
 {
     private readonly WebApplication _app;

@@ -16,10 +16,10 @@ public sealed class FeedBufferTests
         buffer.Add(second);
         Assert.Equal(default, buffer.Next(0));
         buffer.Durable(1);
-        Assert.Same(first, buffer.Next(0).Batch);
+        Assert.Equal(first, buffer.Next(0).Batch?.ToArray());
         Assert.Equal(default, buffer.Next(1));
         buffer.Durable(2);
-        Assert.Same(second, buffer.Next(1).Batch);
+        Assert.Equal(second, buffer.Next(1).Batch?.ToArray());
         Assert.Equal(default, buffer.Next(2));
     }
 
@@ -50,6 +50,24 @@ public sealed class FeedBufferTests
         buffer.Durable(3);
         Assert.Equal(new FeedStep(null, 2), buffer.Next(0));
         Assert.NotNull(buffer.Next(2).Batch);
+    }
+
+    [Fact]
+    public void Over_the_nodes_budget_a_batch_is_to_be_fetched_until_another_buffer_makes_room()
+    {
+        var batch = ReplicaScene.Batch(1, "a");
+        var budget = new FeedBudget(batch.Length);
+        var (slow, other) = (new FeedBuffer(0, 1_000, budget), new FeedBuffer(3, 1_000, budget));
+        slow.Add(batch);
+        other.Add(batch);
+        Assert.Equal(new FeedStep(null, 3), other.Next(0));
+
+        slow.Close();
+        slow.Add(ReplicaScene.Batch(2, "b"));
+        other.Add(ReplicaScene.Batch(2, "b"));
+        Assert.NotNull(other.Next(1).Batch);
+        other.Add(ReplicaScene.Batch(3, "c"));
+        Assert.NotNull(other.Next(2).Batch);
     }
 
     [Fact]

@@ -2,11 +2,14 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
+using Baton.Node.Replicas.Sources;
 using Baton.Node.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
+using Baton.Testing;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Tests.Replicas;
@@ -21,9 +24,10 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         using var http = new HttpClient();
+        await using var leader = await FakeLeader.StartAsync();
         using var held = new HeldLog(" was Disconnected and is ");
         using var follower = new Follower(scene.Channel, Around(scene, scene.OpenStore(), http, held));
-        var first = new Assignment(scene.Channel, Assignments.Replica, 5, null);
+        var first = new Assignment(scene.Channel, Assignments.Replica, 5, leader.Address);
         follower.Assign(first);
         await held.Reached.WaitAsync(TimeSpan.FromSeconds(120));
 
@@ -34,7 +38,7 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         held.LetGo();
         if (term is null)
         {
-            await connecting;
+            Assert.Equal(ApiErrorCode.Unavailable, (await Assert.ThrowsAsync<ApiException>(() => connecting)).Error.Code);
             await Eventually.HoldsAsync(() => !follower.Assigned, "it follows no more");
         }
         else
@@ -56,7 +60,11 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         using var held = new HeldLog(" must be rebuilt");
         var store = scene.OpenStore();
         using var follower = new Follower(scene.Channel, Around(scene, store, http, held));
-        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, null));
+
+        // A leader without links has the replica read storage.
+        await using var old = await FakeLeader.StartAsync();
+        old.Refuses = 409;
+        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, old.Address));
         await Eventually.HoldsAsync(() => follower.Status().LastLsn >= last, "it has what there is");
         await follower.ConnectAsync(new ReplicaConnectRequest(1, 1, null), CancellationToken.None);
         await Eventually.HoldsAsync(
@@ -82,12 +90,37 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         await follower.CloseAsync();
     }
 
-    private static FollowerSurroundings Around(ReplicaScene scene, WalStore store, HttpClient http, ILogger log)
+    /// <summary>The clock stands still, so no timeout ends the step.</summary>
+    [Fact]
+    public async Task A_step_stops_waiting_for_a_dead_leader_when_the_assignment_changes()
     {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await FakeLeader.StartAsync();
+        await using var dead = new TcpProxy(leader.Address);
+        dead.Cut();
+        using var http = new HttpClient();
+        using var follower = new Follower(scene.Channel, Around(scene, scene.OpenStore(), http, NullLogger.Instance, new ObservedTime()));
+        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, null));
+        await Eventually.HoldsAsync(() => follower.Assigned, "it is a replica");
+        var connecting = follower.ConnectAsync(new ReplicaConnectRequest(1, 2, dead.Address), CancellationToken.None);
+        await Eventually.HoldsAsync(() => dead.Connections > 0, "the step tries the leader");
+
+        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 3, leader.Address));
+
+        var failure = await Assert.ThrowsAsync<ApiException>(() => connecting.WaitAsync(TimeSpan.FromSeconds(120)));
+        Assert.Equal(ApiErrorCode.Unavailable, failure.Error.Code);
+        await leader.NextAsync();
+        await follower.CloseAsync();
+    }
+
+    private static FollowerSurroundings Around(ReplicaScene scene, WalStore store, HttpClient http, ILogger log, TimeProvider? time = null)
+    {
+        time ??= TimeProvider.System;
         var settings = Options.Create(new FollowSettings());
-        var client = new FeedClient(http, Options.Create(new NodeSettings()), Options.Create(new ClusterSettings()), settings, TimeProvider.System);
-        return new FollowerSurroundings(
-            store, _ => { }, _ => { }, client, new ReplicaLogOptions { Folder = scene.Folder }, settings.Value, TimeProvider.System, log);
+        var cluster = Options.Create(new ClusterSettings { Secret = TestNode.ControlSecret });
+        var client = new FeedClient(http, Options.Create(new NodeSettings()), cluster, settings, time);
+        var sources = new LogSources(store, client, settings.Value, time, log);
+        return new FollowerSurroundings(sources, new ReplicaLogOptions { Folder = scene.Folder }, settings.Value, time, log);
     }
 
     /// <summary>Keeps whoever first logs a text in that call.</summary>

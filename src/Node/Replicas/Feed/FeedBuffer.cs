@@ -7,16 +7,16 @@ namespace Baton.Node.Replicas.Feed;
 
 /// <summary>What a follower does next with its own log.</summary>
 /// <param name="Batch">A batch to append, which is durable; else null.</param>
-/// <param name="FetchThroughLsn">Else, when above 0: what to fetch from the storage, since it is durable and was not pushed or not kept.</param>
+/// <param name="FetchThroughLsn">Else, when above 0: what to fetch, since it is durable and was not pushed or not kept.</param>
 [StructLayout(LayoutKind.Auto)]
-internal readonly record struct FeedStep(byte[]? Batch, long FetchThroughLsn);
+internal readonly record struct FeedStep(ReadOnlyMemory<byte>? Batch, long FetchThroughLsn);
 
 /// <summary>
 /// What a leader has pushed, until it is durable. Filled by the task that reads the stream, emptied by the one that owns the replica's log. Batches that
-/// are not durable when the stream ends go with this object: a replica must not have them. Over its bound it drops all it holds; what is missing then
-/// shows as a gap, which is fetched from the storage once it is durable.
+/// are not durable when the stream ends go with this object: a replica must not have them. Over its bound it drops all it holds. Over the
+/// node's budget it drops the new batch. What is missing then shows as a gap, which is fetched once it is durable.
 /// </summary>
-internal sealed class FeedBuffer(long durableLsn, int maxBytes)
+internal sealed class FeedBuffer(long durableLsn, int maxBytes, FeedBudget? budget = null)
 {
     private readonly Lock _gate = new();
     private readonly Queue<Held> _held = new();
@@ -26,6 +26,7 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
     private long _lastLsn;
     private long _firstLsn;
     private bool _ended;
+    private bool _closed;
     private Exception? _failure;
 
     /// <summary>Completes at the next change, or when the leader says that there is none. Take it before <see cref="Next"/>.</summary>
@@ -55,10 +56,10 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
 
     /// <summary>The leader has pushed a batch.</summary>
     /// <exception cref="FeedException">It does not follow the one before.</exception>
-    public void Add(byte[] batch)
+    public void Add(ReadOnlyMemory<byte> batch)
     {
-        var first = BinaryPrimitives.ReadInt64LittleEndian(batch.AsSpan(WalBatchCodec.PrefixSizeBytes));
-        var count = WalBatchCodec.PositionsOf(batch);
+        var first = BinaryPrimitives.ReadInt64LittleEndian(batch.Span[WalBatchCodec.PrefixSizeBytes..]);
+        var count = WalBatchCodec.PositionsOf(batch.Span);
         lock (_gate)
         {
             if (first < 1 || count < 1 || first > long.MaxValue - count || (_lastLsn > 0 && first != _lastLsn + 1))
@@ -67,14 +68,26 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
             }
 
             _lastLsn = first + count - 1;
-            if (_bytes + batch.Length > maxBytes && _held.Count > 0)
+            if (_bytes + batch.Length > maxBytes)
             {
-                _held.Clear();
-                _bytes = 0;
+                Clear();
             }
 
-            _held.Enqueue(new Held(first, _lastLsn, batch));
-            _bytes += batch.Length;
+            if (!_closed && budget?.TryTake(batch.Length) != false)
+            {
+                _held.Enqueue(new Held(first, _lastLsn, batch));
+                _bytes += batch.Length;
+            }
+        }
+    }
+
+    /// <summary>Nobody reads it any more: it returns its bytes to the budget, and keeps no more.</summary>
+    public void Close()
+    {
+        lock (_gate)
+        {
+            _closed = true;
+            Clear();
         }
     }
 
@@ -143,13 +156,21 @@ internal sealed class FeedBuffer(long durableLsn, int maxBytes)
         }
     }
 
-    private byte[] Take()
+    private void Clear()
+    {
+        _held.Clear();
+        budget?.Return(_bytes);
+        _bytes = 0;
+    }
+
+    private ReadOnlyMemory<byte> Take()
     {
         var batch = _held.Dequeue().Batch;
         _bytes -= batch.Length;
+        budget?.Return(batch.Length);
         return batch;
     }
 
     [StructLayout(LayoutKind.Auto)]
-    private readonly record struct Held(long FirstLsn, long LastLsn, byte[] Batch);
+    private readonly record struct Held(long FirstLsn, long LastLsn, ReadOnlyMemory<byte> Batch);
 }

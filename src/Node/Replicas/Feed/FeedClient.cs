@@ -1,23 +1,63 @@
 using System.Buffers.Binary;
 using System.Globalization;
+using System.Net;
 using System.Net.Http.Headers;
+using System.Net.WebSockets;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Edge.Access;
 using Baton.Edge.Connections;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Replicas.Feed;
 
-/// <summary>A follower's calls to its leader. One attempt each, all bounded.</summary>
+/// <summary>A follower's calls to its leader. One attempt each, all bounded, on a connection pool of their own.</summary>
 internal sealed class FeedClient(HttpClient http, IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster, IOptions<FollowSettings> settings, TimeProvider time)
 {
     private readonly TimeSpan _silence = TimeSpan.FromMilliseconds(settings.Value.SilenceMs);
 
-    /// <summary>Subscribes to a channel at the assignment's term.</summary>
+    /// <summary>Opens the WebSocket of a link; null if the node is of a version without links.</summary>
+    /// <exception cref="FeedException">The node cannot be reached, refused, or is not of this cluster.</exception>
+    public async Task<WebSocket?> ConnectAsync(Uri leader, CancellationToken ct)
+    {
+        var address = new UriBuilder(new Uri(leader.AsFolder(), $"feeds?replica={node.Value.Id}"))
+        {
+            Scheme = leader.Scheme == Uri.UriSchemeHttps ? Uri.UriSchemeWss : Uri.UriSchemeWs,
+        };
+        using var limit = Limit(ct);
+        var socket = new ClientWebSocket { Options = { KeepAliveInterval = TimeSpan.Zero, CollectHttpResponseDetails = true } };
+        socket.Options.SetRequestHeader("Authorization", $"Bearer {cluster.Value.Secret}");
+        try
+        {
+            await socket.ConnectAsync(address.Uri, http, limit.Token);
+        }
+        catch (Exception e) when (e is WebSocketException or OperationCanceledException)
+        {
+            var status = socket.HttpStatusCode;
+            socket.Dispose();
+            ct.ThrowIfCancellationRequested();
+            return status == HttpStatusCode.NotFound ? null : throw new FeedException((e.InnerException ?? e).Message, e);
+        }
+
+        // An assignment does not name the leader's id. Any node of the cluster serves only the channels that it leads.
+        var name = socket.HttpResponseHeaders?.GetValueOrDefault(BatonHeaders.Node)?.FirstOrDefault();
+        if (name?.StartsWith(AnswerOrigin.NameOf(cluster.Value.Id, ""), StringComparison.Ordinal) != true)
+        {
+            socket.Dispose();
+            throw new FeedException("the address is not served by a node of this cluster");
+        }
+
+        return socket;
+    }
+
+    /// <summary>Subscribes to a channel at the assignment's term, on a connection of its own.</summary>
     /// <exception cref="FeedException">There is no such leader, or none at that term.</exception>
-    public async Task<FeedStream> OpenAsync(Assignment assignment, CancellationToken ct)
+    public async Task<IFeed> SubscribeAsync(Assignment assignment, FeedBuffer buffer, CancellationToken ct) =>
+        new ChannelFeed(this, assignment, await OpenAsync(assignment, ct), buffer);
+
+    private async Task<FeedStream> OpenAsync(Assignment assignment, CancellationToken ct)
     {
         var mode = assignment.Mode == ReplicaMode.Async ? "async" : "sync";
         var path = string.Create(CultureInfo.InvariantCulture, $"channels/{assignment.Channel}/feed?term={assignment.Term}&replica={node.Value.Id}&mode={mode}");
@@ -48,9 +88,7 @@ internal sealed class FeedClient(HttpClient http, IOptions<NodeSettings> node, I
         }
     }
 
-    /// <summary>Tells the leader how far this replica is.</summary>
-    /// <exception cref="FeedException">It did not take it.</exception>
-    public async Task ReportAsync(Assignment assignment, long flushedLsn, CancellationToken ct)
+    private async Task ReportAsync(Assignment assignment, long flushedLsn, CancellationToken ct)
     {
         using var limit = Limit(ct);
         try
@@ -79,6 +117,35 @@ internal sealed class FeedClient(HttpClient http, IOptions<NodeSettings> node, I
 
     private HttpRequestMessage Request(HttpMethod method, Assignment assignment, string path) =>
         new HttpRequestMessage(method, new Uri(assignment.LeaderEndpoint!.AsFolder(), path)) { Headers = { Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret) } };
+
+    private sealed class ChannelFeed : IFeed
+    {
+        private readonly FeedClient _client;
+        private readonly Assignment _assignment;
+        private readonly FeedStream _stream;
+        private readonly CancellationTokenSource _stop = new();
+        private readonly Task _reading;
+
+        public ChannelFeed(FeedClient client, Assignment assignment, FeedStream stream, FeedBuffer buffer)
+        {
+            (_client, _assignment, _stream, Buffer) = (client, assignment, stream, buffer);
+            buffer.Durable(stream.Start.DurableLsn);
+            _reading = stream.ReadIntoAsync(buffer, _stop.Token);
+        }
+
+        public FeedBuffer Buffer { get; }
+
+        public Task ReportAsync(long flushedLsn, CancellationToken ct) => _client.ReportAsync(_assignment, flushedLsn, ct);
+
+        public async ValueTask DisposeAsync()
+        {
+            await _stop.CancelAsync();
+            await _reading;
+            await _stream.DisposeAsync();
+            _stop.Dispose();
+            Buffer.Close();
+        }
+    }
 }
 
 /// <summary>An open feed. One reader.</summary>

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Replicas.Feed;
 
-/// <summary>The leader's side of replication: the stream that a replica subscribes to, and the replica's reports.</summary>
+/// <summary>One channel's feed on a connection of its own, and its reports: for the metadata, and for followers without links.</summary>
 internal static class FeedEndpoints
 {
     public static void MapFeed(this IEndpointRouteBuilder routes)
@@ -39,8 +39,9 @@ internal static class FeedEndpoints
         };
 
         var led = channels.Led(channel);
-        var (subscriber, start) = led.Subscribe(term, nodeId, mode, settings.Value.FeedQueueBytes);
-        using var owned = subscriber;
+        using var subscriber = new FeedSubscriber(nodeId, mode, settings.Value.FeedQueueBytes);
+        led.Subscribe(term, subscriber);
+        var start = new FeedStart(term, subscriber.Start.NextLsn, subscriber.Start.DurableLsn);
         try
         {
             // Whoever does not take what is written keeps the request in its write: only an abort gets it out.
@@ -147,7 +148,7 @@ internal static class FeedEndpoints
         return Results.NoContent();
     }
 
-    private static void CheckNodeId(string nodeId)
+    public static void CheckNodeId(string nodeId)
     {
         if (!Names.IsValidId(nodeId))
         {

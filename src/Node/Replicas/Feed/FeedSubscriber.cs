@@ -12,9 +12,9 @@ internal readonly record struct FeedPush(byte[]? Batch, long DurableLsn);
 
 /// <summary>
 /// What one replica has still to be sent. Filled by the log's writer, which it never keeps waiting; emptied by the request that the replica holds open.
-/// When it is over its bound it is full for good: what is left out would be a gap that the replica can only fill from the storage anyway.
+/// When it is over its bound it is full for good: what is left out would be a gap that the replica must fetch anyway.
 /// </summary>
-internal sealed class FeedSubscriber(string nodeId, ReplicaMode mode, int maxBytes) : IDisposable
+internal sealed class FeedSubscriber(string nodeId, ReplicaMode mode, int maxBytes) : IFeedSubscriber, IDisposable
 {
     /// <summary>What a push costs beside its bytes: keeps a queue of durable marks bounded too.</summary>
     private const int PushBytes = 64;
@@ -34,6 +34,12 @@ internal sealed class FeedSubscriber(string nodeId, ReplicaMode mode, int maxByt
 
     /// <summary>Cancelled when the replica was too slow.</summary>
     public CancellationToken TooSlow => _overflow.Token;
+
+    /// <summary>The LSN at which pushes begin, and the last durable one at that time.</summary>
+    public (long NextLsn, long DurableLsn) Start { get; private set; }
+
+    /// <inheritdoc/>
+    public void Begin(long nextLsn, long durableLsn) => Start = (nextLsn, durableLsn);
 
     /// <summary>Queues a push. False, once and for ever, where that would be too much.</summary>
     public bool TryPush(FeedPush push)

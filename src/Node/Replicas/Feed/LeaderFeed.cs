@@ -1,7 +1,9 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Wal;
 using Baton.Node.Channels;
 using Baton.Node.Messages;
+using Baton.Storage;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Replicas.Feed;
@@ -11,18 +13,24 @@ namespace Baton.Node.Replicas.Feed;
 /// get it, and when it is durable, when async replicas get it and all hear so, and readers find it in memory. One batch is under way at a time. Without replicas and
 /// readers it keeps two numbers and copies nothing.
 /// </summary>
+/// <param name="term">The term at which the channel is led.</param>
 /// <param name="lastDurableLsn">Where the log ends.</param>
 /// <param name="recent">What readers find.</param>
-internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IWalBatchObserver
+internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches recent) : IWalBatchObserver
 {
     private readonly Lock _gate = new();
-    private readonly List<FeedSubscriber> _subscribers = [];
+    private readonly List<IFeedSubscriber> _subscribers = [];
     private readonly Dictionary<string, long> _flushed = new(StringComparer.Ordinal);
     private readonly DurableProgress _reports = new();
     private long _durableLsn = lastDurableLsn;
     private long _nextLsn = lastDurableLsn + 1;
     private byte[]? _underWay;
     private bool _ended;
+
+    // Where replicas usually end: after a failover at the opening's last record, and otherwise at the newest one.
+    private LogPosition _opened;
+    private LogPosition _writing;
+    private LogPosition _newest;
 
     /// <summary>How many replicas follow.</summary>
     public int Count
@@ -48,20 +56,38 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
         }
     }
 
-    /// <summary>Adds a replica. Its first push begins at the LSN returned, whatever is under way meanwhile. A replica that follows already moves to the new connection.</summary>
-    /// <returns>Null where the leadership has ended.</returns>
+    /// <summary>Notes the last record that the log had when it was opened.</summary>
+    public void OpenedAt(LogPosition last)
+    {
+        lock (_gate)
+        {
+            _opened = last;
+        }
+    }
+
+    /// <summary>A durable record's position, if it is known without a read.</summary>
+    public LogPosition? KnownPosition(long lsn)
+    {
+        lock (_gate)
+        {
+            return lsn < 1 ? null : lsn == _newest.Lsn ? _newest : lsn == _opened.Lsn ? _opened : null;
+        }
+    }
+
+    /// <summary>Adds a replica. A replica that follows already moves to the new subscriber.</summary>
+    /// <returns>False where the leadership has ended.</returns>
     /// <exception cref="ApiException">Overloaded: too many follow.</exception>
-    public (FeedSubscriber Subscriber, long NextLsn, long DurableLsn)? Subscribe(string channel, string nodeId, ReplicaMode mode, int queueBytes)
+    public bool Subscribe(string channel, IFeedSubscriber subscriber)
     {
         lock (_gate)
         {
             if (_ended)
             {
-                return null;
+                return false;
             }
 
             // What is left of an earlier connection of the same node is not known to be dead yet.
-            foreach (var earlier in _subscribers.Where(s => s.NodeId == nodeId).ToArray())
+            foreach (var earlier in _subscribers.Where(s => s.NodeId == subscriber.NodeId).ToArray())
             {
                 Drop(earlier);
             }
@@ -74,14 +100,14 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
                 };
             }
 
-            var subscriber = new FeedSubscriber(nodeId, mode, queueBytes);
+            subscriber.Begin(_nextLsn, _durableLsn);
             _subscribers.Add(subscriber);
-            return (subscriber, _nextLsn, _durableLsn);
+            return true;
         }
     }
 
     /// <summary>Takes a replica out.</summary>
-    public void Unsubscribe(FeedSubscriber subscriber)
+    public void Unsubscribe(IFeedSubscriber subscriber)
     {
         lock (_gate)
         {
@@ -123,6 +149,12 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
         {
             _nextLsn = firstLsn + count;
             _underWay = _subscribers.Count > 0 || recent.Wants(batch.Length) ? batch.ToArray() : null;
+            if (_subscribers.Count > 0)
+            {
+                var extent = WalBatchExtent.Of(batch.Span);
+                _writing = new LogPosition(extent.LastLsn, term, extent.LastRecordCrc);
+            }
+
             PushTo(ReplicaMode.Sync, new FeedPush(_underWay, 0));
         }
     }
@@ -133,7 +165,7 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
         lock (_gate)
         {
             recent.Add(_durableLsn + 1, lastLsn, _underWay);
-            _durableLsn = lastLsn;
+            (_durableLsn, _newest) = (lastLsn, _writing);
             PushTo(ReplicaMode.Async, new FeedPush(_underWay, 0));
             _underWay = null;
             PushTo(null, new FeedPush(null, lastLsn));
@@ -171,7 +203,7 @@ internal sealed class LeaderFeed(long lastDurableLsn, RecentBatches recent) : IW
         }
     }
 
-    private void Drop(FeedSubscriber subscriber)
+    private void Drop(IFeedSubscriber subscriber)
     {
         subscriber.Complete();
         _subscribers.Remove(subscriber);

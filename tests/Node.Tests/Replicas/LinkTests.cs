@@ -1,0 +1,310 @@
+using System.Net.WebSockets;
+using System.Text;
+using Azure.Core;
+using Azure.Core.Pipeline;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Node.Replicas;
+using Baton.Node.Replicas.Links;
+using Baton.Node.Tests.Harness;
+using Baton.Storage;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Node.Tests.Replicas;
+
+/// <summary>What following costs in storage calls and connections, and what a failure of one channel or of the link does.</summary>
+public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    /// <summary>However slow the machine, no link times out and no leader counts as unreachable.</summary>
+    private static readonly (string, string)[] NoTimeouts =
+        [("Follow:SilenceMs", "600000"), ("Follow:RetryDelayMs", "10"), ("Follow:RetryMaxDelayMs", "100")];
+
+    [Fact]
+    public async Task Many_channels_change_leader_with_one_connection_to_each_and_no_storage_call_of_the_follower()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        string[] channels = [scene.Channel, .. Enumerable.Range(0, 19).Select(_ => NodeFixture.NewChannel())];
+        var calls = new ChannelCalls();
+        await using var first = await StartAsync(scene, "node-1", new ChannelCalls());
+        await using var next = await StartAsync(scene, "node-2", new ChannelCalls());
+        await using var toFirst = new TcpProxy(ReplicaScene.AddressOf(first));
+        await using var toNext = new TcpProxy(ReplicaScene.AddressOf(next));
+        await LeadAsync(scene, first, channels, 1);
+        await AppendAsync(first, channels, "fetched");
+        await using (var follower = await StartAsync(scene, ReplicaScene.Follower, calls, ("Replicas:Folder", scene.Folder)))
+        {
+            Follow(scene, channels, toFirst.Address, 1);
+            await AllAsync(follower, channels, FollowState.Following, 1);
+            await AppendAsync(first, channels, "pushed");
+            await AllAsync(follower, channels, FollowState.Following, 2);
+            Assert.Equal(1, toFirst.Connections);
+
+            toFirst.Cut();
+            await AppendAsync(first, channels, "missed at term 1");
+            await AllAsync(follower, channels, FollowState.Disconnected, 2);
+
+            // The follower hears of the next leader before that node does.
+            Follow(scene, channels, toNext.Address, 2);
+            await Eventually.HoldsAsync(() => toNext.Connections > 0, "the follower has connected");
+            await LeadAsync(scene, next, channels, 2);
+            await AppendAsync(next, channels, "at term 2");
+            await AllAsync(follower, channels, FollowState.Following, 4);
+            await Eventually.HoldsAsync(
+                async () => (await next.StatusAsync(scene.Channel)).Replicas is [{ FlushedLsn: 4 }], "the leader has the progress");
+        }
+
+        Assert.Equal((0, 1), (calls.Count, toNext.Connections));
+        var stored = await scene.StoredAsync();
+        Assert.Equal([1L, 1, 1, 2], stored.Select(r => r.Term));
+        Assert.Equal(stored, await scene.OnDiskAsync());
+    }
+
+    [Fact]
+    public async Task A_leader_verifies_an_empty_replica_and_one_at_its_own_end_without_a_storage_call()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        string[] channels = [scene.Channel];
+        var (firstCalls, nextCalls) = (new ChannelCalls(), new ChannelCalls());
+        await using var first = await StartAsync(scene, "node-1", firstCalls);
+        await using var next = await StartAsync(scene, "node-2", nextCalls);
+        await using var follower = await StartAsync(scene, ReplicaScene.Follower, new ChannelCalls());
+        await LeadAsync(scene, first, channels, 1);
+        await AssertNoReadAsync(firstCalls, first, term: 1, lsn: 0);
+        await AppendAsync(first, channels, "a");
+        await scene.FollowsAsync(follower, 1);
+
+        await LeadAsync(scene, next, channels, 2);
+        await AssertNoReadAsync(nextCalls, next, term: 2, lsn: 1);
+        await AppendAsync(next, channels, "b");
+        await scene.FollowsAsync(follower, 2);
+        await AssertNoReadAsync(nextCalls, next, term: 2, lsn: 2);
+
+        async Task AssertNoReadAsync(ChannelCalls calls, TestNode leader, long term, long lsn)
+        {
+            scene.Plane.Assign(ReplicaScene.Follower);
+            await Eventually.HoldsAsync(() => scene.Inside(follower) is null, "it follows no more");
+            var before = calls.Reads;
+            scene.AssignFollower(leader, term);
+            await Eventually.HoldsAsync(() => scene.Inside(follower)?.KnownTerm == term, "it has the assignment");
+            await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [_], "it has subscribed");
+            await scene.FollowsAsync(follower, lsn);
+            Assert.Equal(before, calls.Reads);
+        }
+    }
+
+    [Fact]
+    public async Task A_rebuild_of_more_than_one_read_makes_no_storage_call_of_the_follower()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        var calls = new ChannelCalls();
+        await using var leader = await StartAsync(scene, "node-1", new ChannelCalls());
+        await LeadAsync(scene, leader, [scene.Channel], 1);
+        for (var i = 0; i < 7; i++)
+        {
+            await leader.AppendAsync(scene.Channel, new string('x', 900_000));
+        }
+
+        scene.AssignFollower(leader);
+        await using (var follower = await StartAsync(scene, ReplicaScene.Follower, calls, ("Replicas:Folder", scene.Folder)))
+        {
+            await scene.FollowsAsync(follower, 7);
+            var replica = scene.Inside(follower)!;
+            await replica.ConnectAsync(new ReplicaConnectRequest(1, 1), CancellationToken.None);
+            var request = new ReplicaRebuildRequest(1, ReplicaRebuildRequest.FullBase, 7, 60_000);
+            Assert.True(await replica.RebuildAsync(request, CancellationToken.None) is { Done: true, Bytes: > 7 * 900_000 });
+        }
+
+        Assert.Equal(0, calls.Count);
+        Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
+    }
+
+    [Fact]
+    public async Task A_replica_reads_storage_while_its_assigned_leader_stays_unreachable_and_subscribes_again_afterwards()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await scene.LeadAsync();
+        await using var proxy = new TcpProxy(ReplicaScene.AddressOf(leader));
+        scene.AssignFollower(proxy.Address);
+        await using var follower = await scene.StartFollowerAsync(("Follow:SilenceMs", "500"));
+        await scene.FollowsAsync(follower, 0);
+
+        proxy.Cut();
+        await leader.AppendAsync(scene.Channel, "during the partition");
+        await Eventually.HoldsAsync(() => scene.Inside(follower)!.FlushedLsn == 1, "it has the record from storage");
+        await scene.IsAsync(follower, FollowState.Disconnected);
+
+        proxy.Heal();
+        await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "after it")).LastLsn);
+    }
+
+    [Fact]
+    public async Task A_channel_whose_log_hangs_at_the_leader_does_not_delay_the_others()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        var hanging = NodeFixture.NewChannel();
+        var calls = new ChannelCalls();
+        await using var leader = await StartAsync(scene, "node-1", calls);
+        await LeadAsync(scene, leader, [hanging, scene.Channel], 1);
+        await AppendAsync(leader, [hanging, scene.Channel], "a");
+        calls.HeldChannel = hanging;
+        Follow(scene, [hanging, scene.Channel], ReplicaScene.AddressOf(leader), 1);
+        await using var follower = await StartAsync(scene, ReplicaScene.Follower, new ChannelCalls());
+        await calls.Holding.Task.WaitAsync(TimeSpan.FromSeconds(120));
+
+        await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "b")).LastLsn);
+
+        Assert.Equal(0, (await follower.StatusAsync(hanging)).LastLsn);
+        calls.Released.SetResult();
+        await AllAsync(follower, [hanging], FollowState.Following, 1);
+    }
+
+    [Fact]
+    public async Task A_follower_that_reads_nothing_loses_its_feed_when_the_links_queue_is_full()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await StartAsync(scene, "node-1", new ChannelCalls(), ("Follow:FeedQueueBytes", "1024"));
+        await LeadAsync(scene, leader, [scene.Channel], 1);
+        using var socket = await ConnectAsync(leader);
+        await SendAsync(socket, new LinkFrame(LinkFrameKind.Subscribe, 1, 1, Body: Encoding.UTF8.GetBytes(scene.Channel)));
+        await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [_], "it has subscribed");
+
+        // The sockets buffer an unknown amount.
+        for (var i = 0; i < 200 && (await leader.StatusAsync(scene.Channel)).Replicas is not []; i++)
+        {
+            await leader.AppendAsync(scene.Channel, new string('x', 500_000));
+        }
+
+        Assert.Empty((await leader.StatusAsync(scene.Channel)).Replicas!);
+    }
+
+    [Fact]
+    public async Task A_silent_follower_is_disconnected()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await scene.LeadAsync(settings: ("Follow:SilenceMs", "200"));
+        using var socket = await ConnectAsync(leader);
+
+        await AssertClosedAsync(socket);
+    }
+
+    [Fact]
+    public async Task A_link_needs_the_control_secret_and_an_upgrade_and_ends_at_an_invalid_frame()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await StartAsync(scene, "node-1", new ChannelCalls());
+        await TestNode.ProblemAsync(leader.Client.GetAsync("feeds?replica=r"), ApiErrorCode.Unauthorized);
+        await TestNode.ProblemAsync(leader.Control.GetAsync("feeds?replica=r"), ApiErrorCode.InvalidArgument);
+        LinkFrame[] invalid =
+        [
+            new((LinkFrameKind)99, 1, 1),
+            new(LinkFrameKind.Batch, 1, 1),
+            new(LinkFrameKind.Bounds, Call: 0, Term: 1),
+            new(LinkFrameKind.Bounds, Call: 1, Term: 0),
+            new(LinkFrameKind.Read, 1, 1, Lsn: 0),
+            new(LinkFrameKind.Progress, 1, Lsn: -1),
+            new(LinkFrameKind.Bounds, 1, 1, Body: new byte[2_000]),
+        ];
+        foreach (var frame in invalid)
+        {
+            using var socket = await ConnectAsync(leader);
+            await SendAsync(socket, frame);
+            await AssertClosedAsync(socket);
+        }
+    }
+
+    private static async Task<ClientWebSocket> ConnectAsync(TestNode leader)
+    {
+        var socket = new ClientWebSocket();
+        var address = new Uri($"ws://{ReplicaScene.AddressOf(leader).Authority}/feeds?replica=r");
+        await socket.ConnectAsync(address, leader.Control, CancellationToken.None);
+        return socket;
+    }
+
+    private static Task SendAsync(ClientWebSocket socket, LinkFrame frame)
+    {
+        var bytes = new byte[frame.SizeBytes];
+        frame.WriteHeader(bytes);
+        frame.Body.CopyTo(bytes.AsMemory(LinkFrame.HeaderSizeBytes));
+        return socket.SendAsync(bytes, WebSocketMessageType.Binary, endOfMessage: true, CancellationToken.None);
+    }
+
+    private static Task<WebSocketException> AssertClosedAsync(ClientWebSocket socket) => Assert.ThrowsAsync<WebSocketException>(async () =>
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(120));
+        while (true)
+        {
+            await socket.ReceiveAsync(new byte[1024], limit.Token);
+        }
+    });
+
+    private static async Task LeadAsync(ReplicaScene scene, TestNode node, string[] channels, long term)
+    {
+        scene.Plane.Assign(node.Id, [.. channels.Select(c => new Assignment(c, Assignments.Leader, term, null))]);
+        foreach (var channel in channels)
+        {
+            await node.LeadsAsync(channel, term);
+        }
+    }
+
+    private static void Follow(ReplicaScene scene, string[] channels, Uri leader, long term) =>
+        scene.Plane.Assign(ReplicaScene.Follower, [.. channels.Select(c => new Assignment(c, Assignments.Replica, term, leader))]);
+
+    private static Task<AppendResponse[]> AppendAsync(TestNode leader, string[] channels, string text) =>
+        Task.WhenAll(channels.Select(c => leader.AppendAsync(c, text)));
+
+    private static Task AllAsync(TestNode follower, string[] channels, FollowState state, long lsn) => Eventually.HoldsAsync(
+        () => channels.Select(follower.Services.GetRequiredService<ReplicaTable>().Find).All(r => r?.State == state && r.FlushedLsn == lsn),
+        $"every replica is {state} at LSN {lsn}");
+
+    private Task<TestNode> StartAsync(ReplicaScene scene, string id, ChannelCalls calls, params (string, string)[] settings) =>
+        TestNode.StartAsync(
+            fixture,
+            scene.Plane,
+            id,
+            builder => builder.Services.AddSingleton(BatonStorage.Open(
+                new StorageOptions { ConnectionString = fixture.ConnectionString },
+                configureTables: tables => tables.AddPolicy(calls, HttpPipelinePosition.PerRetry),
+                configureBlobs: blobs => blobs.AddPolicy(calls, HttpPipelinePosition.PerRetry))),
+            [.. NoTimeouts, .. settings]);
+
+    /// <summary>Counts the blob and table calls that name a test's channel, and can hold the reads of one.</summary>
+    private sealed class ChannelCalls : HttpPipelinePolicy
+    {
+        private int _count;
+        private int _reads;
+
+        public int Count => Volatile.Read(ref _count);
+
+        /// <summary>Reads of segments.</summary>
+        public int Reads => Volatile.Read(ref _reads);
+
+        public string? HeldChannel { get; set; }
+
+        public TaskCompletionSource Holding { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override void Process(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline) => throw new NotSupportedException();
+
+        public override async ValueTask ProcessAsync(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline)
+        {
+            var target = message.Request.Uri.PathAndQuery;
+            if (target.Contains("ch-", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref _count);
+            }
+
+            if (message.Request.Method == RequestMethod.Get && target.Contains(".seg", StringComparison.Ordinal))
+            {
+                Interlocked.Increment(ref _reads);
+                if (HeldChannel is { } held && target.Contains(held, StringComparison.Ordinal))
+                {
+                    Holding.TrySetResult();
+                    await Released.Task.WaitAsync(message.CancellationToken);
+                }
+            }
+
+            await ProcessNextAsync(message, pipeline);
+        }
+    }
+}
