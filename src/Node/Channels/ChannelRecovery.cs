@@ -2,10 +2,12 @@ using Baton.Core.Channels;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
+using Baton.Core.Wal;
 using Baton.Node.Broadcasts;
 using Baton.Node.Kafka;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
+using Baton.Storage;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels;
@@ -16,6 +18,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
     private readonly List<PendingAck> _owed = [];
     private readonly Queue<WalEntry> _last = new();
     private long _lastBytes;
+    private LogPosition _snapshotsLastRecord;
 
     /// <summary>Hands a log on to this.</summary>
     public WalReplay Replay => new(TakeRecordAsync, TakeSnapshotAsync);
@@ -45,6 +48,11 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
     /// The last records, for those who were about to read them when the leader died: half of what a channel keeps for such readers.
     /// </summary>
     public IReadOnlyCollection<WalEntry> Last => _last;
+
+    /// <summary>The log's last record, by which replicas verify their end; LSN 0 where it is not known.</summary>
+    public LogPosition LastRecord => _last.Count > 0 && _last.Last() is var last
+        ? new LogPosition(last.Lsn, last.Term, WalRecordChecksum.Of(last.Record))
+        : _snapshotsLastRecord;
 
     /// <summary>Records read behind the snapshot.</summary>
     public int Records { get; private set; }
@@ -79,7 +87,7 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
         Ends.Begin(machine.OpenTransactions.Select(t => t.TxnId), content.LastMessageLsn ?? 0);
         Sizes.Restore(content.Sizes);
         _last.Clear();
-        _lastBytes = 0;
+        (_lastBytes, _snapshotsLastRecord) = (0, content.LastRecord.GetValueOrDefault());
         _owed.Clear();
         _owed.AddRange(content.Owed.Select(o => new PendingAck(o.Lsn, o.BroadcastId, o.Request, Task.CompletedTask)));
         return ValueTask.FromResult(true);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Storage;
 
 namespace Baton.Node.Channels;
 
@@ -11,6 +12,7 @@ namespace Baton.Node.Channels;
 /// <param name="Metadata">The catalogue, in a snapshot of the channel that is its log.</param>
 /// <param name="TimeIndex">The time index. Earlier versions ignore it, and write none.</param>
 /// <param name="LastMessageLsn">In a journal only: the last message, where no transaction is open and every reader is shown it.</param>
+/// <param name="LastRecord">In a journal only: the record at this LSN, by which replicas verify their end.</param>
 internal sealed record ChannelSnapshot(
     int Version,
     byte[] Machine,
@@ -18,7 +20,8 @@ internal sealed record ChannelSnapshot(
     IReadOnlyList<OwedAck> Owed,
     byte[]? Metadata = null,
     byte[]? TimeIndex = null,
-    long? LastMessageLsn = null)
+    long? LastMessageLsn = null,
+    LogPosition? LastRecord = null)
 {
     /// <summary>The version that this node writes.</summary>
     public const int Present = 1;

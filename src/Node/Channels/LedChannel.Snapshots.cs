@@ -33,7 +33,7 @@ internal sealed partial class LedChannel
 
         // The machine is ahead of the log. A snapshot of what the log then never got would be a lie.
         await capture.Durable.WaitAsync(ct);
-        var content = _unlisted is { } retry && retry.Lsn == capture.Lsn ? retry.Content : capture.Encode(lastMessageLsn: null);
+        var content = _unlisted is { } retry && retry.Lsn == capture.Lsn ? retry.Content : capture.Content.Encode();
         _unlisted = new UnlistedSnapshot(capture.Lsn, content);
         await _writer.WriteSnapshotAsync(capture.Lsn, content, ct);
         _unlisted = null;
@@ -51,7 +51,8 @@ internal sealed partial class LedChannel
         }
 
         await capture.Durable.WaitAsync(ct);
-        return new WalSnapshot(capture.Lsn, capture.Encode(capture.LastMessageLsn));
+        var content = capture.Content with { LastMessageLsn = capture.LastMessageLsn, LastRecord = KnownPosition(capture.Lsn) };
+        return new WalSnapshot(capture.Lsn, content.Encode());
     }
 
     private async Task<long?> TakeSnapshotAsync(CancellationToken ct)
@@ -151,13 +152,12 @@ internal sealed partial class LedChannel
         /// <summary>Where all of Kafka's readers find the end, if that is known. It saves a successor a read of the log.</summary>
         public long? LastMessageLsn { get; init; }
 
-        public byte[] Encode(long? lastMessageLsn) => new ChannelSnapshot(
+        public ChannelSnapshot Content => new(
             ChannelSnapshot.Present,
             Machine,
             Sizes,
             [.. Owed.Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))],
             Metadata is null ? null : MetadataSnapshot.Encode(Metadata),
-            TimeIndex,
-            lastMessageLsn).Encode();
+            TimeIndex);
     }
 }

@@ -85,7 +85,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _publishedLsn = writer.LastDurableLsn;
         _readers = new LongPoll(around.Time);
         _recent = new RecentBatches(around.RecentBytes);
-        _feed = new LeaderFeed(writer.LastDurableLsn, _recent);
+        _feed = new LeaderFeed(writer.Term, writer.LastDurableLsn, _recent);
         _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log)
         {
             TakesEarly = writer is not JournalledWriter,
@@ -259,6 +259,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         Index.Begin(_machine.LastLsn, _machine.LastTimeTick);
         _metadata?.Durable(_metadata.Head);
         _recent.Begin(recovery.Last);
+        _feed.OpenedAt(recovery.LastRecord);
         _ = ForgetRecoveredAsync();
         _writer.Observe(_feed);
         _ = WatchLogAsync();

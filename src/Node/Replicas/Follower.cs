@@ -28,6 +28,9 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
     private readonly ReplicaSession _session = new(around.Time, TimeSpan.FromMilliseconds(around.Settings.SessionIdleMs));
     private readonly DurableProgress _progress = new();
     private CancellationTokenSource _stop = new();
+
+    // Cancelled and replaced when another assignment is wanted. It has no timer, so a replaced one needs no disposal.
+    private CancellationTokenSource _reassigned = new();
     private Task _activity = Task.CompletedTask;
     private Task _applying = Task.CompletedTask;
     private Assignment? _wanted;
@@ -107,6 +110,8 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
 
             _knownTerm = Math.Max(_knownTerm, assignment?.Term ?? 0);
             _wanted = assignment;
+            _ = _reassigned.CancelAsync();
+            _reassigned = new CancellationTokenSource();
             _applying = ApplyAfterAsync(_applying);
         }
     }
@@ -137,7 +142,6 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
                 }
             }
 
-            _left = false;
             return await around.Disk.TryDeleteAsync(Channel, ct);
         }
         finally
@@ -162,7 +166,6 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
                 _isReleased = _wanted is null && _assignment is null;
             }
 
-            _left &= !_isReleased;
             return _isReleased;
         }
         finally
@@ -239,11 +242,15 @@ internal sealed partial class Follower(string channel, FollowerSurroundings arou
 
             if (wanted is null)
             {
-                _left |= _log is not null;
                 await CloseLogAsync();
                 SetState(FollowState.Disconnected);
                 _progress.Pulse();
                 return;
+            }
+
+            if (_state is FollowState.Following or FollowState.CatchingUp)
+            {
+                SetState(FollowState.Disconnected);
             }
 
             LogFollows(around.Log, Channel, wanted.Term, wanted.LeaderEndpoint, wanted.Mode ?? ReplicaMode.Sync);

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Channels;
 using Baton.Node.Replicas.Feed;
+using Baton.Node.Replicas.Sources;
 using Baton.Node.Settings;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
@@ -16,7 +17,6 @@ namespace Baton.Node.Replicas;
 /// </summary>
 internal sealed class ReplicaTable(
     WalStore store,
-    LogsAhead logsAhead,
     FeedClient client,
     ChannelTable channels,
     IOptions<NodeSettings> node,
@@ -24,14 +24,11 @@ internal sealed class ReplicaTable(
     IOptions<ReplicaLogOptions> options,
     IOptions<FollowSettings> settings,
     TimeProvider time,
-    ILogger<Follower> log) : ICopies, IDisposable
+    ILogger<Follower> log) : IDisposable
 {
     private readonly ConcurrentDictionary<string, Follower> _followers = new(StringComparer.Ordinal);
     private readonly FollowerSurroundings _around = new(
-        store,
-        logsAhead.LeaderLost,
-        logsAhead.CopyGrown,
-        client,
+        new LogSources(store, client, settings.Value, time, log),
         Of($"{cluster.Value.Id}/{node.Value.Id}", options.Value),
         settings.Value,
         time,
@@ -87,11 +84,6 @@ internal sealed class ReplicaTable(
     /// <exception cref="UnauthorizedAccessException">The same.</exception>
     public IReadOnlyList<string> Left() => [.. ReplicaCopies.Find(_around.Options).Where(c => Find(c) is null && channels.Find(c) is null)];
 
-    /// <inheritdoc/>
-    public Task<T?> ReadAsync<T>(string channel, Func<WalCopy, Task<T?>> read, CancellationToken ct)
-        where T : class =>
-        _followers.TryGetValue(channel, out var follower) ? follower.ReadCopyAsync(read, ct) : Task.FromResult<T?>(null);
-
     /// <summary>Deletes the files of a channel that this node does not follow.</summary>
     /// <returns>False where they stay.</returns>
     public Task<bool> DropAsync(string channel, CancellationToken ct) =>
@@ -107,6 +99,7 @@ internal sealed class ReplicaTable(
             follower.Dispose();
         }
 
+        _around.Sources.Dispose();
         _around.Checks.Dispose();
         _around.Disk.Dispose();
     }
