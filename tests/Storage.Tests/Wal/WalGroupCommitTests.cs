@@ -177,14 +177,13 @@ public sealed class WalGroupCommitTests
         const int appends = 2_000;
         var queue = new WalAppendQueue(Channel, new WalOptions(), TimeProvider.System, 1);
         WalRecord[] records = [WalTestExtensions.Message(new string('x', 1_000)) with { VChannel = "orders_v0", Key = "key", ProducerId = "p", ProducerSequence = 7 }];
-        var size = WalBatchCodec.RecordSize(records[0]);
         var allocated = 0L;
         for (var round = 0; round < 10; round++)
         {
             var before = GC.GetAllocatedBytesForCurrentThread();
             for (var i = 0; i < appends; i++)
             {
-                queue.Append(records, positions: 1, size, out _);
+                queue.Append(records, WalBatchCodec.MaxSizeBytes, out _, out _);
             }
 
             queue.TryTake(out var batch, out _);

@@ -33,7 +33,7 @@ internal sealed class JournalUpkeep
     private long _bytesSinceCheckpoint;
     private long _lastCheckpointBytes;
     private JournalMark? _firstInSegment;
-    private string _sweptAt = "";
+    private string? _sweptAt;
 
     public JournalUpkeep(Journal journal, WalStore store)
     {

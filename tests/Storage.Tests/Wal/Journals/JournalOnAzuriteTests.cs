@@ -63,7 +63,11 @@ public sealed class JournalOnAzuriteTests(StorageFixture azurite) : IClassFixtur
 
         var verifier = new WalVerifier(azurite.Open(), new WalOptions(), TimeProvider.System);
         var manifest = (await verifier.ReadJournalsAsync([(await verifier.ReadManifestAsync(_channel, default))!], default))[0];
-        var scanned = await verifier.ScanAsync(manifest, 1, long.MaxValue, default).ToListAsync();
+        var scanned = new List<WalScanned>();
+        await foreach (var batch in verifier.ScanAsync(manifest, 1, long.MaxValue, default))
+        {
+            scanned.Add(batch);
+        }
 
         Assert.Equal(2, manifest.Term);
         Assert.Equal([("flushed", 1), ("inherited", 1), ("new", 2)], scanned.Select(s => (s.Batch!.Records[0].Text(), s.Segment.RecordTerm)));

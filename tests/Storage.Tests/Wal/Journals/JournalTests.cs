@@ -92,7 +92,12 @@ public sealed class JournalTests
         Assert.Equal((0, 2), after.Writer.Unflushed.Backlog);
         await Assert.ThrowsAsync<WalFencedException>(() => before.Append("late").Durable);
         await after.Writer.FlushAsync(default);
-        var read = await second.Store.ReadAsync("ch", 1, long.MaxValue, default).Select(e => (e.Record.Text(), e.Term)).ToListAsync();
+        var read = new List<(string, long)>();
+        await foreach (var entry in second.Store.ReadAsync("ch", 1, long.MaxValue, default))
+        {
+            read.Add((entry.Record.Text(), entry.Term));
+        }
+
         Assert.Equal([("old", 1), ("recent", 1), ("new", 2)], read);
     }
 
