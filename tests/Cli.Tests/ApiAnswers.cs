@@ -24,6 +24,7 @@ internal sealed class ApiAnswers(ApiDocument document, string program, Uri addre
     /// <summary>The paths that can be read by a GET that ends.</summary>
     public IEnumerable<string> Reads => document.OperationsOf(program)
         .Where(o => o.Route.Method == "GET" && o.Operation["responses"]!["200"]?["content"]?["application/x-baton-feed"] is null)
+        .Where(o => o.Operation["responses"]!["101"] is null)
         .Select(o => o.Route.Path);
 
     /// <summary>Sends a request; the body of the answer, which has this status.</summary>
