@@ -1509,6 +1509,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/ChannelStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /replicas/steps:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: runReplicaSteps
+      summary: Runs the steps of many recovery sessions.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/ReplicaStepsRequest'}}}
+      responses:
+        '200':
+          description: 'One line for each step, as soon as it ends: `{index, response}` or `{index, problem}`.'
+          content: {application/x-ndjson: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
   # Nodes: requests from gateways for Kafka clients.
 
   /channels/fetch:
@@ -2249,6 +2265,12 @@ components:
         firstLsn: {type: integer, format: int64, description: 'The first LSN of the first record; absent without one.'}
         compactedLsn: {type: integer, format: int64, description: 'The last compacted LSN; absent if nothing is compacted. Each cluster
             compacts independently, so checksums match only after this LSN.'}
+    ChannelHistoryRequest:
+      type: object
+      additionalProperties: false
+      properties:
+        lsn: {type: integer, format: int64, minimum: 1, description: The record to return.}
+        verifySnapshot: {type: boolean, description: Reads and verifies the newest snapshot.}
     ChannelHistoryResponse:
       type: object
       required: [term, firstLsn, headLsn, committedLsn, snapshotLsn, snapshotVerified]
@@ -3628,6 +3650,29 @@ components:
         mode: {type: string, enum: [sync, async], description: When it gets a batch.}
         flushedLsn: {type: integer, format: int64, description: The last LSN that it has reported on disk.}
         lagRecords: {type: integer, format: int64, description: How many durable records it lacks.}
+    ReplicaStep:
+      type: object
+      required: [channel, step, request]
+      additionalProperties: false
+      properties:
+        channel: {type: string}
+        step: {type: string, description: 'The last segment of the step''s own route, such as `connect` or `history`.'}
+        request:
+          description: The body of that route, or the query of `history`.
+          anyOf:
+            - {$ref: '#/components/schemas/ReplicaConnectRequest'}
+            - {$ref: '#/components/schemas/ReplicaSessionRequest'}
+            - {$ref: '#/components/schemas/ReplicaPositionRequest'}
+            - {$ref: '#/components/schemas/ReplicaCatchUpRequest'}
+            - {$ref: '#/components/schemas/ReplicaTruncateRequest'}
+            - {$ref: '#/components/schemas/ReplicaRebuildRequest'}
+            - {$ref: '#/components/schemas/ChannelHistoryRequest'}
+    ReplicaStepsRequest:
+      type: object
+      required: [steps]
+      additionalProperties: false
+      properties:
+        steps: {type: array, minItems: 1, maxItems: 500, items: {$ref: '#/components/schemas/ReplicaStep'}}
     ReplicaTruncateRequest:
       type: object
       required: [sessionId, lsn]

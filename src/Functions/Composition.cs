@@ -142,6 +142,8 @@ internal static class Composition
         services.AddSingleton<RecoveryStore>();
         services.AddSingleton<RecoveryAssignments>();
         services.AddSingleton<ReplicaActions>();
+        services.AddSingleton<RecoverySlots>();
+        services.AddSingleton<OpeningLeaders>();
         return services;
     }
 

@@ -11,7 +11,7 @@ namespace Baton.Bench.Recovery;
 /// </summary>
 internal static class ManySessions
 {
-    private const int SessionsAtOnce = 100; // the default of Recovery:SessionsAtOnce
+    private const int SessionsAtOnce = 2_000; // the default of Recovery:SessionsAtOnce
     private const int RecordsBehind = 100;
     private const int RecordBytes = 1024;
     private const int AtOnce = 4;

@@ -6,6 +6,10 @@ namespace Baton.Core.Recovery;
 /// <summary>What the cluster's state, the nodes' heartbeats and the known recoveries say together: which sessions there should be, and which replicas are ready to lead.</summary>
 public sealed class RecoveryPlan
 {
+    /// <summary>The most concurrent sessions that rebuild a replica, or that are for one that is diverged or far behind.</summary>
+    public const int MaxTransfers = 100;
+
+    private readonly HashSet<string> _beating = new(StringComparer.Ordinal);
     private readonly Dictionary<(string NodeId, string Channel, string Role), HeartbeatChannel> _accounts = [];
     private readonly TimeSpan _heartbeatTimeout;
     private readonly long _readyLag;
@@ -23,6 +27,7 @@ public sealed class RecoveryPlan
         (_heartbeatTimeout, _readyLag) = (heartbeatTimeout, readyLag);
         foreach (var (nodeId, beat) in beats.Where(b => b.Value.Counts(heartbeatTimeout, now)))
         {
+            _beating.Add(nodeId);
             foreach (var said in beat.Channels.Where(c => c is { Name: not null, Role: not null }))
             {
                 _accounts[(nodeId, said.Name, said.Role)] = said;
@@ -30,7 +35,7 @@ public sealed class RecoveryPlan
         }
     }
 
-    /// <summary>What all channels' recoveries should be, in creation order, where they are not so already (<see cref="IntentFor"/>).</summary>
+    /// <summary>What all channels' recoveries should be, in creation order, where they are not so already (<c>IntentFor</c>).</summary>
     /// <param name="state">The cluster.</param>
     /// <param name="known">What is known of recoveries, by channel.</param>
     /// <param name="budget">What a session may take.</param>
@@ -40,17 +45,32 @@ public sealed class RecoveryPlan
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(known);
         var room = sessionsAtOnce - known.Values.Sum(c => c.Senders.Count(s => s.HasActiveSession));
+        var transfers = known.Values.Sum(c => c.Senders.Count(s =>
+            s.HasActiveSession && IsTransfer(state, c.Channel, s.Replica.ReplicaId, s.Session!.Kind)));
         var intents = new List<AssignmentIntent>();
         foreach (var (name, channel) in Placement.InOrder(state.Channels))
         {
-            if (channel.Replicas.Count > 0 && IntentFor(name, state, known.GetValueOrDefault(name) ?? ChannelReplicas.Unknown(name), budget, Math.Max(0, room)) is { } intent)
+            var replicas = known.GetValueOrDefault(name) ?? ChannelReplicas.Unknown(name);
+            if (channel.Replicas.Count > 0 && IntentFor(name, state, replicas, budget, (id, kind) => Admit(name, id, kind)) is { } intent)
             {
                 intents.Add(intent);
-                room -= intent.RecoveryTargets.Count;
             }
         }
 
         return intents;
+
+        bool Admit(string name, string replicaId, SessionKind kind)
+        {
+            var isTransfer = IsTransfer(state, name, replicaId, kind);
+            if (room <= 0 || (isTransfer && transfers >= MaxTransfers))
+            {
+                return false;
+            }
+
+            room--;
+            transfers += isTransfer ? 1 : 0;
+            return true;
+        }
     }
 
     /// <summary>
@@ -65,10 +85,24 @@ public sealed class RecoveryPlan
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(known);
+        return IntentFor(name, state, known, budget, (_, _) => room-- > 0);
+    }
+
+    /// <summary>Whether a channel's leader sends heartbeats, and has not yet reported the channel open at its term.</summary>
+    public bool IsOpening(string name, ChannelState channel)
+    {
+        ArgumentNullException.ThrowIfNull(channel);
+        return channel.Leader is { } leader && _beating.Contains(leader)
+            && (AccountOf(name, leader, Assignments.Leader)?.Term ?? 0) < channel.Term;
+    }
+
+    private AssignmentIntent? IntentFor(
+        string name, ClusterState state, ChannelReplicas known, RecoveryBudget budget, Func<string, SessionKind, bool> admit)
+    {
         var channel = state.Channels[name];
-        if (channel.Leader is null || channel.Term < known.Epoch)
+        if (channel.Leader is null || IsOpening(name, channel) || channel.Term < known.Epoch)
         {
-            // Nobody to follow, or a state that was read before what is known.
+            // Nobody to follow yet, or a state that was read before what is known.
             return null;
         }
 
@@ -79,8 +113,7 @@ public sealed class RecoveryPlan
         var targets = listed
             .Where(r => state.Nodes[r.ReplicaId].IsCandidate)
             .Select(r => (r.ReplicaId, Kind: KindFor(name, channel, r, known.Find(r.ReplicaId))))
-            .Where(r => r.Kind is not null)
-            .Take(room)
+            .Where(r => r.Kind is { } kind && admit(r.ReplicaId, kind))
             .ToDictionary(r => r.ReplicaId, r => r.Kind!.Value, StringComparer.Ordinal);
         var isKnown = known.Epoch == channel.Term && known.Senders.Count == listed.Count && listed.TrueForAll(r => known.Find(r.ReplicaId) is { Stopped: false } s && s.Endpoint == r.Endpoint);
         return isKnown && targets.Count == 0 ? null : new AssignmentIntent(name, channel.Term, listed, targets, budget);
@@ -142,7 +175,7 @@ public sealed class RecoveryPlan
     public bool IsDue(ClusterState state)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return state.Channels.Any(c => c.Value.Leader is { } leader && c.Value.Replicas.Any(r =>
+        return state.Channels.Any(c => c.Value.Leader is { } leader && !IsOpening(c.Key, c.Value) && c.Value.Replicas.Any(r =>
             state.Nodes.GetValueOrDefault(r.NodeId) is { IsCandidate: true }
             && AccountOf(c.Key, r.NodeId, Assignments.Replica) is { } account
             && (r.State != ReplicaProgress.InSync || KeepsUp(c.Key, leader, account) == false)));
@@ -154,6 +187,10 @@ public sealed class RecoveryPlan
         ArgumentNullException.ThrowIfNull(node);
         return new ReplicaEndpoint(node.Endpoint, node.Endpoint, node.Incarnation);
     }
+
+    private bool IsTransfer(ClusterState state, string channel, string replicaId, SessionKind kind) => kind == SessionKind.Rebuild
+        || (state.Channels.GetValueOrDefault(channel)?.Leader is { } leader
+            && AccountOf(channel, replicaId, Assignments.Replica) is { } account && !LacksNothing(channel, leader, account));
 
     private SessionKind? KindFor(string name, ChannelState channel, AssignedReplica replica, ReplicaSender? sender)
     {

@@ -14,6 +14,22 @@ public sealed record RetainedHistory(long HeadLsn, long TailLsn, long CommittedL
     [JsonIgnore]
     public bool IsConsistent => CommittedLsn <= HeadLsn;
 
+    /// <summary>
+    /// The history by which to judge a replica on a live feed. If it has all that was committed when its session began, and its last record
+    /// is the log's, it has no gap: like the records after a catch-up's frozen target, the later ones are left to the feed.
+    /// </summary>
+    /// <param name="committedAtStart">The last committed LSN before the replica was connected.</param>
+    /// <param name="replica">What the replica has.</param>
+    /// <param name="inLog">The log's record at the replica's last LSN; null where it has none.</param>
+    public RetainedHistory AsOfSessionStart(long committedAtStart, ReplicaPosition replica, RecordMark? inLog)
+    {
+        ArgumentNullException.ThrowIfNull(replica);
+        var end = replica.FlushedLsn;
+        return IsConsistent && end >= Math.Max(committedAtStart, TailLsn) && end < CommittedLsn && replica.SharesLineage(inLog)
+            ? this with { CommittedLsn = end }
+            : this;
+    }
+
     /// <summary>What a replica needs.</summary>
     /// <param name="replica">What it says of its copy.</param>
     /// <param name="lastCommonLsn">

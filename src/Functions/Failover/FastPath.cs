@@ -62,7 +62,8 @@ internal sealed class FastPath(
             new ReconcileScope(NodeId: evidence.NodeId),
             done.Plan.Outcome == FailoverOutcome.Planned
                 ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), Orders.Present)
-                : null);
+                : null,
+            AwaitsLeaders: done.Plan.Moves.Count >= OpeningLeaders.ManyChannels);
         var message = JsonSerializer.Serialize(routine, BatonJson.Options);
         try
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Headers;
+using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
@@ -35,6 +36,9 @@ internal sealed class NodeCallException(NodeCallFailure failure, string message,
 
     /// <summary>The node's answer, where it is one.</summary>
     public Problem? Problem { get; } = problem;
+
+    /// <summary>The HTTP status, where the request as a whole was refused.</summary>
+    public int? Status { get; init; }
 
     /// <summary>Whether the node answered with <paramref name="code"/>.</summary>
     public bool Is(ApiErrorCode code) => Problem?.Code == code.ToString();
@@ -124,6 +128,12 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     public async Task<T> ReplicaAsync<T>(Uri endpoint, string channel, string step, object body, TimeSpan timeout, CancellationToken cancellationToken) =>
         Read<T>(await SendAsync(HttpMethod.Post, endpoint, $"replicas/{Uri.EscapeDataString(channel)}/{step}", body, timeout, cancellationToken));
 
+    /// <summary>Steps of many recovery sessions. <paramref name="onResult"/> gets each result as soon as it arrives.</summary>
+    /// <exception cref="NodeCallException">The outcome of the steps without a result is unknown.</exception>
+    public Task ReplicaStepsAsync(
+        Uri endpoint, ReplicaStepsRequest body, Action<ReplicaStepResult> onResult, TimeSpan timeout, CancellationToken ct) =>
+        SendAsync(HttpMethod.Post, endpoint, "replicas/steps", body, timeout, ct, line => onResult(Read<ReplicaStepResult>(line)));
+
     /// <summary>What of a channel's log its leader knows to be retained, and the record at <paramref name="lsn"/>.</summary>
     /// <exception cref="NodeCallException">It came to nothing.</exception>
     public async Task<ChannelHistoryResponse> HistoryAsync(Uri endpoint, string channel, long? lsn, bool verifySnapshot, CancellationToken cancellationToken) =>
@@ -138,7 +148,14 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     /// <inheritdoc/>
     public void Dispose() => _controlCalls.Dispose();
 
-    private async Task<byte[]> SendAsync(HttpMethod method, Uri endpoint, string path, object? body, TimeSpan timeout, CancellationToken cancellationToken)
+    private async Task<byte[]> SendAsync(
+        HttpMethod method,
+        Uri endpoint,
+        string path,
+        object? body,
+        TimeSpan timeout,
+        CancellationToken cancellationToken,
+        Action<byte[]>? onLine = null)
     {
         using var request = new HttpRequestMessage(method, new Uri(endpoint, path));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Secret);
@@ -153,17 +170,29 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
             request.Content = JsonContent.Create(body, body.GetType(), options: BatonJson.Options);
         }
 
-        return await SendAsync(request, timeout, int.MaxValue, cancellationToken);
+        return await SendAsync(request, timeout, int.MaxValue, cancellationToken, onLine);
     }
 
     private async Task<byte[]> SendAsync(
-        HttpRequestMessage request, TimeSpan timeout, int maxAnswerBytes, CancellationToken cancellationToken)
+        HttpRequestMessage request, TimeSpan timeout, int maxAnswerBytes, CancellationToken cancellationToken,
+        Action<byte[]>? onLine = null)
     {
         using var over = new CancellationTokenSource(timeout, time);
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, over.Token);
         try
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);
+            if (onLine is not null && response.IsSuccessStatusCode)
+            {
+                using var lines = new StreamReader(await response.Content.ReadAsStreamAsync(limit.Token));
+                while (await lines.ReadLineAsync(limit.Token) is { } line)
+                {
+                    onLine(Encoding.UTF8.GetBytes(line));
+                }
+
+                return [];
+            }
+
             await response.Content.LoadIntoBufferAsync(maxAnswerBytes, limit.Token);
             var content = await response.Content.ReadAsByteArrayAsync(limit.Token);
             return response.IsSuccessStatusCode ? content : throw Refused(request, (int)response.StatusCode, content);
@@ -177,6 +206,10 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
         {
             var failure = ConnectFaults.IsTlsRejection(e) ? NodeCallFailure.Tls : NodeCallFailure.Unreachable;
             throw new NodeCallException(failure, $"{request.RequestUri}: {e.Message}", innerException: e);
+        }
+        catch (IOException e)
+        {
+            throw new NodeCallException(NodeCallFailure.Unreachable, $"{request.RequestUri}: {e.Message}", innerException: e);
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
@@ -199,10 +232,15 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
             // Not a node's answer (a proxy's, perhaps): the status is all there is.
         }
 
-        return new NodeCallException(NodeCallFailure.Refused, $"{request.RequestUri}: {status} {problem?.Code}: {problem?.Detail}", problem);
+        return new NodeCallException(NodeCallFailure.Refused, $"{request.RequestUri}: {status} {problem?.Code}: {problem?.Detail}", problem)
+        {
+            Status = status,
+        };
     }
 
-    private static T Read<T>(byte[] content)
+    /// <summary>Parses a node's response.</summary>
+    /// <exception cref="NodeCallException">It is not a <typeparamref name="T"/>.</exception>
+    public static T Read<T>(byte[] content)
     {
         try
         {

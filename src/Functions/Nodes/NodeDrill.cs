@@ -21,7 +21,8 @@ internal sealed class NodeDrill(
     private const int MaxBodyBytes = 16 * 1024;
 
     // They come and go by themselves, and a failover overtakes them.
-    private static readonly string[] KindsOfEveryDay = [ReconcileOrchestration.Name, RecoverySessionOrchestration.Name];
+    private static readonly string[] KindsOfEveryDay =
+        [ReconcileOrchestration.Name, RecoveryPairOrchestration.Name, RecoverySessionOrchestration.Name];
 
     /// <summary>Looks whether the cluster can bear it, and lets the node fail.</summary>
     [Function("NodeDrill")]

@@ -11,7 +11,8 @@ namespace Baton.Functions.Reconcile;
 
 /// <summary>
 /// Body of queue <c>routine-reconcile</c>: a <see cref="RoutineReconcileMessage"/>, with the failover that asked for it, where one did.
-/// One with a look asks for that, and for no reconciliation; so does one for webhooks.
+/// One with a look asks for that, and for no reconciliation; so does one for webhooks. One of a large failover waits for the new leaders
+/// (<see cref="OpeningLeaders"/>).
 /// </summary>
 internal sealed record ReconcileRequest(
     string EventId,
@@ -20,7 +21,8 @@ internal sealed record ReconcileRequest(
     ReconcileScope? Scope = null,
     FailoverReport? Failover = null,
     LookMessage? Look = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Hooks = false);
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool Hooks = false,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool AwaitsLeaders = false);
 
 /// <summary>What the fast path did, for the timeline: the fast path adds the entry itself only where it cannot send this.</summary>
 internal sealed record FailoverReport(string Summary, IReadOnlyList<TimelineStep> Steps, OrderNote? Order = null)
@@ -43,6 +45,7 @@ internal sealed record RoutineReconcileOutputs(
 /// </summary>
 internal sealed class RoutineReconcile(
     ReconcileRequests requests,
+    OpeningLeaders opening,
     Look looks,
     HookDelivery hooks,
     HookOutbox outbox,
@@ -89,7 +92,11 @@ internal sealed class RoutineReconcile(
             await outbox.WakeAsync(TimeSpan.Zero);
         }
 
-        await requests.RequestAsync(client, cancellationToken);
+        if (!await opening.TryDeferAsync(request, cancellationToken))
+        {
+            await requests.RequestAsync(client, cancellationToken);
+        }
+
         return new RoutineReconcileOutputs();
     }
 

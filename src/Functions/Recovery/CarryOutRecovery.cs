@@ -1,4 +1,6 @@
 using Baton.Core.Recovery;
+using Baton.Functions.Nodes;
+using Baton.Functions.Topology;
 
 namespace Baton.Functions.Recovery;
 
@@ -13,7 +15,8 @@ internal sealed record RecoveryStep(RecoveryRun Run, IReadOnlyList<RecoveryEntry
 /// Activity: keeps what a run has come to, writes its events down, and does its next action. It may run twice, and late: a session that is not the replica's any more is found ended, and nothing is
 /// done for it but to let go of what it held.
 /// </summary>
-internal sealed class CarryOutRecovery(RecoveryStore recoveries, ReplicaActions actions, TimeProvider time)
+internal sealed class CarryOutRecovery(
+    RecoveryStore recoveries, ReplicaActions actions, ClusterStateStore states, NodeClient nodes, TimeProvider time)
 {
     /// <summary>Does it.</summary>
     [Function(nameof(CarryOutRecovery))]
@@ -26,18 +29,22 @@ internal sealed class CarryOutRecovery(RecoveryStore recoveries, ReplicaActions 
             RecoveryMetrics.RecordRun(time.GetUtcNow().ToUnixTimeMilliseconds() - run.StartedTick);
         }
 
+        var calls = new RecoveryCalls(nodes, () => TimeSpan.Zero, time, cancellationToken);
         switch (run.Next.Kind)
         {
             case RecoveryActionKind.None:
-                await actions.ReleaseAsync(run, cancellationToken);
+                await actions.ReleaseAsync(run, calls, cancellationToken);
                 return RecoveryAnswer.Done;
             case RecoveryActionKind.Unpin:
-                return await actions.DoAsync(run, renewPin: false, cancellationToken);
+                return await DoAsync(renewPin: false);
             default:
                 // Refused: another has ended the session since the run was told of anything.
                 return settled is not { Refused: null } ? new RecoveryAnswer(RecoveryResult.Ended, Outside: settled?.Sender)
                     : step.LookOnly ? RecoveryAnswer.Done
-                    : await actions.DoAsync(run, step.RenewPin, cancellationToken);
+                    : await DoAsync(step.RenewPin);
         }
+
+        async Task<RecoveryAnswer> DoAsync(bool renewPin) => await actions.DoAsync(
+            run, renewPin, new StepContext(calls, (await states.ReadAsync(cancellationToken)).State), cancellationToken);
     }
 }

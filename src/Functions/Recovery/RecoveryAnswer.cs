@@ -29,6 +29,7 @@ internal enum RecoveryResult
 /// <param name="InLog">Handshake and verification: the log's record there.</param>
 /// <param name="OfReplica">Verification: the replica's.</param>
 /// <param name="Lsn">
+/// Connect: what the log had committed just before.
 /// Search, truncation and transfers: how far. Verification: the last LSN that the copy does without, since it begins behind it; 0 where it
 /// has the record that was to be compared.
 /// </param>

@@ -43,10 +43,11 @@ internal sealed class RecoveryAssign(RecoveryAssignments assignments, ClusterSta
         CancellationToken cancellationToken)
     {
         var body = await RequestBody.ReadAsync<AssignmentsRequest>(request, MaxBodyBytes, cancellationToken);
-        var intent = Checked(body, (await states.ReadAsync(cancellationToken)).State);
+        var state = (await states.ReadAsync(cancellationToken)).State;
+        var intent = Checked(body, state);
 
         // From here on the caller's disconnect changes nothing.
-        var result = await assignments.ApplyAsync(client, intent with { Budget = options.Budget }, CancellationToken.None);
+        var result = (await assignments.ApplyAsync(client, state, [intent with { Budget = options.Budget }], CancellationToken.None))[0];
         var targets = StepText.List([.. intent.RecoveryTargets.Keys]);
         await orders.NoteAsync($"Recovery of channel {intent.Channel} was requested for: {(targets.Length > 0 ? targets : "no node")}.");
         return Results.Json(result, BatonJson.Options);

@@ -15,11 +15,10 @@ internal sealed class RecoveryCancel(RecoveryAssignments assignments, OrderLog o
     [Function("RecoveryCancel")]
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Function, "delete", Route = "recovery/channels/{channel}/replicas/{nodeId}/session")] HttpRequest request,
-        [DurableClient] DurableTaskClient client,
         CancellationToken cancellationToken)
     {
         var replica = new ReplicaKey(request.RouteId("channel"), request.RouteId("nodeId"));
-        var ended = await assignments.CancelAsync(client, replica, cancellationToken)
+        var ended = await assignments.CancelAsync(replica, cancellationToken)
             ?? throw new ApiException(ApiErrorCode.NotFound, $"There is no recovery state for {replica}.");
         await orders.NoteAsync($"The recovery session of {replica} was ended.");
         return Results.Json(new { ended }, BatonJson.Options);

@@ -17,8 +17,8 @@ internal sealed record RecoveryProgress(
     // Two renewals may fail.
     private const int RenewalsPerPin = 3;
 
-    // Then the session ends, also where its budget does not say so. The copy is what it was.
-    private const int MaxSilences = 60;
+    /// <summary>Then the session ends, also where its budget does not say so. The copy is what it was.</summary>
+    public const int MaxSilences = 60;
 
     /// <summary>It is time to say again that the log is to be kept: from the first record on that is still to be fetched.</summary>
     public bool MustRenewPin(DateTime now) => Run is { Pin: PinState.Held, Next.FromLsn: > 0 } && now - PinnedAt > Pin / RenewalsPerPin;

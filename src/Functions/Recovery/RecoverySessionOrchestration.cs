@@ -4,6 +4,8 @@ using Baton.Functions.Operations;
 namespace Baton.Functions.Recovery;
 
 /// <summary>
+/// Nothing requests this any more (<see cref="RecoveryPairOrchestration"/>). It stays, with its two activities, so that the operations of
+/// earlier versions replay and finish.
 /// Runs one recovery session of one replica. What is done, and in which order, <see cref="RecoveryRun"/> says; here is only how: an action is an activity, an answer that does not come is waited for
 /// by a durable timer, and so is the end of the budget, beside whatever is under way.
 /// <code>

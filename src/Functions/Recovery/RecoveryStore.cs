@@ -1,55 +1,47 @@
-using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Recovery;
 using Baton.Functions.Tables;
 
 namespace Baton.Functions.Recovery;
 
-/// <summary>What is kept of one channel's recoveries.</summary>
-/// <param name="State">Its replicas and their sessions.</param>
-/// <param name="Written">How many events there have been.</param>
-/// <param name="Unwritten">The events of the last change: in the log already, unless its writer died just then. The next change writes them again.</param>
-internal sealed record RecoveryRow(RegistryState State, long Written, IReadOnlyList<RecoveryEntry> Unwritten)
-{
-    /// <summary>A channel of which nothing is known.</summary>
-    public static RecoveryRow Unknown { get; } = new(new RegistryState(0, []), 0, []);
-}
-
 /// <summary>
-/// Table <c>Recovery</c>: one row a channel, one conditional write a change; and one row for the last session id that was given out, so that ids rise over all channels.
+/// Table <c>Recovery</c>: one row a channel, written on condition, a hundred to a transaction; and one row for the last session id that was
+/// given out, so that ids rise over all channels.
 /// <code>
 /// who                  changes
 /// RecoveryAssignments  replicas, epochs and endpoints; makes sessions, ends them
-/// TakeRecovery         ends a session whose run was lost
-/// CarryOutRecovery     how far a session is, and what came of it
+/// SessionRunner        how far a session is, and what came of it; ends a session whose run was lost
 /// </code>
 /// </summary>
-internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore log, TimeProvider time)
+internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore log, TimeProvider time) : IDisposable
 {
+    // Up to this many rows are read one by one: the key range between them may be the whole table.
+    private const int MaxPointReads = 4;
+
     private const string Channels = "channel";
     private const string Counter = "counter";
     private const string LastSessionId = "LastSessionId";
+
+    // The replicas of a channel share its row, so concurrent bulk changes would mostly fail each other's transactions.
+    private readonly SemaphoreSlim _bulkChange = new(1);
 
     /// <summary>A channel's replicas.</summary>
     public async Task<ChannelReplicas> ReadAsync(string channel, CancellationToken cancellationToken) =>
         (await ReadRowAsync(channel, cancellationToken)).Row.State.Channels is [var only] ? only : ChannelReplicas.Unknown(channel);
 
     /// <summary>The replicas of all channels of which anything is known, by channel.</summary>
-    public async Task<IReadOnlyDictionary<string, ChannelReplicas>> ListAsync(CancellationToken cancellationToken)
-    {
-        var all = new Dictionary<string, ChannelReplicas>(StringComparer.Ordinal);
-        await foreach (var row in tables.Recovery.QueryAsync<TableEntity>(TableClient.CreateQueryFilter($"PartitionKey eq {Channels}"), cancellationToken: cancellationToken))
-        {
-            foreach (var channel in row.GetRequired<RecoveryRow>().State.Channels)
-            {
-                all[channel.Channel] = channel;
-            }
-        }
+    public async Task<IReadOnlyDictionary<string, ChannelReplicas>> ListAsync(CancellationToken cancellationToken) =>
+        ReplicasOf(await ListRowsAsync(cancellationToken));
 
-        return all;
-    }
+    /// <summary>The replicas in <paramref name="rows"/>, by channel.</summary>
+    public static IReadOnlyDictionary<string, ChannelReplicas> ReplicasOf(IReadOnlyDictionary<string, RecoveryRow> rows) =>
+        rows.Values.SelectMany(r => r.State.Channels).ToDictionary(c => c.Channel, StringComparer.Ordinal);
+
+    /// <summary>All rows, by channel.</summary>
+    public async Task<IReadOnlyDictionary<string, RecoveryRow>> ListRowsAsync(CancellationToken cancellationToken) => await tables.Recovery
+        .QueryAsync<TableEntity>(TableClient.CreateQueryFilter($"PartitionKey eq {Channels}"), cancellationToken: cancellationToken)
+        .ToDictionaryAsync(row => row.RowKey, row => row.GetRequired<RecoveryRow>(), StringComparer.Ordinal, cancellationToken);
 
     /// <summary>
     /// Keeps how far a run is, with what it has to write down. A session that has ended from outside, or was kept as ended before, takes nothing: after its end only that the log is free may be written
@@ -97,50 +89,93 @@ internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore 
     public async Task<T> ChangeAsync<T>(
         string channel, int sessions, Func<ReplicaRegistry, T> change, CancellationToken cancellationToken, Func<T, IReadOnlyList<RecoveryEntry>>? with = null)
     {
-        var before = sessions == 0 ? 0 : await TakeIdsAsync(sessions, cancellationToken);
-        return await ConditionalWrite.RunAsync(
-            $"the recovery of channel {channel}",
-            async ct =>
-            {
-                var (row, etag) = await ReadRowAsync(channel, ct);
-                await log.WriteAsync(row.Unwritten, ct);
-                var events = new RecoveryLog();
-                var registry = new ReplicaRegistry(events, row.State with { LastSessionId = Math.Max(row.State.LastSessionId, before) });
-                var answer = change(registry);
-                var own = RecoveryEntry.Of(events.Read().Select(e => e.Event), time.GetUtcNow(), row.Written);
-                IReadOnlyList<RecoveryEntry> entries = [.. own, .. with?.Invoke(answer) ?? []];
-                var next = new RecoveryRow(registry.State, row.Written + own.Count, entries);
-                if (entries.Count > 0 || !IsSame(next.State.Channels, row.State.Channels))
-                {
-                    await WriteRowAsync(channel, next, etag, ct);
-                    RecoveryMetrics.Count(row.State.Channels, next.State.Channels);
-                    await log.WriteAsync(entries, ct);
-                }
+        T answer = default!;
+        await ChangeAsync([new RowChange(channel, Apply, sessions)], cancellationToken);
+        return answer;
 
-                return answer;
-            },
-            cancellationToken);
+        void Apply(RecoveryEdit edit)
+        {
+            answer = change(edit.Registry);
+            edit.Entries.AddRange(with?.Invoke(answer) ?? []);
+            edit.RepeatsLog = true;
+        }
     }
 
-    /// <summary>Forgets a channel of which there are no replicas any more. One that has some by now stays.</summary>
-    public async Task ForgetAsync(string channel, CancellationToken cancellationToken)
+    /// <summary>Makes changes, each of another channel, and logs their events. After a failure any of them may have been made.</summary>
+    public async Task ChangeAsync(IReadOnlyList<RowChange> changes, CancellationToken cancellationToken)
     {
-        var (row, etag) = await ReadRowAsync(channel, cancellationToken);
-        if (etag == default || row.State.Channels.Any(c => c.Senders.Count > 0))
+        var sessions = changes.Sum(c => c.Sessions);
+        var lastId = sessions == 0 ? 0 : await TakeIdsAsync(sessions, cancellationToken);
+        var open = new Dictionary<string, (RowChange Change, long LastId)>(StringComparer.Ordinal);
+        foreach (var change in changes)
         {
-            return;
+            open.Add(change.Channel, (change, lastId));
+            lastId += change.Sessions;
         }
 
-        // What is written down of its end may not be in the log yet.
-        await log.WriteAsync(row.Unwritten, cancellationToken);
+        var isBulk = changes.Count > 1;
+        await (isBulk ? _bulkChange.WaitAsync(cancellationToken) : Task.CompletedTask);
         try
         {
-            await tables.Recovery.DeleteEntityAsync(Channels, channel, etag, cancellationToken);
+            await ConditionalWrite.RunAsync("the recovery of replicas", ct => TryChangeAsync(open, ct), cancellationToken);
         }
-        catch (RequestFailedException e) when (ConditionalWrite.IsLostRace(e))
+        finally
         {
-            // Somebody has written to it since.
+            if (isBulk)
+            {
+                _bulkChange.Release();
+            }
         }
+    }
+
+    /// <summary>Forgets those of <paramref name="channels"/> that have no replica and no run any more.</summary>
+    public Task ForgetAsync(IEnumerable<string> channels, CancellationToken cancellationToken) => ChangeAsync(
+        [.. channels.Select(c => new RowChange(c, edit => edit.Deletes = !edit.Before.Senders().Any() && edit.Runs.Count == 0))],
+        cancellationToken);
+
+    /// <inheritdoc/>
+    public void Dispose() => _bulkChange.Dispose();
+
+    // Removes from open what it has written, so that the round after a conflict repeats only the rest.
+    private async Task<bool> TryChangeAsync(Dictionary<string, (RowChange Change, long LastId)> open, CancellationToken ct)
+    {
+        var rows = await ReadRowsAsync([.. open.Keys], ct);
+        var writes = new List<(TableTransactionAction Action, RecoveryRow Before, RecoveryRow After)>();
+        var unwritten = new List<RecoveryEntry>();
+        foreach (var (channel, (change, lastId)) in open.OrderBy(o => o.Key, StringComparer.Ordinal))
+        {
+            var (row, etag) = rows.GetValueOrDefault(channel, (RecoveryRow.Unknown, default));
+            var edit = new RecoveryEdit(row, lastId);
+            change.Apply(edit);
+            var entity = new TableEntity(Channels, channel);
+            var next = edit.After(time.GetUtcNow());
+            if (edit.Deletes && etag != default)
+            {
+                writes.Add((new TableTransactionAction(TableTransactionActionType.Delete, entity, etag), row, RecoveryRow.Unknown));
+            }
+            else if (next is not null)
+            {
+                entity.SetValue(next);
+                writes.Add((ConditionalWrite.Write(entity, etag), row, next));
+            }
+
+            unwritten.AddRange(next is not null || edit.Deletes || edit.RepeatsLog ? row.Unwritten : []);
+        }
+
+        await log.WriteAsync(unwritten, ct);
+        foreach (var chunk in writes.Chunk(ControlPlaneTables.MaxTransactionActions))
+        {
+            await WriteAsync([.. chunk.Select(w => w.Action)], ct);
+            foreach (var (action, before, after) in chunk)
+            {
+                open.Remove(action.Entity.RowKey);
+                RecoveryMetrics.Count(before.State.Channels, after.State.Channels);
+            }
+
+            await log.WriteAsync([.. chunk.SelectMany(w => w.After.Unwritten)], ct);
+        }
+
+        return true;
     }
 
     // The last id before the ones that were taken. Ids that a lost change took are gone: they rise, they need not be dense.
@@ -162,14 +197,26 @@ internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore 
         return row.HasValue ? (row.Value!.GetRequired<RecoveryRow>(), row.Value!.ETag) : (RecoveryRow.Unknown, default);
     }
 
-    private Task<Response> WriteRowAsync(string channel, RecoveryRow next, ETag etag, CancellationToken cancellationToken)
+    private async Task<Dictionary<string, (RecoveryRow Row, ETag ETag)>> ReadRowsAsync(HashSet<string> channels, CancellationToken ct)
     {
-        var row = new TableEntity(Channels, channel);
-        row.SetValue(next);
-        return etag == default ? tables.Recovery.AddEntityAsync(row, cancellationToken) : tables.Recovery.UpdateEntityAsync(row, etag, TableUpdateMode.Replace, cancellationToken);
+        if (channels.Count <= MaxPointReads)
+        {
+            var rows = await Task.WhenAll(channels.Select(async c => KeyValuePair.Create(c, await ReadRowAsync(c, ct))));
+            return rows.ToDictionary(StringComparer.Ordinal);
+        }
+
+        var (first, last) = (channels.Min(StringComparer.Ordinal), channels.Max(StringComparer.Ordinal));
+        var filter = TableClient.CreateQueryFilter($"PartitionKey eq {Channels} and RowKey ge {first} and RowKey le {last}");
+        return await tables.Recovery.QueryAsync<TableEntity>(filter, cancellationToken: ct)
+            .Where(row => channels.Contains(row.RowKey))
+            .ToDictionaryAsync(row => row.RowKey, row => (row.GetRequired<RecoveryRow>(), row.ETag), StringComparer.Ordinal, ct);
     }
 
-    // Values with lists in them: what they are kept as says whether they are the same.
-    private static bool IsSame(IReadOnlyList<ChannelReplicas> one, IReadOnlyList<ChannelReplicas> other) =>
-        JsonSerializer.SerializeToUtf8Bytes(one, BatonJson.Options).AsSpan().SequenceEqual(JsonSerializer.SerializeToUtf8Bytes(other, BatonJson.Options));
+    private Task WriteAsync(TableTransactionAction[] actions, CancellationToken ct) => actions switch
+    {
+        [{ ActionType: TableTransactionActionType.Add } add] => tables.Recovery.AddEntityAsync((TableEntity)add.Entity, ct),
+        [{ ActionType: TableTransactionActionType.UpdateReplace } update] =>
+            tables.Recovery.UpdateEntityAsync((TableEntity)update.Entity, update.ETag, TableUpdateMode.Replace, ct),
+        _ => tables.Recovery.SubmitTransactionAsync(actions, ct),
+    };
 }

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Failover;
@@ -25,9 +24,6 @@ internal sealed class RecoverySweep(
     RecoveryOptions options,
     TimeProvider time)
 {
-    // Calls to the storage, of whose connections the fast path must have its share.
-    private const int AtOnce = 8;
-
     /// <summary>How long a replica whose session has failed is left alone.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(10);
 
@@ -38,28 +34,28 @@ internal sealed class RecoverySweep(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var (beats, now) = (await heartbeats.ReadBeatsAsync(cancellationToken), time.GetUtcNow());
         var plan = new RecoveryPlan(beats, failover.HeartbeatTimeout, options.ReadyLag, now);
-        var known = await recoveries.ListAsync(cancellationToken);
-        var active = known.Values.SelectMany(c => c.Senders).Where(s => s.HasActiveSession).ToList();
-        RecoveryMetrics.RecordUnderWay(active.Count);
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForEachAsync(active, parallel, async (s, ct) => await assignments.EnsureRunsAsync(client, s.Replica, ct));
-        var resting = new ConcurrentDictionary<(string Channel, string NodeId), bool>();
+        var rows = await recoveries.ListRowsAsync(cancellationToken);
+        var known = RecoveryStore.ReplicasOf(rows);
+        RecoveryMetrics.RecordUnderWay(known.Values.Sum(c => c.Senders.Count(s => s.HasActiveSession)));
+        var active = rows.SelectMany(r => RecoveryPair.WithWork(state, r.Key, r.Value)).ToList();
+        await assignments.EnsureRunningAsync(client, active, cancellationToken);
         var intents = plan.Intents(state, known, options.Budget, options.SessionsAtOnce);
-        await Parallel.ForEachAsync(
-            intents,
-            parallel,
-            async (intent, ct) =>
-            {
-                var rested = await WithoutRecentlyFailedAsync(intent, known.GetValueOrDefault(intent.Channel), ct);
-                foreach (var nodeId in intent.RecoveryTargets.Keys.Except(rested.RecoveryTargets.Keys, StringComparer.Ordinal))
-                {
-                    resting[(intent.Channel, nodeId)] = true;
-                }
+        var resting = intents
+            .SelectMany(i => i.RecoveryTargets.Keys
+                .Where(id => IsResting(i, id, rows.GetValueOrDefault(i.Channel), now))
+                .Select(id => (i.Channel, id)))
+            .ToHashSet();
+        var rested = intents.Select(i => i with
+        {
+            RecoveryTargets = i.RecoveryTargets.Where(t => !resting.Contains((i.Channel, t.Key))).ToDictionary(StringComparer.Ordinal),
+        });
 
-                await assignments.ApplyAsync(client, rested, ct);
-            });
+        // A channel that is gone has no replicas: its sessions end like any other's, and the next sweep finds nothing left to keep.
         var gone = known.Values.Where(c => !state.Channels.ContainsKey(c.Channel)).ToList();
-        await Parallel.ForEachAsync(gone, parallel, async (c, ct) => await ForgetAsync(client, c, ct));
+        var emptied = gone.Where(c => c.Senders.Count > 0)
+            .Select(c => new AssignmentIntent(c.Channel, c.Epoch, [], new Dictionary<string, SessionKind>(StringComparer.Ordinal)));
+        await assignments.ApplyAsync(client, state, [.. rested, .. emptied], cancellationToken);
+        await recoveries.ForgetAsync(gone.Where(c => c.Senders.Count == 0).Select(c => c.Channel), cancellationToken);
 
         // A pass skips a node whose heartbeat is late, and nothing else requests another when that node catches up.
         var free = ReplicaSets.NodesForMissingReplicas(state);
@@ -72,8 +68,8 @@ internal sealed class RecoverySweep(
 
         var behind = Behind(state).ToList();
         var isUnderWay = active.Count > 0 || intents.Sum(i => i.RecoveryTargets.Count) > resting.Count;
-        return isNews || isUnderWay || behind.Exists(r => !resting.ContainsKey(r)) ? LookChain.Soon
-            : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || !resting.IsEmpty || LeavingCopies.UnderWay(state).Count > 0
+        return isNews || isUnderWay || behind.Exists(r => !resting.Contains(r)) ? LookChain.Soon
+            : behind.Count > 0 || free.Count > 0 || gone.Count > 0 || resting.Count > 0 || LeavingCopies.UnderWay(state).Count > 0
                 ? LookChain.Pace
             : null;
     }
@@ -86,33 +82,9 @@ internal sealed class RecoverySweep(
         where replica.State != ReplicaProgress.InSync && state.Nodes.GetValueOrDefault(replica.NodeId) is { IsCandidate: true }
         select (channel.Key, replica.NodeId);
 
-    // A channel that is gone has no replicas: its sessions end like any other's, and the next look finds nothing left to keep.
-    private async Task ForgetAsync(DurableTaskClient client, ChannelReplicas gone, CancellationToken cancellationToken)
-    {
-        if (gone.Senders.Count > 0)
-        {
-            await assignments.ApplyAsync(client,
-                new AssignmentIntent(gone.Channel, gone.Epoch, [], new Dictionary<string, SessionKind>(StringComparer.Ordinal)),
-                cancellationToken);
-            return;
-        }
-
-        await recoveries.ForgetAsync(gone.Channel, cancellationToken);
-    }
-
     // What failed a moment ago would hardly succeed now, and each session leaves its events. A rebuild after a catch-up that found it to be needed is something else.
-    private async Task<AssignmentIntent> WithoutRecentlyFailedAsync(AssignmentIntent intent, ChannelReplicas? known, CancellationToken cancellationToken)
-    {
-        var targets = new Dictionary<string, SessionKind>(intent.RecoveryTargets, StringComparer.Ordinal);
-        foreach (var (nodeId, kind) in intent.RecoveryTargets)
-        {
-            if (known?.Find(nodeId) is { Session: { } last } sender && last.Kind == kind && sender.Epoch == intent.Epoch
-                && await assignments.LastOverAsync(sender.Replica, cancellationToken) is { } over && time.GetUtcNow() - over < Rest)
-            {
-                targets.Remove(nodeId);
-            }
-        }
-
-        return intent with { RecoveryTargets = targets };
-    }
+    private static bool IsResting(AssignmentIntent intent, string nodeId, RecoveryRow? row, DateTimeOffset now) =>
+        row?.EndedAt is { } endedAt && endedAt.TryGetValue(nodeId, out var at) && now - at < Rest
+        && row.Senders().Any(s =>
+            s.Replica.ReplicaId == nodeId && s.Epoch == intent.Epoch && s.Session?.Kind == intent.RecoveryTargets[nodeId]);
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Nodes;
 using Baton.Functions.Topology;
@@ -6,17 +7,29 @@ using Baton.Storage.Wal;
 
 namespace Baton.Functions.Recovery;
 
+/// <summary>What a step needs besides its run.</summary>
+/// <param name="Calls">How nodes are called.</param>
+/// <param name="State">The cluster, read after the session was created.</param>
+/// <param name="CommittedAtStart">What the log had committed before the replica was connected, if that is known.</param>
+internal sealed record StepContext(RecoveryCalls Calls, ClusterState State, long? CommittedAtStart = null);
+
 /// <summary>
 /// Does what a session's run asks for, on its replica's node, with the channel's leader, and in the manifest of the channel's log. Each action may be done twice. Records never come through here: the
 /// replica fetches them from the blobs.
 /// </summary>
-internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states, WalStore logs, RecoveryOptions options, ILogger<ReplicaActions> logger)
+internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, RecoveryOptions options, ILogger<ReplicaActions> logger)
 {
+    // The response must come within a slice (RunRecoveries).
+    private static readonly TimeSpan LongestStepWait = TimeSpan.FromSeconds(4);
+
+    private TimeSpan StepWait => options.StepWait < LongestStepWait ? options.StepWait : LongestStepWait;
+
     /// <summary>Does the run's next action.</summary>
     /// <param name="run">The run.</param>
     /// <param name="renewPin">Whether it is time to say again that the log is to be kept.</param>
+    /// <param name="context">What the step needs besides.</param>
     /// <param name="ct">Gives up.</param>
-    public async Task<RecoveryAnswer> DoAsync(RecoveryRun run, bool renewPin, CancellationToken ct)
+    public async Task<RecoveryAnswer> DoAsync(RecoveryRun run, bool renewPin, StepContext context, CancellationToken ct)
     {
         try
         {
@@ -29,7 +42,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
             {
                 RecoveryActionKind.Pin => await PinAsync(run, ct),
                 RecoveryActionKind.Unpin => await UnpinAsync(run, ct),
-                _ => await WithLeaderAsync(run, ct),
+                _ => await WithLeaderAsync(run, context, ct),
             };
         }
         catch (NodeCallException e)
@@ -45,11 +58,11 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
     }
 
     /// <summary>Lets the replica follow by itself again. One that cannot be told does so by itself, when it has heard nothing for a while.</summary>
-    public async Task ReleaseAsync(RecoveryRun run, CancellationToken ct)
+    public async Task ReleaseAsync(RecoveryRun run, RecoveryCalls calls, CancellationToken ct)
     {
         try
         {
-            await Orders(run).ReleaseAsync(ct);
+            await Orders(run, calls).ReleaseAsync(ct);
         }
         catch (NodeCallException e)
         {
@@ -67,27 +80,31 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
 
     private static RecordMark? Mark(ReplicaPositionResponse? record) => record is null ? null : new RecordMark(record.Term, record.Crc);
 
-    private ReplicaOrders Orders(RecoveryRun run) => new(nodes, run.Sender.Endpoint.ControlAddress, run.Sender.Replica.Channel, run.SessionId);
+    private static ReplicaOrders Orders(RecoveryRun run, RecoveryCalls calls) =>
+        new(calls, run.Sender.Endpoint.ControlAddress, run.Sender.Replica.Channel, run.SessionId);
 
     /// <summary>An action that replica and leader take part in. A replica that has forgotten the session that it was bound to, as after a silence, is bound again.</summary>
-    private async Task<RecoveryAnswer> WithLeaderAsync(RecoveryRun run, CancellationToken ct)
+    private async Task<RecoveryAnswer> WithLeaderAsync(RecoveryRun run, StepContext context, CancellationToken ct)
     {
         var (replica, epoch) = (run.Sender.Replica, run.Sender.Epoch);
-        var state = (await states.ReadAsync(ct)).State;
+        var state = context.State;
         if (state.Channels.GetValueOrDefault(replica.Channel) is not { Leader: { } id } channel || channel.Term != epoch || state.Nodes.GetValueOrDefault(id)?.Endpoint is not { } leader)
         {
             return new RecoveryAnswer(RecoveryResult.NoAnswer, $"channel {replica.Channel} has no leader at term {epoch}");
         }
 
-        var orders = Orders(run);
+        var orders = Orders(run, context.Calls);
         if (run.Next.Kind == RecoveryActionKind.Connect)
         {
+            // The leader first: from connect on the replica holds still, and the log does not.
+            var log = await AskLeaderAsync(run, orders, leader, null, verifySnapshot: false, ct);
             await orders.ConnectAsync(epoch, leader, ct);
-            return RecoveryAnswer.Done;
+            return new RecoveryAnswer(RecoveryResult.Done, Lsn: log.CommittedLsn);
         }
 
-        if (run.Next.Kind is RecoveryActionKind.Truncate or RecoveryActionKind.Rebuild
-            && !ReferenceEquals(RecoveryPlan.WithoutReadiness(state, replica), state))
+        // The context's state may be some seconds old: before records are dropped, the stored one decides.
+        if (run.Next.Kind == RecoveryActionKind.Truncate || (run.Next.Kind == RecoveryActionKind.Rebuild
+            && (run.Sender.Session!.Rebuild!.ReachedLsn is null || !ReferenceEquals(RecoveryPlan.WithoutReadiness(state, replica), state))))
         {
             // Somebody has ordered this for a copy that was in sync. A failover must not count on it any more once it is cut.
             await states.UpdateAsync(s => RecoveryPlan.WithoutReadiness(s, replica), ct);
@@ -95,18 +112,19 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
 
         try
         {
-            return await ActAsync(run, orders, leader, ct);
+            return await ActAsync(run, orders, leader, context.CommittedAtStart, ct);
         }
         catch (NodeCallException e) when (e.Is(ApiErrorCode.Conflict) && e.Problem?.Detail?.Contains(Refusals.NoActiveSession, StringComparison.Ordinal) == true)
         {
             await orders.ConnectAsync(epoch, leader, ct);
-            return await ActAsync(run, orders, leader, ct);
+            return await ActAsync(run, orders, leader, context.CommittedAtStart, ct);
         }
     }
 
-    private Task<RecoveryAnswer> ActAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct) => run.Next.Kind switch
+    private Task<RecoveryAnswer> ActAsync(
+        RecoveryRun run, ReplicaOrders orders, Uri leader, long? committedAtStart, CancellationToken ct) => run.Next.Kind switch
     {
-        RecoveryActionKind.Handshake => HandshakeAsync(run, orders, leader, ct),
+        RecoveryActionKind.Handshake => HandshakeAsync(run, orders, leader, committedAtStart, ct),
         RecoveryActionKind.FindCommon => FindCommonAsync(run, orders, leader, ct),
         RecoveryActionKind.Truncate => TruncateAsync(run, orders, ct),
         RecoveryActionKind.CatchUp => CatchUpAsync(run, orders, ct),
@@ -115,13 +133,20 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         var other => throw new InvalidOperationException($"{other} is not an action for a replica."),
     };
 
-    private async Task<RecoveryAnswer> HandshakeAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
+    private static async Task<RecoveryAnswer> HandshakeAsync(
+        RecoveryRun run, ReplicaOrders orders, Uri leader, long? committedAtStart, CancellationToken ct)
     {
         var said = await orders.HandshakeAsync(ct);
         var isEmpty = said.FlushedLsn < said.FirstLsn;
-        var log = await AskLeaderAsync(run, leader, isEmpty ? null : said.FlushedLsn, verifySnapshot: run.Sender.Session?.Kind == SessionKind.Rebuild, ct);
+        var isRebuild = run.Sender.Session?.Kind == SessionKind.Rebuild;
+        var log = await AskLeaderAsync(run, orders, leader, isEmpty ? null : said.FlushedLsn, verifySnapshot: isRebuild, ct);
         var replica = new ReplicaPosition(said.FlushedLsn, isEmpty ? null : new RecordMark(said.LastTerm, said.LastCrc), said.FirstLsn);
         var history = new RetainedHistory(log.HeadLsn, log.FirstLsn - 1, log.CommittedLsn, log.SnapshotLsn, log.SnapshotVerified);
+        if (!isRebuild && committedAtStart is { } committed)
+        {
+            history = history.AsOfSessionStart(committed, replica, Mark(log.Record));
+        }
+
         return new RecoveryAnswer(RecoveryResult.Done, Replica: replica, History: history, InLog: Mark(log.Record));
     }
 
@@ -129,7 +154,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
     /// Halves the range in which the last common record must be. Two logs that have the same record at a place have the same ones before it: term and place say which leader wrote it, and
     /// what was before was the same for everybody when that leader began.
     /// </summary>
-    private async Task<RecoveryAnswer> FindCommonAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
+    private static async Task<RecoveryAnswer> FindCommonAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
     {
         // The leader may know the last record that is gone, too.
         var first = Math.Max(Math.Max(1, run.History!.TailLsn), run.Position!.FirstLsn);
@@ -137,7 +162,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         while (common + 1 < differs)
         {
             var middle = common + ((differs - common) / 2);
-            var inLog = Mark((await AskLeaderAsync(run, leader, middle, verifySnapshot: false, ct)).Record);
+            var inLog = Mark((await AskLeaderAsync(run, orders, leader, middle, verifySnapshot: false, ct)).Record);
             (common, differs) = inLog is not null && Mark(await orders.PositionAsync(middle, ct)) == inLog ? (middle, differs) : (common, middle);
         }
 
@@ -150,7 +175,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
 
     private async Task<RecoveryAnswer> CatchUpAsync(RecoveryRun run, ReplicaOrders orders, CancellationToken ct)
     {
-        var said = await orders.CatchUpAsync(run.Next.TargetLsn, options.StepWait, ct);
+        var said = await orders.CatchUpAsync(run.Next.TargetLsn, StepWait, ct);
         return !said.Done && said.State is FollowState.Diverged or FollowState.NeedsRebuild
             ? new RecoveryAnswer(RecoveryResult.Refused, $"the replica reports that it is {RecoveryEvents.Text(said.State)}")
             : new RecoveryAnswer(RecoveryResult.Done, Lsn: said.FlushedLsn, Bytes: said.Bytes);
@@ -159,7 +184,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
     private async Task<RecoveryAnswer> RebuildAsync(RecoveryRun run, ReplicaOrders orders, CancellationToken ct)
     {
         var source = run.Next.Source == RebuildSource.SnapshotTail ? ReplicaRebuildRequest.SnapshotTail : ReplicaRebuildRequest.FullBase;
-        var said = await orders.RebuildAsync(source, run.Next.TargetLsn, options.StepWait, ct);
+        var said = await orders.RebuildAsync(source, run.Next.TargetLsn, StepWait, ct);
         return said switch
         {
             { Done: false, Phase: "aborted" } => new RecoveryAnswer(RecoveryResult.Refused, "the replica aborted the rebuild"),
@@ -168,7 +193,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
         };
     }
 
-    private async Task<RecoveryAnswer> VerifyAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
+    private static async Task<RecoveryAnswer> VerifyAsync(RecoveryRun run, ReplicaOrders orders, Uri leader, CancellationToken ct)
     {
         var target = run.Next.TargetLsn;
         if (target == 0)
@@ -176,7 +201,7 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
             return RecoveryAnswer.Done;
         }
 
-        var inLog = Mark((await AskLeaderAsync(run, leader, target, verifySnapshot: false, ct)).Record);
+        var inLog = Mark((await AskLeaderAsync(run, orders, leader, target, verifySnapshot: false, ct)).Record);
         try
         {
             return new RecoveryAnswer(RecoveryResult.Done, OfReplica: Mark(await orders.PositionAsync(target, ct)), InLog: inLog);
@@ -192,9 +217,12 @@ internal sealed class ReplicaActions(NodeClient nodes, ClusterStateStore states,
     }
 
     // An answer at another term is of another leadership: what it says of the log may not be what this session's epoch has.
-    private async Task<ChannelHistoryResponse> AskLeaderAsync(RecoveryRun run, Uri leader, long? lsn, bool verifySnapshot, CancellationToken ct)
+    private static async Task<ChannelHistoryResponse> AskLeaderAsync(
+        RecoveryRun run, ReplicaOrders orders, Uri leader, long? lsn, bool verifySnapshot, CancellationToken ct)
     {
-        var log = await nodes.HistoryAsync(leader, run.Sender.Replica.Channel, lsn, verifySnapshot, ct);
+        var request = new ChannelHistoryRequest(lsn, verifySnapshot);
+        var log = await orders.Calls.CallAsync<ChannelHistoryResponse>(
+            leader, new RecoveryCall(orders.Channel, ReplicaStep.History, request, NodeClient.ControlTimeout), ct);
         return log.Term == run.Sender.Epoch
             ? log
             : throw new NodeCallException(NodeCallFailure.TimedOut, $"{leader} leads channel {run.Sender.Replica.Channel} at term {log.Term}, not {run.Sender.Epoch}");

@@ -1,14 +1,13 @@
 using Baton.Core.Api;
-using Baton.Functions.Nodes;
 
 namespace Baton.Functions.Recovery;
 
 /// <summary>The orders of one recovery session to its replica. Each may come twice: what is done is found done.</summary>
-/// <param name="Client">How nodes are called.</param>
+/// <param name="Calls">How nodes are called.</param>
 /// <param name="Endpoint">The node.</param>
 /// <param name="Channel">The channel.</param>
 /// <param name="SessionId">The session: the replica obeys no lower one.</param>
-internal sealed record ReplicaOrders(NodeClient Client, Uri Endpoint, string Channel, long SessionId)
+internal sealed record ReplicaOrders(RecoveryCalls Calls, Uri Endpoint, string Channel, long SessionId)
 {
     // A replica gives a step 10 s before it says that it could not do it.
     private static readonly TimeSpan StepTimeout = TimeSpan.FromSeconds(11);
@@ -44,5 +43,6 @@ internal sealed record ReplicaOrders(NodeClient Client, Uri Endpoint, string Cha
     /// <summary>Lets it follow by itself again.</summary>
     public Task<ChannelStatus> ReleaseAsync(CancellationToken ct) => StepAsync<ChannelStatus>("release", new ReplicaSessionRequest(SessionId), OnTheWay, ct);
 
-    private Task<T> StepAsync<T>(string step, object body, TimeSpan timeout, CancellationToken ct) => Client.ReplicaAsync<T>(Endpoint, Channel, step, body, timeout, ct);
+    private Task<T> StepAsync<T>(string step, object body, TimeSpan timeout, CancellationToken ct) =>
+        Calls.CallAsync<T>(Endpoint, new RecoveryCall(Channel, step, body, timeout), ct);
 }

@@ -13,7 +13,7 @@ namespace Baton.Functions.Retention;
 
 /// <summary>
 /// Finds what has expired in table <c>Timeline</c>. Row keys run backwards in time in both its partitions, so the expired entries are one
-/// key range. Each entry is one row, and each deletion is one transaction.
+/// key range. A row of the recovery log goes with its newest entry. Each deletion is one transaction.
 /// </summary>
 internal sealed class ExpiredEntries(ControlPlaneTables tables)
 {

@@ -11,24 +11,43 @@ namespace Baton.Node.Replicas;
 /// <summary>Steps of the control plane's recovery sessions. Each may come twice; one of a stale session changes nothing.</summary>
 internal static class RecoveryEndpoints
 {
-    public static void MapRecovery(this IEndpointRouteBuilder routes)
-    {
-        Map<ReplicaConnectRequest>(routes, "connect", Check, async (f, r, ct) => await f.ConnectAsync(r, ct));
-        Map<ReplicaSessionRequest>(routes, "handshake", r => CheckSession(r.SessionId), async (f, r, ct) => await f.HandshakeAsync(r.SessionId, ct));
-        Map<ReplicaPositionRequest>(routes, "position", Check, async (f, r, ct) => await f.PositionAsync(r.SessionId, r.Lsn, ct));
-        Map<ReplicaCatchUpRequest>(routes, "catch-up", Check, async (f, r, ct) => await f.CatchUpAsync(r, ct));
-        Map<ReplicaTruncateRequest>(routes, "truncate", Check, async (f, r, ct) => await f.TruncateAsync(r.SessionId, r.Lsn, ct));
-        Map<ReplicaRebuildRequest>(routes, "rebuild", Check, async (f, r, ct) => await f.RebuildAsync(r, ct));
-        Map<ReplicaSessionRequest>(routes, "release", r => CheckSession(r.SessionId), async (f, r, ct) =>
+    private static readonly Step[] Steps =
+    [
+        Of<ReplicaConnectRequest>("connect", Check, async (f, r, ct) => await f.ConnectAsync(r, ct)),
+        Of<ReplicaSessionRequest>("handshake", r => CheckSession(r.SessionId), async (f, r, ct) => await f.HandshakeAsync(r.SessionId, ct)),
+        Of<ReplicaPositionRequest>("position", Check, async (f, r, ct) => await f.PositionAsync(r.SessionId, r.Lsn, ct)),
+        Of<ReplicaCatchUpRequest>("catch-up", Check, async (f, r, ct) => await f.CatchUpAsync(r, ct)),
+        Of<ReplicaTruncateRequest>("truncate", Check, async (f, r, ct) => await f.TruncateAsync(r.SessionId, r.Lsn, ct)),
+        Of<ReplicaRebuildRequest>("rebuild", Check, async (f, r, ct) => await f.RebuildAsync(r, ct)),
+        Of<ReplicaSessionRequest>("release", r => CheckSession(r.SessionId), async (f, r, ct) =>
         {
             await f.ReleaseAsync(r.SessionId, ct);
             return f.Status();
-        });
-        routes.MapGet("/channels/{channel}/history", HistoryAsync).Takes(Caller.Control).TakesQuery("lsn", "verifySnapshot");
+        }),
+    ];
+
+    public static void MapRecovery(this IEndpointRouteBuilder routes)
+    {
+        Array.ForEach(Steps, step => step.Map(routes));
+        routes.MapGet("/channels/{channel}/history", GetHistoryAsync).Takes(Caller.Control).TakesQuery("lsn", "verifySnapshot");
+        routes.MapBulkRecovery();
+    }
+
+    /// <summary>Runs a replica's step of a bulk request.</summary>
+    public static Task<object> RunAsync(ReplicaTable replicas, ReplicaStep step, CancellationToken ct) =>
+        Array.Find(Steps, s => s.Name == step.Step)?.RunAsync(replicas, step, ct) ?? throw new ApiException(
+            ApiErrorCode.InvalidArgument, $"step must be one of {string.Join(", ", Steps.Select(s => s.Name))}, {ReplicaStep.History}");
+
+    /// <summary>Runs a leader's step of a bulk request.</summary>
+    public static Task<ChannelHistoryResponse> HistoryAsync(
+        ChannelTable channels, string channel, ChannelHistoryRequest request, CancellationToken ct)
+    {
+        Require(request.Lsn is null or >= 1, $"lsn is {request.Lsn}: LSNs start at 1");
+        return channels.Led(channel).HistoryAsync(request.Lsn, request.VerifySnapshot, ct);
     }
 
     // A look at a leader's log: the other half of a handshake.
-    private static async Task<IResult> HistoryAsync(string channel, HttpContext context, ChannelTable channels, Drain drain)
+    private static async Task<IResult> GetHistoryAsync(string channel, HttpContext context, ChannelTable channels, Drain drain)
     {
         ChannelNames.CheckAny(channel);
         var query = context.Request.Query;
@@ -40,6 +59,17 @@ internal static class RecoveryEndpoints
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
         return Results.Json(await channels.Led(channel).HistoryAsync(lsn.Length == 0 ? null : at, query["verifySnapshot"] == "true", either.Token), BatonJson.Options);
     }
+
+    private static Step Of<T>(string name, Action<T> check, Func<Follower, T, CancellationToken, Task<object>> run)
+        where T : class, IRequestBody => new(
+            name,
+            routes => Map(routes, name, check, run),
+            (replicas, step, ct) =>
+            {
+                var request = BulkRecoveryEndpoint.Parse<T>(step.Request);
+                check(request);
+                return run(replicas.Find(step.Channel) ?? throw Follower.NotFollowed(step.Channel), request, ct);
+            });
 
     private static void Map<T>(IEndpointRouteBuilder routes, string step, Action<T> check, Func<Follower, T, CancellationToken, Task<object>> run)
         where T : class, IRequestBody =>
@@ -111,4 +141,7 @@ internal static class RecoveryEndpoints
             throw new ApiException(ApiErrorCode.InvalidArgument, otherwise);
         }
     }
+
+    private sealed record Step(
+        string Name, Action<IEndpointRouteBuilder> Map, Func<ReplicaTable, ReplicaStep, CancellationToken, Task<object>> RunAsync);
 }

@@ -12,7 +12,7 @@ public sealed partial class RecoverySessionTests
     private static readonly int Seed = int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : Random.Shared.Next(1_000_000);
 
     private static readonly (string Function, int Calls)[] Steps =
-        [("RoutineReconcile", 4), ("RecoverySession", 20), ("TakeRecovery", 3), ("CarryOutRecovery", 20), ("CarryOutRecovery", 20), ("CarryOutRecovery", 20), ("FinishOperation", 3), ("RepairReplicas", 2)];
+        [("RoutineReconcile", 4), ("RecoveryPair", 6), ("RunRecoveries", 4), ("FinishOperation", 3), ("RepairReplicas", 2)];
 
     /// <summary>A failure names its seed: set <c>BATON_SEED</c> to begin there. What is drawn is the same then; what it hits depends on the machine.</summary>
     [LongFact]
@@ -135,7 +135,6 @@ public sealed partial class RecoverySessionTests
         {
         }
 
-        // Several channels have sessions at once, each of which calls what carries it out half a dozen times.
         private static CrashPoint Draw(Random random)
         {
             var (function, calls) = Steps[random.Next(Steps.Length)];

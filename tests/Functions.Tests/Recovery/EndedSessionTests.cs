@@ -20,6 +20,7 @@ public sealed class EndedSessionTests(AzuriteFixture azurite) : IClassFixture<Az
         await asked;
 
         await plane.RaiseTermAsync();
+        await plane.BeatRecoveriesAsync();
         await plane.SweepRecoveriesAsync();
         await Until.TrueAsync(async () => (await plane.EventTextsAsync(1)).Contains("pins_released", StringComparer.Ordinal));
         letGo.SetResult();
@@ -104,13 +105,13 @@ public sealed class EndedSessionTests(AzuriteFixture azurite) : IClassFixture<Az
     [InlineData("position")]
     [InlineData("truncate")]
     [InlineData("catch-up")]
-    public async Task Word_of_an_end_that_was_another_sessions_changes_nothing(string verb)
+    public async Task In_an_orchestration_of_an_earlier_version_word_of_another_sessions_end_changes_nothing(string verb)
     {
         await using var plane = await StartAsync();
         plane.Replica().Holding(63, foreignTo: 80);
         await plane.BeatRecoveriesAsync();
         var (asked, letGo) = plane.Node("n2").HangAt(verb);
-        await plane.SweepRecoveriesAsync();
+        await plane.StartReleasedSessionAsync();
         await asked;
         var runs = plane.Engine.Runs(nameof(CarryOutRecovery));
 
@@ -133,13 +134,15 @@ public sealed class EndedSessionTests(AzuriteFixture azurite) : IClassFixture<Az
     public async Task A_session_that_is_ended_just_before_its_completion_is_kept_has_one_end_and_is_not_in_sync()
     {
         await using var plane = await StartAsync();
-        plane.Engine.BeforeActivity = async name =>
+        plane.Node("n2").Intercept = async call =>
         {
-            // Verified, and not yet kept.
-            if (name == nameof(CarryOutRecovery) && plane.Node("n2").Of("position").Count == 1)
+            // The last step of the verification.
+            if (call.Verb == "position")
             {
                 await plane.Get<RecoveryStore>().ChangeAsync("ch1", 0, r => r.Invalidate(N2, 1, RecoveryEvents.Cancelled), default);
             }
+
+            return null;
         };
 
         await plane.RecoverAsync();

@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
@@ -9,31 +8,20 @@ namespace Baton.Functions.Tests.Recovery;
 /// <summary>Control planes that die in the middle of a session, storage that fails, nodes that fail, and activities that run twice: no replica is called in sync that is not, and nothing is left behind.</summary>
 public sealed class LostRecoveryTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
-    // What a session of a diverged replica runs: connect, handshake, search, pin, cut, fetch three times, compare, let go of the log, let go of the replica.
-    private const int Steps = 11;
-
-    public static TheoryData<string, bool, int, bool> Moments
+    // A session writes at least this often: its row and the log at each step, the pin twice, and the operation's end.
+    public static TheoryData<int, bool, bool> Moments
     {
         get
         {
-            var all = new TheoryData<string, bool, int, bool>();
-            (string Activity, int Nth)[] steps = [(nameof(TakeRecovery), 1), .. Enumerable.Range(1, Steps).Select(n => (nameof(CarryOutRecovery), n)), (nameof(FinishOperation), 1)];
-            foreach (var (activity, nth) in Sampled.Every(2, steps))
+            var all = new TheoryData<int, bool, bool>();
+            foreach (var nth in Sampled.Every(2, Enumerable.Range(1, 18)))
             {
-                all.Add(activity, true, nth, false);
+                all.Add(nth, true, false);
             }
 
-            // Lost before a step ran is not much else than lost after the one before it.
-            foreach (var (activity, nth) in Sampled.Every(3, steps))
+            foreach (var nth in Sampled.Every(3, Enumerable.Range(1, 15)))
             {
-                all.Add(activity, false, nth, false);
-            }
-
-            // A rebuild: connect, handshake, pin, three orders, compare, log, replica.
-            foreach (var nth in Sampled.Every(3, Enumerable.Range(1, 9)))
-            {
-                all.Add(nameof(CarryOutRecovery), false, nth, true);
-                all.Add(nameof(CarryOutRecovery), true, nth, true);
+                all.Add(nth, false, true);
             }
 
             return all;
@@ -42,15 +30,25 @@ public sealed class LostRecoveryTests(AzuriteFixture azurite) : IClassFixture<Az
 
     [Theory]
     [MemberData(nameof(Moments))]
-    public async Task A_run_that_is_lost_at_any_step_ends_its_session_and_its_hold_and_the_next_session_recovers_the_replica(string activity, bool after, int nth, bool rebuild)
+    public async Task A_run_that_is_lost_at_any_write_ends_its_session_and_its_hold_and_the_next_session_recovers_the_replica(
+        int nth, bool after, bool rebuild)
     {
         await using var plane = await StartAsync(rebuild);
-        plane.Engine.LoseAt = new Loss(activity, after, nth);
-
+        var swept = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        plane.Engine.BeforeActivity = name => name == nameof(RunRecoveries) ? swept.Task : Task.CompletedTask;
         await plane.SweepRecoveriesAsync();
+
+        // From that write on, nothing of the attempt reaches the storage.
+        var left = after ? nth + 1 : nth;
+        var isDead = false;
+        plane.Storage.Refuse = call => isDead || (call[0] != 'G' && --left == 0 && (isDead = true)) ? 403 : null;
+        plane.Storage.LoseAnswer = call => after && call[0] != 'G' && left == 1 && (isDead = true) ? 403 : null;
+        swept.SetResult();
+        await plane.Engine.EndOfAsync($"{new RecoveryPair("n1", "n2").OperationId}-1");
+        (plane.Storage.Refuse, plane.Storage.LoseAnswer) = (_ => null, _ => null);
         await plane.RecoveriesAreOverWithSweepsAsync();
 
-        Assert.Null(plane.Engine.LoseAt);
+        Assert.True(isDead);
         await plane.AssertSoundAsync(isReleased: false);
         await RecoverToTheEndAsync(plane);
     }
@@ -185,7 +183,7 @@ public sealed class LostRecoveryTests(AzuriteFixture azurite) : IClassFixture<Az
     }
 
     [Fact]
-    public async Task A_hold_on_the_log_that_a_lost_run_left_behind_is_gone_with_the_next_attempt_also_where_its_session_is_over()
+    public async Task A_hold_on_the_log_that_a_lost_run_of_an_earlier_version_left_behind_is_gone_with_the_next_attempt()
     {
         await using var plane = await StartAsync(rebuild: false);
 
@@ -198,9 +196,9 @@ public sealed class LostRecoveryTests(AzuriteFixture azurite) : IClassFixture<Az
                 await plane.Get<Storage.Wal.WalStore>().PinAsync("ch1", "recovery-n2", 1, TimeSpan.FromHours(1), default);
             }
         };
-        plane.Engine.LoseAt = new Loss(nameof(CarryOutRecovery), After: false, Nth: Steps);
+        plane.Engine.LoseAt = new Loss(nameof(CarryOutRecovery), After: false, Nth: 11);
 
-        await plane.SweepRecoveriesAsync();
+        await plane.StartReleasedSessionAsync();
         await plane.RecoveriesAreOverWithSweepsAsync();
 
         Assert.True((await plane.SenderAsync())!.IsInSync);

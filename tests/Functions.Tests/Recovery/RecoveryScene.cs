@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Nodes;
+using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
 using Baton.Storage.Wal;
@@ -157,9 +158,24 @@ internal static class RecoveryScene
                 $$"""{"channel":"ch1","epoch":1,"replicas":[{"replicaId":"n2"}],"recoveryTargets":{"n2":"{{kind}}"} }""")).Body,
             StringComparison.Ordinal);
 
+    /// <summary>Creates a session for the replica of ch1 on n2, and starts the orchestration that earlier versions ran for it.</summary>
+    public static async Task StartReleasedSessionAsync(this ControlPlane plane)
+    {
+        var replica = new ReplicaKey("ch1", "n2");
+        var intent = new AssignmentIntent(
+            "ch1",
+            1,
+            [new AssignedReplica("n2", RecoveryPlan.EndpointOf((await plane.StateAsync()).Nodes["n2"]))],
+            new Dictionary<string, SessionKind> { ["n2"] = SessionKind.Bootstrap });
+        await plane.Get<RecoveryStore>().ChangeAsync("ch1", 1, r => r.Apply(intent), default);
+        var id = RecoverySessionInput.IdOf(replica);
+        await plane.Get<OperationStarter>().RequestAsync(
+            plane.Engine, id, RecoverySessionOrchestration.Name, new RecoverySessionInput(id, replica), OperationStarter.Always, default);
+    }
+
     /// <summary><c>DELETE /api/recovery/channels/{channel}/replicas/{nodeId}/session</c>.</summary>
     public static Task<Answer> CancelAsync(this ControlPlane plane, string channel, string nodeId) =>
-        plane.CallAsync<RecoveryCancel>((f, r) => f.RunAsync(r, plane.Engine, default), null, ("channel", channel), ("nodeId", nodeId));
+        plane.CallAsync<RecoveryCancel>((f, r) => f.RunAsync(r, default), null, ("channel", channel), ("nodeId", nodeId));
 
     public static async Task<IReadOnlyList<WalPin>> PinsAsync(this ControlPlane plane, string channel = "ch1") => (await plane.Get<WalStore>().ReadManifestAsync(channel, default))!.Pins;
 

@@ -33,7 +33,7 @@ public sealed class UnrunSessionTests(AzuriteFixture azurite) : IClassFixture<Az
 
         await plane.Engine.EndOfAsync(TheRun(plane));
         Assert.False((await plane.SenderAsync())!.HasActiveSession);
-        Assert.Empty(plane.Node(Replica.ReplicaId).Calls);
+        Assert.Equal(["release"], plane.Node(Replica.ReplicaId).Calls.Select(c => c.Verb));
     }
 
     private async Task<ControlPlane> WithUnrunSessionAsync()
@@ -50,5 +50,6 @@ public sealed class UnrunSessionTests(AzuriteFixture azurite) : IClassFixture<Az
         return plane;
     }
 
-    private static string TheRun(ControlPlane plane) => Assert.Single(plane.Engine.InstanceIds, id => id.StartsWith(RecoverySessionInput.IdOf(Replica), StringComparison.Ordinal));
+    private static string TheRun(ControlPlane plane) =>
+        Assert.Single(plane.Engine.InstanceIds, id => id.StartsWith("recovery-", StringComparison.Ordinal));
 }

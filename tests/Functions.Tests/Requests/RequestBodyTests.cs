@@ -95,6 +95,8 @@ public sealed partial class RequestBodyTests
         ["ReplicaConnectRequest.leaderEndpoint"] = "the replica knows it by its assignment",
         ["ReplicaCatchUpRequest.waitMs"] = "answered at once",
         ["ReplicaRebuildRequest.waitMs"] = "answered at once",
+        ["ChannelHistoryRequest.lsn"] = "no record is returned",
+        ["ChannelHistoryRequest.verifySnapshot"] = "no snapshot is read",
 
         // The control plane.
         ["UpdateReplicateConfigurationRequest.configuration"] = "refused: a configuration is asked for",
@@ -237,6 +239,7 @@ public sealed partial class RequestBodyTests
         : type == typeof(bool) ? true
         : type == typeof(Guid) ? Guid.Empty
         : type == typeof(TopicFilter) ? "all"
+        : type == typeof(JsonElement) ? new JsonObject()
         : type == typeof(Uri) ? "http://x"
         : type == typeof(DateTimeOffset) ? "2026-01-01T00:00:00Z"
         : type == typeof(byte[]) || type == typeof(ReadOnlyMemory<byte>) ? "AA=="

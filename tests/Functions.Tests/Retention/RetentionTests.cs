@@ -291,7 +291,7 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
         await using var plane = await StartAsync();
         var (log, at) = (plane.Get<RecoveryLogStore>(), plane.Time.GetUtcNow());
         var entries = Enumerable.Range(0, (RetentionSweep.MaxBatches * ControlPlaneTables.MaxTransactionActions) + 3);
-        await log.WriteAsync([.. entries.Select(i => new RecoveryEntry(at, i, "ch1", "n1", 1, "event", ""))], default);
+        await Task.WhenAll(entries.Select(i => log.WriteAsync([new RecoveryEntry(at, i, "ch1", "n1", 1, "event", "")], default)));
         await Task.WhenAll(Enumerable.Range(0, RetentionSweep.MaxItems + 2).Select(i => plane.AddInstanceAsync($"instance{i}")));
 
         plane.PassDays(31);

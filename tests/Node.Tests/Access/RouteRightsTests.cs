@@ -50,7 +50,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         "POST /channels/{channel}/replicas/{nodeId}",
         "POST /replicas/{channel}/connect", "POST /replicas/{channel}/handshake", "POST /replicas/{channel}/position",
         "POST /replicas/{channel}/catch-up", "POST /replicas/{channel}/truncate", "POST /replicas/{channel}/rebuild",
-        "POST /replicas/{channel}/release",
+        "POST /replicas/{channel}/release", "POST /replicas/steps",
         "POST /mirror/fetch", "POST /mirror/compare", "POST /mirror/metadata", "POST /mirror/topics", "POST /mirror/commit",
         "GET /mirror/route", "GET /mirror/role", "GET /mirror/status", "GET /mirror/node", "GET /mirror/salvage",
     ];

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 
@@ -364,6 +365,65 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         await TestNode.ProblemAsync(node.PostAsync($"replicas/{scene.Channel}/connect", new ReplicaConnectRequest(1, 1), node.Control), ApiErrorCode.NotFound);
         await TestNode.ProblemAsync(node.PostAsync($"replicas/{scene.Channel}/handshake", new ReplicaSessionRequest(1), node.Control), ApiErrorCode.NotFound);
         await TestNode.ProblemAsync(node.PostAsync("replicas/UPPER/handshake", new ReplicaSessionRequest(1), node.Control), ApiErrorCode.InvalidArgument);
+    }
+
+    [Fact]
+    public async Task A_bulk_request_has_each_result_as_soon_as_its_step_ends_and_an_error_affects_no_other_step()
+    {
+        await using var scene = await ReplicaScene.StartAsync(fixture);
+        await using var leader = await scene.LeadAsync();
+        var last = (await leader.AppendAsync(scene.Channel, "a", "b")).LastLsn;
+        scene.AssignFollower(leader);
+        await using var follower = await scene.StartFollowerAsync();
+        await scene.FollowsAsync(follower, last);
+
+        var first = await BulkAsync(
+            follower,
+            5,
+            Step(scene.Channel, "connect", new ReplicaConnectRequest(1, 1)),
+            Step("other", "connect", new ReplicaConnectRequest(1, 1)),
+            Step(scene.Channel, "connect", new ReplicaConnectRequest(0, 1)),
+            Step(scene.Channel, "format", new ReplicaSessionRequest(1)),
+            Step(scene.Channel, "history", new ChannelHistoryRequest()));
+        Assert.Equal([null, "NotFound", "InvalidArgument", "InvalidArgument", "NotLeader"], first.Select(r => r.Problem?.Code));
+        Assert.Equal(last, first[0].Response!.Value.Deserialize<ReplicaConnectResponse>(BatonJson.Options)!.FlushedLsn);
+
+        var history = await BulkAsync(leader, 1, Step(scene.Channel, "history", new ChannelHistoryRequest(last)));
+        Assert.Equal(last, history[0].Response!.Value.Deserialize<ChannelHistoryResponse>(BatonJson.Options)!.Record!.Lsn);
+
+        // The log never gets this target.
+        var beside = await BulkAsync(
+            follower,
+            1,
+            Step(scene.Channel, "catch-up", new ReplicaCatchUpRequest(1, last + 1, 60_000)),
+            Step("other", "handshake", new ReplicaSessionRequest(1)));
+        Assert.Equal(1, beside[0].Index);
+
+        foreach (var body in new[] { """{"steps":[]}""", """{"steps":[null]}""", """{"steps":[{"channel":"c","step":"connect"}]}""" })
+        {
+            await TestNode.ProblemAsync(follower.PostRawAsync("replicas/steps", body, follower.Control), ApiErrorCode.InvalidArgument);
+        }
+    }
+
+    private static ReplicaStep Step(string channel, string step, object request) =>
+        new(channel, step, JsonSerializer.SerializeToElement(request, BatonJson.Options));
+
+    /// <summary>The first <paramref name="count"/> results, in the order of their steps.</summary>
+    private static async Task<List<ReplicaStepResult>> BulkAsync(TestNode node, int count, params ReplicaStep[] steps)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Post, "replicas/steps")
+        {
+            Content = System.Net.Http.Json.JsonContent.Create(new ReplicaStepsRequest(steps), options: BatonJson.Options),
+        };
+        using var response = await node.Control.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var lines = new StreamReader(await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync());
+        var results = new List<ReplicaStepResult>();
+        while (results.Count < count)
+        {
+            results.Add(JsonSerializer.Deserialize<ReplicaStepResult>((await lines.ReadLineAsync())!, BatonJson.Options)!);
+        }
+
+        return [.. results.OrderBy(r => r.Index)];
     }
 
     /// <summary>A leader that keeps no more of its log than it must.</summary>
