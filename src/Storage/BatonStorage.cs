@@ -29,6 +29,7 @@ public sealed class BatonStorage
     /// <summary>
     /// Its tables, every call sent once and given up after <see cref="SingleAttemptTimeout"/>: for a caller that goes on as soon as the service is back, and would sleep through that in a
     /// client's own pause between attempts, and for one that must know of every attempt whether it may have been carried out.
+    /// It has its own connections, so that heartbeats and failovers never wait behind manifests or recoveries.
     /// </summary>
     public TableServiceClient SingleAttemptTables { get; }
 
@@ -60,7 +61,7 @@ public sealed class BatonStorage
         ArgumentNullException.ThrowIfNull(options);
         var transport = Transport(options.MaxConnections);
         var tables = TableOptions(MaxRetries, CallTimeout, transport, configureTables);
-        var singleAttemptTables = TableOptions(maxRetries: 0, SingleAttemptTimeout, transport, configureTables);
+        var singleAttemptTables = TableOptions(maxRetries: 0, SingleAttemptTimeout, Transport(options.MaxConnections), configureTables);
         var blobs = BlobOptions(MaxRetries, transport);
         var singleAttempt = BlobOptions(maxRetries: 0, transport);
         configureBlobs?.Invoke(blobs);
@@ -134,7 +135,7 @@ public sealed class BatonStorage
             : throw new InvalidOperationException($"Setting 'Storage:{name}' is '{given}': an identity needs an absolute https address.");
     }
 
-    // One for everything: each client's own would multiply the bound.
+    // One for the single-attempt tables, and one for everything else: each client's own would multiply the bound.
     private static HttpClientTransport Transport(int maxConnections)
     {
         if (maxConnections is < 1 or > MostConnections)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Baton.Core.Api;
 
 namespace Baton.Core.Cluster;
@@ -7,6 +8,13 @@ namespace Baton.Core.Cluster;
 /// <param name="Channels">What it said of the node's channels; empty where that was too much to keep.</param>
 public sealed record NodeBeat(DateTimeOffset At, IReadOnlyList<HeartbeatChannel> Channels)
 {
+    // Built at the first lookup. It is kept beside the list, so that it takes no part in a record's equality or copies.
+    private static readonly ConditionalWeakTable<IReadOnlyList<HeartbeatChannel>, ILookup<string, HeartbeatChannel>> ByName = [];
+
+    /// <summary>What it says of one channel. Callers ask for every channel, so this does not search the list.</summary>
+    public IEnumerable<HeartbeatChannel> Of(string name) =>
+        ByName.GetValue(Channels, all => all.ToLookup(c => c.Name, StringComparer.Ordinal))[name];
+
     /// <summary>Whether it counts at <paramref name="now"/>. One from the future tells of a clock that was set.</summary>
     public bool Counts(TimeSpan heartbeatTimeout, DateTimeOffset now) => (now - At).Duration() < heartbeatTimeout;
 
@@ -18,7 +26,7 @@ public sealed record NodeBeat(DateTimeOffset At, IReadOnlyList<HeartbeatChannel>
     {
         ArgumentNullException.ThrowIfNull(beats);
         return channel is { Leader: { } leader } && beats.GetValueOrDefault(leader) is { } beat
-            ? beat.Channels.FirstOrDefault(c => (c.Name, c.Role, c.Term) == (name, Assignments.Leader, channel.Term))
+            ? beat.Of(name).FirstOrDefault(c => (c.Role, c.Term) == (Assignments.Leader, channel.Term))
             : null;
     }
 }

@@ -52,9 +52,7 @@ public static class Topologies
     {
         // How far the copy of a node that is gone once was, the state remembers, for when nobody else is left. Now it could not lead.
         var couldLead = state.Nodes.GetValueOrDefault(replica.NodeId) is { IsLive: true };
-        var said = beat?.Channels.FirstOrDefault(c =>
-            string.Equals(c.Name, channel, StringComparison.Ordinal)
-            && string.Equals(c.Role, Assignments.Replica, StringComparison.Ordinal));
+        var said = beat?.Of(channel).FirstOrDefault(c => string.Equals(c.Role, Assignments.Replica, StringComparison.Ordinal));
         return new ReplicaView(
             replica.NodeId,
             replica.Mode,

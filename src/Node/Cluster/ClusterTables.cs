@@ -20,6 +20,9 @@ namespace Baton.Node.Cluster;
 /// </summary>
 internal sealed partial class ClusterTables : ICluster, IDisposable
 {
+    // How long a heartbeat waits for the state before it writes its row.
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMilliseconds(500);
+
     private readonly SemaphoreSlim _reading = new(1, 1);
     private readonly DurableProgress _changes = new();
     private readonly TableClient _states;
@@ -106,9 +109,19 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     {
         var standing = StandingAsync(ct);
         Exception? unread = null;
+        Task reading = ReadAsync(isNews: false, ct);
+        await reading.WaitAsync(ReadTimeout, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // A large state, or the reads of others before it, must not make this node look silent.
+        var isWritten = !reading.IsCompleted;
+        if (isWritten)
+        {
+            await NodeRow.WriteAsync(_nodes, _nodeId, _time.StorageNow, beat.Channels, ct);
+        }
+
         try
         {
-            await ReadAsync(isNews: false, ct);
+            await reading;
         }
         catch (Exception e) when (!ct.IsCancellationRequested)
         {
@@ -117,7 +130,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         }
 
         var answer = Assignments.Answer(Known ?? ClusterState.Empty(_clusterId), _nodeId, beat.Incarnation);
-        if (unread is not null || answer is { MustRejoin: false, Removed: false })
+        if (!isWritten && (unread is not null || answer is { MustRejoin: false, Removed: false }))
         {
             await NodeRow.WriteAsync(_nodes, _nodeId, _time.StorageNow, beat.Channels, ct);
         }

@@ -1,12 +1,15 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
+using Azure.Core;
+using Azure.Core.Pipeline;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Status;
 using Baton.Edge.Queues;
 using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
+using Baton.Storage;
 using Baton.Storage.Cluster;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -28,6 +31,23 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
 
         await scene.Cluster.ChangeAsync(s => Led(s, channel, "node-2", 2));
         await Eventually.HoldsAsync(async () => (await scene.Node.StatusAsync(channel)).Role != "leader", "it leads no more");
+    }
+
+    [Fact]
+    public async Task A_heartbeat_is_written_while_the_read_of_the_state_hangs()
+    {
+        var cluster = await StoredCluster.CreateAsync(fixture, "node-1");
+        var storage = BatonStorage.Open(
+            new StorageOptions { ConnectionString = cluster.ConnectionString },
+            tables => tables.AddPolicy(new StateHangs(), HttpPipelinePosition.PerCall));
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.StartAsync(fixture, plane, "node-1", builder =>
+        {
+            StoredCluster.Configure(builder);
+            builder.Services.AddSingleton(storage);
+        });
+
+        await Eventually.HoldsAsync(async () => (await NodeRow.ReadAllAsync(cluster.Nodes, default)).ContainsKey("node-1"), "it has a row");
     }
 
     [Fact]
@@ -106,6 +126,21 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
     };
 
     private static Dictionary<string, NodeState> One(string nodeId, NodeState node) => new(StringComparer.Ordinal) { [nodeId] = node };
+
+    private sealed class StateHangs : HttpPipelinePolicy
+    {
+        public override void Process(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline) => ProcessNext(message, pipeline);
+
+        public override async ValueTask ProcessAsync(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline)
+        {
+            if (message.Request.Uri.Path.Contains(TableNames.ClusterState, StringComparison.Ordinal))
+            {
+                await Task.Delay(Timeout.Infinite, message.CancellationToken);
+            }
+
+            await ProcessNextAsync(message, pipeline);
+        }
+    }
 
     /// <summary>node-1 runs; of the others there are but rows.</summary>
     private sealed class Scene : IMessageQueues, IAsyncDisposable

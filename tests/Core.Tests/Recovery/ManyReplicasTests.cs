@@ -1,0 +1,64 @@
+using System.Collections;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Recovery;
+using Baton.Core.Tests.Cluster;
+
+namespace Baton.Core.Tests.Recovery;
+
+/// <summary>n1 leads 300 channels, and n2 has a replica of each.</summary>
+public sealed class ManyReplicasTests
+{
+    private const int Channels = 300;
+
+    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch.AddDays(20_000);
+    private static readonly ReplicaState Replica = new("n2", ReplicaMode.Sync, ReplicaProgress.Disconnected, 0);
+    private static readonly ClusterState State = States.Of(
+        ["n1", "n2"], [.. Enumerable.Range(0, Channels).Select(i => ($"ch{i}", States.Led("n1", 1) with { Replicas = [Replica] }))]);
+
+    [Fact]
+    public void Replicas_that_are_far_behind_get_a_hundred_sessions_and_do_not_keep_the_others_from_theirs()
+    {
+        var plan = new RecoveryPlan(Beats(Said(Assignments.Replica, i => i < 200 ? 0 : 100)), TimeSpan.FromSeconds(3), 10, Now);
+
+        var intents = plan.Intents(State, new Dictionary<string, ChannelReplicas>(), RecoveryBudget.Unlimited, 2_000);
+
+        Assert.Equal(
+            Enumerable.Range(0, RecoveryPlan.MaxTransfers).Concat(Enumerable.Range(200, 100)).Select(i => $"ch{i}"),
+            intents.Where(i => i.RecoveryTargets.Count > 0).Select(i => i.Channel));
+    }
+
+    [Fact]
+    public void The_topology_reads_a_heartbeat_once_and_not_once_for_each_channel()
+    {
+        var said = new CountedList(Said(Assignments.Replica, _ => 7));
+
+        var topology = Topologies.Of(State, default, Beats(said));
+
+        Assert.All(topology.Channels, c => Assert.Equal(7, c.Replicas.Single().FlushedLsn));
+        Assert.Equal(1, said.Enumerations);
+    }
+
+    private static List<HeartbeatChannel> Said(string role, Func<int, long> lsn) =>
+        [.. Enumerable.Range(0, Channels).Select(i => new HeartbeatChannel($"ch{i}", 1, role, lsn(i), lsn(i)))];
+
+    private static Dictionary<string, NodeBeat> Beats(IReadOnlyList<HeartbeatChannel> ofReplicas) =>
+        new() { ["n1"] = new(Now, Said(Assignments.Leader, _ => 100)), ["n2"] = new(Now, ofReplicas) };
+
+    private sealed class CountedList(List<HeartbeatChannel> items) : IReadOnlyList<HeartbeatChannel>
+    {
+        public int Enumerations { get; private set; }
+
+        public int Count => items.Count;
+
+        public HeartbeatChannel this[int index] => items[index];
+
+        public IEnumerator<HeartbeatChannel> GetEnumerator()
+        {
+            Enumerations++;
+            return items.GetEnumerator();
+        }
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+}
