@@ -66,6 +66,9 @@ public sealed record NodeState(
     /// <summary>Its failover, while a pause holds that back (<see cref="HeldFailovers"/>).</summary>
     public HeldFailover? HeldBack { get; init; }
 
+    /// <summary>If it joins before this time (UTC), it takes its share of the leaders (<see cref="ClusterRestart"/>).</summary>
+    public DateTimeOffset? AwaitedUntil { get; init; }
+
     /// <summary>It is a member whose heartbeats have stopped in a pause.</summary>
     [JsonIgnore]
     public bool IsSilent => HeldBack is { IsSilent: true };

@@ -59,6 +59,11 @@ internal sealed class NodeJoin(
         var before = known.Nodes.GetValueOrDefault(nodeId);
         await admission.CheckAsync(join, nodeId, before, cancellationToken);
 
+        var beating = (await heartbeats.ReadAllAsync(cancellationToken))
+            .Where(h => time.GetUtcNow() - h.Value < failover.HeartbeatTimeout)
+            .Select(h => h.Key)
+            .ToHashSet(StringComparer.Ordinal);
+
         // The beat comes first: whoever watches must not meet, between the two writes, the new incarnation with the old silence.
         await heartbeats.WriteAsync(nodeId, [], cancellationToken);
         var state = await states.UpdateAsync(
@@ -72,9 +77,10 @@ internal sealed class NodeJoin(
                 }
 
                 var result = ClusterMembership.Join(s, nodeId, join.Endpoint, join.Zone, join.Capacity, join.Instance, placement.LeaderPolicy);
-                return result.Error is { } error
+                var joined = result.Error is { } error
                     ? throw error.ToException()
-                    : PartitionInitializer.InitializeMetadata(result.State, placement.LeaderPolicy).State with { Version = s.Version + 1 };
+                    : ClusterRestart.Apply(s, result.State, nodeId, beating, time.GetUtcNow());
+                return PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State with { Version = s.Version + 1 };
             },
             cancellationToken);
         var incarnation = state.Nodes[nodeId].Incarnation;

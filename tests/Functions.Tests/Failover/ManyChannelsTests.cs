@@ -1,8 +1,11 @@
 using System.Diagnostics;
 using System.Text;
+using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Reconcile;
+using Baton.Functions.Timeline;
 using Baton.Testing;
 using Xunit.Abstractions;
 
@@ -63,10 +66,44 @@ public sealed class ManyChannelsTests(AzuriteFixture azurite, ITestOutputHelper 
         Assert.All(plane.Nodes.Skip(1).SelectMany(n => Assert.Single(n.Calls).Many!.Select(m => (n.NodeId, m))), t => Assert.Equal(t.NodeId, state.Channels[t.m.Channel].Leader));
     }
 
-    // n1 leads everything.
-    private async Task<ControlPlane> StartAsync(int channels)
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_reconciliation_after_a_large_failover_waits_until_the_channels_are_open_or_for_ten_seconds(bool opens)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await StartAsync(333, ("Failover:HeartbeatTimeoutMs", "600000"));
+        var message = (await plane.HandleAsync(UrgentQueue.Report("n1"))).Reconcile!;
+        plane.ClearCalls();
+
+        await plane.AskAsync(message);
+        Assert.InRange(plane.Storage.Calls.Count, 1, 4);
+        Assert.Empty(plane.Engine.InstanceIds);
+
+        await (opens ? plane.BeatAsync() : Task.CompletedTask);
+        plane.Time.Advance(opens ? TimeSpan.Zero : OpeningLeaders.LongestDelay);
+        await plane.AskAsync(plane.Sent.In(QueueNames.Routine)[^1]);
+        await plane.PassIsOverAsync();
+        Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
+    }
+
+    [Fact]
+    public async Task After_a_restart_of_the_whole_cluster_the_joins_spread_the_leaders()
+    {
+        await using var plane = await StartAsync(30, ("Failover:HeartbeatTimeoutMs", "600000"));
+        plane.Time.Advance(TimeSpan.FromHours(1));
+
+        foreach (var node in plane.Nodes)
+        {
+            Assert.Equal(200, (await plane.JoinAsync(node.NodeId, node.Endpoint, "restarted")).Status);
+        }
+
+        Assert.Equal([10, 10, 10], (await plane.StateAsync()).PChannels.CountBy(c => c.Value.Leader!).Select(c => c.Value));
+    }
+
+    // n1 leads everything.
+    private async Task<ControlPlane> StartAsync(int channels, params (string Name, string Value)[] settings)
+    {
+        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
         foreach (var nodeId in (string[])["n1", "n2", "n3"])
         {
             await plane.AddNodeAsync(nodeId);
