@@ -20,6 +20,9 @@ param clusterId string
 @description('How many nodes, each on a machine of its own.')
 param nodes string
 
+@description('The least time between two writes of a node\'s journal, in milliseconds: 0 to 1000. Azure bills every write.')
+param paceMs string
+
 @description('Size of these machines.')
 param machineSize string
 
@@ -192,6 +195,7 @@ output BATON_NODE_CLIENT_ID string = cluster.outputs.nodeClientId
 output BATON_NODE_SCHEME string = bool(tls) ? 'HTTPS' : 'HTTP'
 output BATON_NODE_SUBNET string = network.outputs.nodeAddresses
 output BATON_NODES string = nodes
+output BATON_PACE_MS string = paceMs
 output BATON_OBSOLETE_ROLES string = join(cluster.outputs.obsoleteRoles, ' ')
 output BATON_PEERED_NETWORK_ID string = peerNetworkId
 output BATON_QUEUES_HOST string = cluster.outputs.queuesHost

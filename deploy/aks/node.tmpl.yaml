@@ -126,6 +126,7 @@ spec:
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - { name: Node__Endpoint, value: "{{.Env.BATON_NODE_SCHEME}}://$(POD_IP):7301" }
+            - { name: Wal__PaceMs, value: "{{.Env.BATON_PACE_MS}}" }
             # The CSI driver replaces this file when the certificate is renewed, and the node reloads it.
             - { name: Tls__CertificateFile, value: "{{.Env.BATON_NODE_CERTIFICATE_FILE}}" }
             - { name: Tls__Ca, value: "{{.Env.BATON_TLS_TRUSTED}}" }
