@@ -71,9 +71,9 @@ internal sealed class PartitionScene : IAsyncDisposable
     public void Configure(string configs) => Policy = TopicPolicy.Of(
         configs.Split(' ').Select(c => c.Split('=')).ToDictionary(c => c[0], c => c[1], StringComparer.Ordinal), TopicDefaults.Standard);
 
-    public Task NewLogAsync()
+    public Task NewLogAsync(string suffix = "x")
     {
-        Channel = $"{NodeFixture.NewChannel()}x";
+        Channel = $"{NodeFixture.NewChannel()}{suffix}";
         return FailOverAsync();
     }
 

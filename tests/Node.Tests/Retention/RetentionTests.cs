@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Retention;
@@ -29,6 +30,29 @@ public sealed class RetentionTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await _scene.FailOverAsync();
         await _scene.ProduceAsync(new Message("k", "new"));
         Assert.Equal([new Message("k", "new", Offset: 3)], await _scene.ConsumeAsync());
+    }
+
+    [Fact]
+    public async Task A_replica_erases_what_has_expired_at_its_leader()
+    {
+        await _scene.NewLogAsync(suffix: "-0");
+        _scene.Configure("retention.ms=3600000");
+        await _scene.AppendAsync(null, "secret");
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.Assign("node-f", new Assignment(_scene.Channel, Assignments.Replica, _scene.Led.Term, _scene.Leader.Client.BaseAddress));
+        await using var follower = await TestNode.StartAsync(fixture, plane, "node-f");
+        await Eventually.HoldsAsync(
+            async () => await follower.StatusAsync(_scene.Channel) is { Following: FollowState.Following, LastLsn: 1 }, "it follows");
+
+        await PassAsync(minutes: 70);
+
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                using var read = await follower.Client.GetAsync($"channels/{_scene.Channel}/messages?local=true&from=1");
+                return read.StatusCode == System.Net.HttpStatusCode.RequestedRangeNotSatisfiable;
+            },
+            "the replica has erased the record");
     }
 
     [Fact]
