@@ -33,6 +33,9 @@ internal sealed class Budgets
     public void AddCount(string what, int count, int most) =>
         Row(what, count.ToString(CultureInfo.InvariantCulture), "", "", most.ToString(CultureInfo.InvariantCulture), count <= most ? "ok" : "NOT");
 
+    /// <summary>A count without a budget.</summary>
+    public void AddCount(string what, int count) => Row(what, count.ToString(CultureInfo.InvariantCulture), "", "", "", "");
+
     /// <summary>A row of ratios to something raw.</summary>
     /// <param name="what">What was compared.</param>
     /// <param name="ratios">The ratios.</param>

@@ -8,6 +8,7 @@ using Baton.Bench.Partitions;
 using Baton.Bench.Promotion;
 using Baton.Bench.Recovery;
 using Baton.Bench.Replicas;
+using Baton.Bench.Scale;
 using Baton.Bench.Wal;
 using Spectre.Console;
 
@@ -33,6 +34,7 @@ root.Subcommands.Add(LeadershipBench.Command());
 root.Subcommands.Add(RebalanceBench.Command());
 root.Subcommands.Add(IdleBench.Command());
 root.Subcommands.Add(CostBench.Command());
+root.Subcommands.Add(ScaleBench.Command());
 root.Subcommands.Add(KafkaBench.Command());
 root.Subcommands.Add(CompactionBench.Command());
 return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) });

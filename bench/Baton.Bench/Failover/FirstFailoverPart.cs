@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Baton.Bench.Kafka;
 using Baton.DevHost.Clusters;
 
@@ -29,8 +28,6 @@ internal sealed class FirstFailoverPart(FailoverRun run, Budgets budgets, Cancel
 
         // What the start has left running would otherwise count as failover time.
         await Task.Delay(TimeSpan.FromSeconds(2), ct);
-        var began = Stopwatch.GetTimestamp();
-        await topic.Cluster.KillNodeAsync(topic.Cluster.NodeIndex(leader));
-        return Stopwatch.GetElapsedTime(began, await producer.WriteToAllAsync(ct)).TotalMilliseconds;
+        return await producer.OutageAsync(() => topic.Cluster.KillNodeAsync(topic.Cluster.NodeIndex(leader)), ct);
     }
 }

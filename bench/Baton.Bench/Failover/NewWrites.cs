@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Chaos.Load;
@@ -21,6 +22,7 @@ internal sealed record NewWrite(string Channel, DateTimeOffset At);
 internal sealed class NewWrites(string storageConnectionString)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private readonly ConcurrentDictionary<string, long> _readLsn = new(StringComparer.Ordinal);
     private readonly WalStore _logs = new(
         BatonStorage.Open(new StorageOptions { ConnectionString = storageConnectionString }),
         new WalOptions(),
@@ -38,14 +40,22 @@ internal sealed class NewWrites(string storageConnectionString)
     {
         await load.Acknowledgements.FirstAboveAsync(channel, term).WaitAsync(Patience, cancellationToken);
 
-        // What its predecessor had stored, a new leader acknowledges before its own segment is in the manifest.
+        // What its predecessor had stored, a new leader acknowledges before it has stored anything.
         var began = long.MaxValue;
         await ClusterClient.UntilAsync(
-            $"the new leader of {channel} has a segment",
+            $"the new leader of {channel} has stored a record",
             async () =>
             {
-                var manifest = await _logs.ReadManifestAsync(channel, cancellationToken);
-                began = manifest?.Segments.FirstOrDefault(s => s.Term > term)?.FirstLsn ?? long.MaxValue;
+                await foreach (var entry in _logs.ReadAsync(channel, _readLsn.GetOrAdd(channel, 1), long.MaxValue, cancellationToken))
+                {
+                    _readLsn[channel] = entry.FirstLsn;
+                    if (entry.Term > term)
+                    {
+                        began = entry.FirstLsn;
+                        break;
+                    }
+                }
+
                 return began < long.MaxValue;
             },
             Patience,

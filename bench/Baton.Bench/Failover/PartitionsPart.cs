@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using Baton.Bench.Etcd;
 using Baton.Bench.Kafka;
@@ -85,12 +84,11 @@ internal sealed class PartitionsPart(LocalMachine machine, FailoverRun run, Budg
         {
             await producer.WriteToAllAsync(ct);
             await Task.Delay(SteadyLoad, ct);
-            var began = Stopwatch.GetTimestamp();
-            await (fault == LeaderFault.Kill ? cluster.KillNodeAsync(node) : cluster.FreezeNodeAsync(node, ct));
-            var ended = await producer.WriteToAllAsync(ct);
+            var outage = await producer.OutageAsync(
+                () => fault == LeaderFault.Kill ? cluster.KillNodeAsync(node) : cluster.FreezeNodeAsync(node, ct), ct);
             await (fault == LeaderFault.Kill ? cluster.StartNodeAsync(node, ct) : cluster.ThawNodeAsync(node, ct));
             await topic.InSyncAsync(ct);
-            return Stopwatch.GetElapsedTime(began, ended).TotalMilliseconds;
+            return outage;
         }
         finally
         {

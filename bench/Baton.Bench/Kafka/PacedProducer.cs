@@ -21,21 +21,30 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
     public int Failed => Volatile.Read(ref _failed);
 
     /// <summary>Writes until <paramref name="stop"/> is cancelled, and then waits for what is in flight.</summary>
-    public async Task RunAsync(int messagesPerSecond, CancellationToken stop)
+    /// <returns>The milliseconds from the send of each message to its acknowledgement.</returns>
+    public async Task<Samples> RunAsync(int messagesPerSecond, CancellationToken stop)
     {
+        var latencies = new Samples();
         var clock = Stopwatch.StartNew();
         for (var sent = 0L; !stop.IsCancellationRequested; await Task.Delay(1, CancellationToken.None))
         {
             for (; sent < clock.Elapsed.TotalSeconds * messagesPerSecond; sent++)
             {
-                _producer.Produce(Partition((int)(sent % topic.Partitions)), Message(), report => Count(report.Error.IsError));
+                var sentAt = Stopwatch.GetTimestamp();
+                _producer.Produce(Partition((int)(sent % topic.Partitions)), Message(), report =>
+                {
+                    Count(report.Error.IsError);
+                    lock (latencies)
+                    {
+                        latencies.Add(Stopwatch.GetElapsedTime(sentAt).TotalMilliseconds);
+                    }
+                });
             }
         }
 
-        if (_producer.Flush(Timeout) is > 0 and var left)
-        {
-            throw new TimeoutException($"{left} messages were not acknowledged within {Timeout.TotalSeconds} s.");
-        }
+        return _producer.Flush(Timeout) is > 0 and var left
+            ? throw new TimeoutException($"{left} messages were not acknowledged within {Timeout.TotalSeconds} s.")
+            : latencies;
     }
 
     /// <summary>Sends one message to every partition now.</summary>
@@ -60,6 +69,14 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
         }
 
         return last.Task.WaitAsync(Timeout, ct);
+    }
+
+    /// <summary>The milliseconds from a fault until every partition has acknowledged a message that was sent after it.</summary>
+    public async Task<double> OutageAsync(Func<Task> fault, CancellationToken ct)
+    {
+        var began = Stopwatch.GetTimestamp();
+        await fault();
+        return Stopwatch.GetElapsedTime(began, await WriteToAllAsync(ct)).TotalMilliseconds;
     }
 
     /// <summary>Messages in the topic, by its end offsets.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -16,30 +17,43 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
     public string Bootstrap => Cluster.Kafka.ToString();
 
     /// <summary>Starts the cluster, creates the topic and waits until its replicas are in sync.</summary>
-    public static async Task<ReplicatedTopic> StartAsync(LocalMachine machine, string clusterId, int partitions, CancellationToken ct)
+    public static async Task<ReplicatedTopic> StartAsync(
+        LocalMachine machine, string clusterId, int partitions, CancellationToken ct, int paceMs = 0)
     {
-        var cluster = await machine.StartClusterAsync(clusterId, o => o with { Nodes = Nodes, Channels = 1, KafkaPort = 0 }, ct);
-        var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Name, partitions, Nodes)]));
-        var created = await cluster.Client.NodeAsync<MetadataCommandsResponse>(
-            cluster.Gateway, HttpMethod.Post, "metadata/commands", create, asControlPlane: false, ct);
-        var topic = new ReplicatedTopic(cluster, created.Value.Topics![0].TopicId, partitions);
+        var topic = await CreateAsync(await StartClusterAsync(machine, clusterId, paceMs, ct), partitions, ct);
         await topic.InSyncAsync(ct);
         return topic;
     }
 
-    /// <summary>Waits until every node is alive and every partition has a leader and two replicas in sync.</summary>
+    public static Task<LocalCluster> StartClusterAsync(LocalMachine machine, string clusterId, int paceMs, CancellationToken ct)
+    {
+        var paced = new Dictionary<string, string>(StringComparer.Ordinal) { ["Wal__PaceMs"] = paceMs.ToString(CultureInfo.InvariantCulture) };
+        return machine.StartClusterAsync(clusterId, o => o with { Nodes = Nodes, Channels = 1, KafkaPort = 0, NodeSettings = paced }, ct);
+    }
+
+    public static async Task<ReplicatedTopic> CreateAsync(LocalCluster cluster, int partitions, CancellationToken ct)
+    {
+        var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Name, partitions, Nodes)]));
+        var created = await cluster.Client.NodeAsync<MetadataCommandsResponse>(
+            cluster.Gateway, HttpMethod.Post, "metadata/commands", create, asControlPlane: false, ct);
+        return new ReplicatedTopic(cluster, created.Value.Topics![0].TopicId, partitions);
+    }
+
+    /// <summary>Waits until so many nodes are alive, and every partition has a leader and replicas in sync on the others.</summary>
     /// <returns>The partitions.</returns>
-    public async Task<IReadOnlyList<ChannelView>> InSyncAsync(CancellationToken ct)
+    public async Task<IReadOnlyList<ChannelView>> InSyncAsync(CancellationToken ct, int liveNodes = Nodes)
     {
         List<ChannelView> partitions = [];
-        await Cluster.Client.WaitForNodesAsync(Nodes, Timeout, ct);
+        await Cluster.Client.WaitForNodesAsync(liveNodes, Timeout, ct);
         await ClusterClient.UntilAsync(
             "every partition has a leader, and its replicas are in sync",
             async () =>
             {
+                // The topology of thousands of partitions is megabytes of JSON, on the cores that are being measured.
+                await Task.Delay(Partitions / 2, ct);
                 partitions = [.. (await Cluster.Client.TopologyAsync(ct)).Channels.Where(c => c.TopicId == Id)];
                 return partitions.Count == Partitions && partitions.TrueForAll(
-                    p => p.Leader is not null && p.Replicas.Count(r => r.State == ReplicaProgress.InSync) == Nodes - 1);
+                    p => p.Leader is not null && p.Replicas.Count(r => r.State == ReplicaProgress.InSync) >= liveNodes - 1);
             },
             Timeout,
             ct);

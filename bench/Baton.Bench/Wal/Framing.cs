@@ -21,17 +21,14 @@ public class Framing
     private readonly WalRecord[] _append = [new() { Type = WalRecordType.Message, TimeTick = 1, Payload = new byte[PayloadBytes] }];
     private readonly byte[] _source = new byte[PayloadBytes];
     private readonly byte[] _target = new byte[RecordsPerBatch * PayloadBytes];
-    private readonly int _sizeBytes;
     private readonly WalAppendQueue _queue = new("bench", new WalOptions(), TimeProvider.System, 1);
-
-    public Framing() => _sizeBytes = WalBatchCodec.RecordSize(_append[0]);
 
     [Benchmark(OperationsPerInvoke = RecordsPerBatch)]
     public uint Baton()
     {
         for (var i = 0; i < RecordsPerBatch; i++)
         {
-            _queue.Append(_append, positions: 1, _sizeBytes, out _);
+            _queue.Append(_append, WalBatchCodec.MaxSizeBytes, out _, out _);
         }
 
         _queue.TryTake(out var batch, out _);

@@ -135,10 +135,10 @@ internal sealed partial class Drain(ControlPlaneClient controlPlane, ChannelTabl
         }
     }
 
-    private async Task<IReadOnlyCollection<string>> TakenOverAsync(IReadOnlyCollection<LedChannel> waited, CancellationToken ct)
+    private async Task<IReadOnlyCollection<string>> TakenOverAsync(LedChannel[] waited, CancellationToken ct)
     {
         var taken = new ConcurrentBag<string>();
-        var journalled = waited.Count == 0 ? null : store.ReadJournalledTermsAsync(ct);
+        var journalled = waited.Length == 0 ? null : store.ReadJournalledTermsAsync(ct);
         await Parallel.ForEachAsync(waited, new ParallelOptions { MaxDegreeOfParallelism = LooksAtOnce, CancellationToken = ct }, async (led, token) =>
         {
             try

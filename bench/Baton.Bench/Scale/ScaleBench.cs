@@ -1,0 +1,137 @@
+using System.CommandLine;
+using System.Diagnostics;
+using System.Globalization;
+using Azure.Data.Tables;
+using Baton.Bench.Idle;
+using Baton.Bench.Kafka;
+using Baton.Bench.Promotion;
+using Baton.DevHost.Clusters;
+
+namespace Baton.Bench.Scale;
+
+/// <summary>The counts that must not grow with the number of partitions, on three nodes with three replicas.</summary>
+internal static class ScaleBench
+{
+    private const int MessagesPerSecond = 1_000;
+
+    /// <summary>The goals hold up to so many partitions, and for this pace. Other runs are only reported.</summary>
+    private const int GoalPartitions = 1_000;
+    private const int GoalPaceMs = 100;
+
+    private static readonly TimeSpan Counted = TimeSpan.FromSeconds(15);
+
+    public static Command Command()
+    {
+        var partitions = new Option<int[]>("--partitions")
+        {
+            Description = "Partitions of the topic, 3 to 10000: one cluster for each number",
+            DefaultValueFactory = _ => [10, 100, 1_000, 5_000],
+            AllowMultipleArgumentsPerToken = true,
+        };
+        partitions.Validators.Add(given =>
+        {
+            if (given.Tokens.Any(t => !int.TryParse(t.Value, CultureInfo.InvariantCulture, out var count) || count is < 3 or > 10_000))
+            {
+                given.AddError("--partitions: give whole numbers from 3 to 10000.");
+            }
+        });
+        var pace = CostBench.PaceOption();
+        var command = new Command("scale", "Storage calls, connections and orchestrations by the number of partitions.") { partitions, pace };
+        command.SetAction(async (parsed, ct) =>
+        {
+            var hasMissed = false;
+            foreach (var count in parsed.GetValue(partitions)!)
+            {
+                hasMissed |= await RunAsync(count, parsed.GetValue(pace), ct);
+            }
+
+            return hasMissed ? 1 : 0;
+        });
+        return command;
+    }
+
+    /// <returns>Whether a goal was missed.</returns>
+    private static async Task<bool> RunAsync(int partitions, int paceMs, CancellationToken ct)
+    {
+        var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
+        try
+        {
+            var storageLog = Path.Combine(folder, "requests");
+            Environment.SetEnvironmentVariable(IdleBench.StorageLogVariable, storageLog);
+            await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, ct);
+            var cluster = await ReplicatedTopic.StartClusterAsync(machine, "a", paceMs, ct);
+            var budgets = new Budgets();
+            await MeasureAsync(cluster, new CallCounter(cluster, storageLog), partitions, paceMs, budgets, ct);
+            await cluster.KillEverythingAsync();
+            budgets.Print();
+            return budgets.Missed;
+        }
+        finally
+        {
+            Directory.Delete(folder, recursive: true);
+        }
+    }
+
+    private static async Task MeasureAsync(
+        LocalCluster cluster, CallCounter counter, int partitions, int paceMs, Budgets budgets, CancellationToken ct)
+    {
+        Console.WriteLine($"{partitions} partitions, paced at {paceMs} ms: creating the topic …");
+        var clock = Stopwatch.StartNew();
+        var topic = await ReplicatedTopic.CreateAsync(cluster, partitions, ct);
+        using var producer = new PacedProducer(topic, idempotent: false, KafkaBench.MessageBytes);
+        await producer.WriteToAllAsync(ct);
+        await topic.InSyncAsync(ct);
+        Add("seconds until the topic is created, each partition written, and all replicas in sync", clock.Elapsed.TotalSeconds, 60);
+
+        Console.WriteLine($"Writing {MessagesPerSecond} messages a second …");
+        var load = await SteadyLoad.MeasureAsync(topic, producer, counter, MessagesPerSecond, Counted, ct);
+        Add(Text($"billed writes a second, {load.LaterFlushes:0.0} later flushes included"), load.Writes, paceMs == GoalPaceMs ? 35 : null);
+        Add("USD a month for them", load.MonthlyUsd, paceMs == GoalPaceMs ? 600 : null);
+        Add(Text($"median latency in ms, at {load.Messages:0} messages a second"), load.LatencyMs, paceMs == GoalPaceMs ? 2 * paceMs : null);
+        if (NodeConnections.MostBetweenTwo(cluster) is { } connections)
+        {
+            Add("connections between two nodes", connections, 10);
+        }
+
+        var before = await topic.InSyncAsync(ct);
+        Add("partitions whose leader changed without a fault", before.Count(p => p.Term > 1), 0);
+        var (leader, led) = before.CountBy(p => p.Leader!, StringComparer.Ordinal).MaxBy(l => l.Value);
+        Console.WriteLine($"Killing {leader}, which leads {led} partitions …");
+        var (recoveries, outageMs) = (await RecoveriesAsync(cluster, ct), 0.0);
+        var calls = await counter.CountAsync(
+            async () => outageMs = await producer.OutageAsync(() => cluster.KillNodeAsync(cluster.NodeIndex(leader)), ct), ct);
+        Add($"storage calls from the kill of the leader of {led} partitions until all have accepted a write", calls.Storage.Count, 60);
+        Add("milliseconds until then", outageMs, null);
+        clock.Restart();
+        await topic.InSyncAsync(ct, liveNodes: ReplicatedTopic.Nodes - 1);
+        Add("seconds more until the remaining replicas are in sync", clock.Elapsed.TotalSeconds, null);
+        Add("recovery orchestrations for that", await RecoveriesAsync(cluster, ct) - recoveries, 10);
+        Add("client errors", producer.Failed, 0);
+
+        void Add(string what, double value, int? goal)
+        {
+            if (goal is { } most && partitions <= GoalPartitions)
+            {
+                budgets.AddCount(what, (int)Math.Ceiling(value), most);
+            }
+            else
+            {
+                budgets.AddCount(what, (int)Math.Ceiling(value));
+            }
+        }
+    }
+
+    private static async Task<int> RecoveriesAsync(LocalCluster cluster, CancellationToken ct)
+    {
+        var instances = new TableClient(cluster.StorageConnectionString, $"{StorageUse.Hub}Instances");
+        var count = 0;
+        await foreach (var instance in instances.QueryAsync<TableEntity>(select: ["Name"], cancellationToken: ct))
+        {
+            count += instance.GetString("Name")?.StartsWith("Recovery", StringComparison.Ordinal) == true ? 1 : 0;
+        }
+
+        return count;
+    }
+
+    private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
+}
