@@ -39,12 +39,12 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
         return new ReplicatedTopic(cluster, created.Value.Topics![0].TopicId, partitions);
     }
 
-    /// <summary>Waits until so many nodes are alive, and every partition has a leader and replicas in sync on the others.</summary>
+    /// <summary>Waits until every node is alive and every partition has a leader and two replicas in sync.</summary>
     /// <returns>The partitions.</returns>
-    public async Task<IReadOnlyList<ChannelView>> InSyncAsync(CancellationToken ct, int liveNodes = Nodes)
+    public async Task<IReadOnlyList<ChannelView>> InSyncAsync(CancellationToken ct)
     {
         List<ChannelView> partitions = [];
-        await Cluster.Client.WaitForNodesAsync(liveNodes, Timeout, ct);
+        await Cluster.Client.WaitForNodesAsync(Nodes, Timeout, ct);
         await ClusterClient.UntilAsync(
             "every partition has a leader, and its replicas are in sync",
             async () =>
@@ -53,7 +53,7 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
                 await Task.Delay(Partitions / 2, ct);
                 partitions = [.. (await Cluster.Client.TopologyAsync(ct)).Channels.Where(c => c.TopicId == Id)];
                 return partitions.Count == Partitions && partitions.TrueForAll(
-                    p => p.Leader is not null && p.Replicas.Count(r => r.State == ReplicaProgress.InSync) >= liveNodes - 1);
+                    p => p.Leader is not null && p.Replicas.Count(r => r.State == ReplicaProgress.InSync) == Nodes - 1);
             },
             Timeout,
             ct);

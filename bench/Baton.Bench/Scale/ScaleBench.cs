@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Azure.Data.Tables;
 using Baton.Bench.Idle;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
+using Baton.Bench.Recovery;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Scale;
@@ -19,6 +19,7 @@ internal static class ScaleBench
     private const int GoalPaceMs = 100;
 
     private static readonly TimeSpan Counted = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     public static Command Command()
     {
@@ -103,7 +104,11 @@ internal static class ScaleBench
         Add($"storage calls from the kill of the leader of {led} partitions until all have accepted a write", calls.Storage.Count, 60);
         Add("milliseconds until then", outageMs, null);
         clock.Restart();
-        await topic.InSyncAsync(ct, liveNodes: ReplicatedTopic.Nodes - 1);
+        while (!await SessionLog.AreReadyAsync(cluster.Client, node => node != leader, replicasOfEach: 0, ct))
+        {
+            await Task.Delay(clock.Elapsed < Timeout ? 500 + partitions : throw new TimeoutException("The replicas are not in sync."), ct);
+        }
+
         Add("seconds more until the remaining replicas are in sync", clock.Elapsed.TotalSeconds, null);
         Add("recovery orchestrations for that", await RecoveriesAsync(cluster, ct) - recoveries, 10);
         Add("client errors", producer.Failed, 0);
@@ -121,17 +126,9 @@ internal static class ScaleBench
         }
     }
 
-    private static async Task<int> RecoveriesAsync(LocalCluster cluster, CancellationToken ct)
-    {
-        var instances = new TableClient(cluster.StorageConnectionString, $"{StorageUse.Hub}Instances");
-        var count = 0;
-        await foreach (var instance in instances.QueryAsync<TableEntity>(select: ["Name"], cancellationToken: ct))
-        {
-            count += instance.GetString("Name")?.StartsWith("Recovery", StringComparison.Ordinal) == true ? 1 : 0;
-        }
-
-        return count;
-    }
+    private static async Task<int> RecoveriesAsync(LocalCluster cluster, CancellationToken ct) =>
+        (await File.ReadAllLinesAsync(cluster.LogOf($"{cluster.ClusterId}-control-plane"), ct))
+            .Count(line => line.Contains(" of Recovery", StringComparison.Ordinal) && line.Contains(" started", StringComparison.Ordinal));
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -40,8 +40,15 @@ internal sealed partial class ChannelTable(
     /// <summary>The channel if this node leads it.</summary>
     public LedChannel? Find(string channel) => _slots.TryGetValue(channel, out var slot) && slot.Current is { Ended: false } led ? led : null;
 
-    /// <summary>Sets whether channels that are opened from now on enter the journal.</summary>
-    public void UseJournal(bool usesJournal) => opener.UsesJournal = orders.IsUnbounded = usesJournal;
+    /// <summary>Sets whether channels enter the journal. Those that are open need a new term for that, so the node then joins again.</summary>
+    public void UseJournal(bool usesJournal)
+    {
+        opener.UsesJournal = orders.IsUnbounded = usesJournal;
+        if (usesJournal && Held().Any(led => !led.IsJournalled && led.Name != MetadataChannel.Name))
+        {
+            RaiseTrouble("every node now knows the journal, and its channels enter it at their next term");
+        }
+    }
 
     /// <summary>Everything led now.</summary>
     public IReadOnlyList<LedChannel> Held() => [.. _slots.Values.Select(s => s.Current).OfType<LedChannel>().Where(c => !c.Ended)];

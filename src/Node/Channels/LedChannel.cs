@@ -131,6 +131,9 @@ internal sealed partial class LedChannel : IAsyncDisposable
     /// <summary>The cluster's role in replication, as this log has it.</summary>
     public ClusterRole Role => _machine.Role;
 
+    /// <summary>Its appends go to the node's journal.</summary>
+    public bool IsJournalled => _writer is JournalledWriter;
+
     /// <summary>It serves no more.</summary>
     public bool Ended => _end.Task.IsCompleted;
 

@@ -253,7 +253,11 @@ internal sealed partial class Membership(
                 heard.Hear(answer.Replication);
                 metadata.Hear(answer.Metadata);
                 var state = cluster.Known;
-                channels.UseJournal(state?.UsesJournal ?? false);
+                if (state is not null)
+                {
+                    channels.UseJournal(state.UsesJournal);
+                }
+
                 var failover = state?.Trace is { } last && last.Version > followed ? last : null;
                 channels.Follow(answer.Assignments, failover?.Traceparent);
                 followed = state?.Version ?? followed;

@@ -5,13 +5,14 @@ using Baton.Edge.Metrics;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Replicas;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Status;
 
 /// <summary>The gauges of a node, which read its channels and replicas at each scrape and export: docs/metrics.md.</summary>
 internal static class NodeGauges
 {
-    public static void AddTo(MetricRegistry metrics, ChannelTable channels, ReplicaTable replicas, Membership membership)
+    public static void AddTo(MetricRegistry metrics, ChannelTable channels, ReplicaTable replicas, Membership membership, NodeJournal journal)
     {
         metrics.Gauge("baton_node_incarnation", "The incarnation assigned by the control plane; 0 until the node has joined.",
             () => membership.Incarnation);
@@ -21,6 +22,7 @@ internal static class NodeGauges
             () => channels.RequestsWaiting);
         metrics.Gauge("baton_node_channels", "Client channels led here, by the replication role in their logs.", ["role"],
             () => CountEach(channels.Held().Where(c => !MetadataChannel.Is(c.Name)).Select(c => c.Role)));
+        metrics.Gauge("baton_wal_unflushed_bytes", "Memory for journalled records that are not flushed.", () => journal.UnflushedBytes);
         PerLeader("baton_node_channel_term", "Term of each channel led here.", c => c.Term);
         PerLeader("baton_node_last_durable_lsn", "Last durable LSN of each channel led here.", c => c.LastDurableLsn);
         PerLeader("baton_node_open_transactions", "Open transactions of each channel led here.", c => c.OpenTransactions);

@@ -8,6 +8,7 @@ using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Status;
 
@@ -42,7 +43,8 @@ internal static class StatusEndpoints
     {
         var (metrics, channels) = (services.GetRequiredService<MetricRegistry>(), services.GetRequiredService<ChannelTable>());
         _ = services.GetRequiredService<MetadataMetrics>();
-        NodeGauges.AddTo(metrics, channels, services.GetRequiredService<ReplicaTable>(), services.GetRequiredService<Membership>());
+        var (replicas, membership) = (services.GetRequiredService<ReplicaTable>(), services.GetRequiredService<Membership>());
+        NodeGauges.AddTo(metrics, channels, replicas, membership, services.GetRequiredService<NodeJournal>());
         MirrorMetrics.AddTo(metrics, channels, services.GetRequiredService<MirrorRole>());
         ProcessMetrics.AddTo(metrics);
         return metrics;

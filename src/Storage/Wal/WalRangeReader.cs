@@ -16,15 +16,18 @@ namespace Baton.Storage.Wal;
 /// <param name="shareBytes">
 /// For a reader that may stop anywhere: what it may fetch ahead now. Others read to the end, with one range ahead.
 /// </param>
+/// <param name="firstRangeBytes">Bytes of the first range.</param>
 internal sealed class WalRangeReader(
     IAppendBlobs blobs,
     string blob,
     long offset,
     int maxRangeBytes = WalOptions.DefaultReadRangeBytes,
     long endOffset = long.MaxValue,
-    Func<int>? shareBytes = null) : IAsyncDisposable
+    Func<int>? shareBytes = null,
+    int firstRangeBytes = WalRangeReader.FirstRangeBytes) : IAsyncDisposable
 {
-    private const int FirstRangeBytes = 64 * 1024;
+    public const int FirstRangeBytes = 64 * 1024;
+
     private const int Growth = 4;
 
     /// <summary>Ranges grow to this whatever the share: below it the call costs more than its bytes.</summary>
@@ -34,7 +37,7 @@ internal sealed class WalRangeReader(
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Queue<Fetch> _ahead = new();
-    private int _rangeBytes = Math.Min(FirstRangeBytes, maxRangeBytes);
+    private int _rangeBytes = Math.Min(firstRangeBytes, maxRangeBytes);
     private int _fullInARow;
     private long _next = offset;
     private bool _hasRead;

@@ -31,6 +31,9 @@ internal sealed class WalSegmentReader : IAsyncDisposable
     /// <summary>What it may fetch ahead, where it may be stopped anywhere: see <see cref="WalRangeReader"/>.</summary>
     public Func<int>? ShareBytes { get; init; }
 
+    /// <summary>Larger for a reader that expects much, and goes to the end.</summary>
+    public int FirstRangeBytes { get; init; } = WalRangeReader.FirstRangeBytes;
+
     /// <summary>The next batch's LSN and offset; offset 0 is before the header.</summary>
     public WalSegmentPlace Place { get; private set; }
 
@@ -80,7 +83,7 @@ internal sealed class WalSegmentReader : IAsyncDisposable
     }
 
     private WalRangeReader Bytes() =>
-        new(_storage.Segments, _blob, Place.Offset, _rangeBytes, _segment.LengthBytes ?? long.MaxValue, ShareBytes);
+        new(_storage.Segments, _blob, Place.Offset, _rangeBytes, _segment.LengthBytes ?? long.MaxValue, ShareBytes, FirstRangeBytes);
 
     private async Task<T?> ReadNextAsync<T>(WalBatchForm<T> form, CancellationToken cancellationToken)
         where T : class

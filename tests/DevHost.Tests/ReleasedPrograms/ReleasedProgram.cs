@@ -13,7 +13,6 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// </summary>
 internal sealed class ReleasedProgram
 {
-    private const string Release = "b6cc148";
     private readonly string _assembly;
 
     private ReleasedProgram(string assembly) => _assembly = assembly;
@@ -21,7 +20,8 @@ internal sealed class ReleasedProgram
     /// <summary>Puts one together.</summary>
     /// <param name="today">Today's assembly of the program.</param>
     /// <param name="folder">Where to; it is made.</param>
-    public static async Task<ReleasedProgram> PutTogetherAsync(string today, string folder)
+    /// <param name="release">The released commit.</param>
+    public static async Task<ReleasedProgram> PutTogetherAsync(string today, string folder, string release = "b6cc148")
     {
         // Without Baton.*.deps.json the runtime takes what lies there, whatever its version is.
         Directory.CreateDirectory(folder);
@@ -33,7 +33,7 @@ internal sealed class ReleasedProgram
 
         var attributes = typeof(ReleasedProgram).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>();
         var data = attributes.Single(a => a.Key == "ReleasedDataFolder").Value!;
-        var programs = Path.Combine(data, "..", "ReleasedPrograms", $"{Release}.tar.gz");
+        var programs = Path.Combine(data, "..", "ReleasedPrograms", $"{release}.tar.gz");
         await using var packed = new GZipStream(File.OpenRead(programs), CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(packed, folder, overwriteFiles: false);
         return new ReleasedProgram(Path.Combine(folder, Path.GetFileName(today)));

@@ -114,6 +114,7 @@ public sealed partial class RequestBodyTests
         ["ReplicateEdge.target"] = "refused by the validator, which names it",
         ["JoinNodeRequest.zone"] = "no failure domain",
         ["JoinNodeRequest.capacity"] = "1, as of any other node",
+        ["JoinNodeRequest.knowsJournal"] = "a node of an earlier version: channels stay out of the journal",
         ["JoinNodeRequest.instance"] = "nothing says that the process is another than before",
         ["HeartbeatRequest.leaving"] = "it stays",
         ["HeartbeatChannel.lastTerm"] = "a leader's",

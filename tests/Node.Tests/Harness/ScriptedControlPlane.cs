@@ -82,6 +82,9 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     /// <summary>Acks that were answered 503.</summary>
     public int AcksRefused;
 
+    /// <summary>What a joining node is told. Without the journal, every channel appends to its own log.</summary>
+    public bool UsesJournal { get; set; } = true;
+
     /// <summary>While false, joins are answered 503.</summary>
     public bool TakesJoins { get; set; } = true;
 
@@ -185,7 +188,11 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             Joins.Enqueue((id, join));
             var incarnation = Joins.Count(j => j.NodeId == id);
             _incarnations[id] = incarnation;
-            var joined = new JoinNodeResponse(id, incarnation, _assignments.GetValueOrDefault(id, []), Replication) { Watch = Watch };
+            var joined = new JoinNodeResponse(id, incarnation, _assignments.GetValueOrDefault(id, []), Replication)
+            {
+                Watch = Watch,
+                UsesJournal = UsesJournal,
+            };
             return Results.Json(joined, BatonJson.Options);
         });
         app.MapPost("/api/nodes/{id}/heartbeat", async (string id, HttpContext context) =>

@@ -10,7 +10,6 @@ internal sealed class StorageFault : HttpPipelinePolicy
     private volatile bool _broken;
     private int _dropped;
     private int _reads;
-    private int _wholeReads;
 
     public bool Broken
     {
@@ -24,8 +23,8 @@ internal sealed class StorageFault : HttpPipelinePolicy
     /// <summary>Reads of segments.</summary>
     public int Reads => Volatile.Read(ref _reads);
 
-    /// <summary>Reads that began where a segment begins.</summary>
-    public int WholeReads => Volatile.Read(ref _wholeReads);
+    /// <summary>Only blobs with this in their name are broken.</summary>
+    public string Only { get; init; } = "";
 
     public override void Process(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline)
     {
@@ -41,7 +40,8 @@ internal sealed class StorageFault : HttpPipelinePolicy
 
     private void Drop(HttpMessage message)
     {
-        if (_broken && message.Request.Uri.Query.Contains("comp=appendblock", StringComparison.Ordinal))
+        if (_broken && message.Request.Uri.Query.Contains("comp=appendblock", StringComparison.Ordinal)
+            && message.Request.Uri.Path.Contains(Only, StringComparison.Ordinal))
         {
             Interlocked.Increment(ref _dropped);
             throw new RequestFailedException("the network is down");
@@ -50,10 +50,6 @@ internal sealed class StorageFault : HttpPipelinePolicy
         if (message.Request.Method == RequestMethod.Get && message.Request.Uri.Path.EndsWith(".seg", StringComparison.Ordinal))
         {
             Interlocked.Increment(ref _reads);
-            if (message.Request.Headers.TryGetValue("x-ms-range", out var range) && range.StartsWith("bytes=0-", StringComparison.Ordinal))
-            {
-                Interlocked.Increment(ref _wholeReads);
-            }
         }
     }
 }

@@ -117,7 +117,10 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
     private async Task ScanAsync(long journal, JournalPlace start, Dictionary<string, JournalTail> tails, CancellationToken ct)
     {
         var reader = new WalSegmentReader(
-            storage, retry, JournalFormat.NameOf(journal), JournalFormat.Segment(start.Segment), new(start.Block, start.Offset));
+            storage, retry, JournalFormat.NameOf(journal), JournalFormat.Segment(start.Segment), new(start.Block, start.Offset))
+        {
+            FirstRangeBytes = WalOptions.DefaultReadRangeBytes,
+        };
         await using var closing = reader.ConfigureAwait(false);
         while (await reader.NextAsync(JournalFormat.Blocks, ct).ConfigureAwait(false) is { } block)
         {
