@@ -25,7 +25,7 @@ internal sealed record PendingAck(long Lsn, long BroadcastId, BroadcastAckReques
 /// leader, which finds them in the snapshot or the log, queues them in the same order, and may send some of them twice.
 /// </para>
 /// </summary>
-internal sealed partial class BroadcastAcks : IAsyncDisposable
+internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
 {
     /// <summary>Acks on their way beyond which replicated broadcasts are refused for a while.</summary>
     public const int MaxPending = 1_000;
@@ -80,6 +80,14 @@ internal sealed partial class BroadcastAcks : IAsyncDisposable
         }
 
         _queue.Writer.TryWrite(ack);
+    }
+
+    public void OnApplied(in AppliedRecord applied)
+    {
+        if (applied.Outcome.Ack is { Source: not null } ack)
+        {
+            Add(new PendingAck(applied.Lsn, applied.Record.BroadcastId, ack, applied.Durable));
+        }
     }
 
     /// <summary>True once every ack below <paramref name="lsn"/> has been taken; false when <paramref name="timeout"/> comes first.</summary>

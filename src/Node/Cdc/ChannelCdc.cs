@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cdc;
 using Baton.Core.Replication;
-using Baton.Core.Wal;
+using Baton.Node.Channels;
 
 namespace Baton.Node.Cdc;
 
@@ -15,7 +15,7 @@ namespace Baton.Node.Cdc;
 /// </summary>
 /// <param name="source">The channel.</param>
 /// <param name="openedLsn">Its last record when it was opened.</param>
-internal sealed class ChannelCdc(CdcSource source, long openedLsn) : IAsyncDisposable
+internal sealed class ChannelCdc(CdcSource source, long openedLsn) : IChannelObserver, IAsyncDisposable
 {
     private readonly Lock _lock = new();
     private readonly SemaphoreSlim _turn = new(1, 1);
@@ -33,12 +33,11 @@ internal sealed class ChannelCdc(CdcSource source, long openedLsn) : IAsyncDispo
         }
     }
 
-    /// <summary>A record is in the log. In the channel's turn.</summary>
-    public void Applied(long lsn, WalRecord record)
+    public void OnApplied(in AppliedRecord applied)
     {
         lock (_lock)
         {
-            _commits.Take(lsn, record);
+            _commits.Take(applied.Lsn, applied.Record);
         }
     }
 

@@ -68,7 +68,7 @@ internal sealed partial class ChannelOpener(
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
         var acks = new BroadcastAcks(channel, controlPlane, ackTurns, time, log);
         var metadata = recovery.Metadata is { } state ? new LedMetadata(state, metadataCopy) : null;
-        var led = new LedChannel(machine, writer, store, acks, recovery.Sizes, recovery.Index, _around, metadata);
+        var led = new LedChannel(recovery, writer, store, acks, _around, metadata);
 
         // Before the start: this creates the channel's counters, and an expired transaction is aborted at once.
         metrics.Opened(channel, recovery.Records, time.GetElapsedTime(started));

@@ -1,3 +1,6 @@
+using Baton.Core.Api;
+using Baton.Core.Wal;
+
 namespace Baton.Node.Channels;
 
 /// <summary>
@@ -14,8 +17,11 @@ namespace Baton.Node.Channels;
 /// </summary>
 /// <param name="look">Ends what has expired, and tells how long to wait before the next look; null where there is nothing to wait for.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look, TimeProvider time) : IAsyncDisposable
+internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look, TimeProvider time) : IChannelObserver, IAsyncDisposable
 {
+    /// <summary>The backoff while the channel takes no time tick. Any other append ends the same transactions.</summary>
+    public static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
+
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
 
@@ -25,6 +31,19 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
     private bool _working;
     private bool _begun;
     private bool _ended;
+
+    public ExpiryWatch(LedChannel led, TimeProvider time)
+        : this(ct => EndExpiredAsync(led, ct), time)
+    {
+    }
+
+    public void OnApplied(in AppliedRecord applied)
+    {
+        if (applied.Record is { Type: WalRecordType.TxnBegin, Source: null })
+        {
+            Begun();
+        }
+    }
 
     /// <summary>A local transaction has begun.</summary>
     public void Begun()
@@ -52,6 +71,26 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
         await _stop.CancelAsync();
         await work;
         _stop.Dispose();
+    }
+
+    private static async Task<TimeSpan?> EndExpiredAsync(LedChannel led, CancellationToken ct)
+    {
+        try
+        {
+            var (durable, next) = await led.TickIfDueAsync(ct);
+            await led.SettledAsync(durable.WaitAsync(ct));
+            return next;
+        }
+        catch (ApiException)
+        {
+            // The log is overloaded, or the role has just changed. If the log has ended, it tells the channel's owner itself.
+            return led.Ended ? null : Backoff;
+        }
+        catch (InvalidDataException) when (led.Ended)
+        {
+            // The channel has just ended as faulted, for this very reason.
+            return null;
+        }
     }
 
     private async Task WorkAsync()

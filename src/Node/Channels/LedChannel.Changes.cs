@@ -1,10 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Channels;
-using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Time;
 using Baton.Core.Wal;
-using Baton.Edge.Telemetry;
-using Baton.Node.Broadcasts;
 using Baton.Node.Mirror;
 using Baton.Storage.Wal;
 
@@ -13,34 +11,18 @@ namespace Baton.Node.Channels;
 /// <content>From a decision to the log and back: the duties that <see cref="ChannelMachine"/> gives to the owner of the log.</content>
 internal sealed partial class LedChannel
 {
-    /// <summary>Sizes of transactions kept before those that ended are looked for; above what can be open at once.</summary>
-    private const int MaxSizesKept = 1_024;
-
-    private static readonly TimeSpan FirstAppendWithin = TimeSpan.FromSeconds(30);
-
-    /// <summary>One vchannel's record of a broadcast.</summary>
-    public async Task<ControlResponse> ControlAsync(ControlRequest request)
+    /// <summary>Reads state under the channel's lock. If the channel has ended: <paramref name="ifEnded"/>, or else NotLeader.</summary>
+    public async Task<T> LockedAsync<T>(Func<T> read, Func<T>? ifEnded = null, CancellationToken ct = default)
     {
-        var repeat = false;
-        var result = await ChangeAsync(request.Message?.AlterReplicateConfig is null ? Writer.Broadcast : Writer.Cluster, now =>
+        await _exclusive.WaitAsync(ct);
+        try
         {
-            var prepared = _machine.PrepareControl(request, now);
-            repeat = prepared.Records.Count == 0;
-            return prepared;
-        });
-        if (request.Message?.AlterReplicateConfig is not null
-            && !await _acks.FlushedBelowAsync(result.Ack.Lsn, _around.AckFlushTimeout, CancellationToken.None))
-        {
-            // The change is in force; its caller counts broadcasts next, and would miss what is not acked yet. Asked again, it gets the same answer.
-            throw new ApiException(ApiErrorCode.Unavailable, $"{_acks.Pending} broadcast acks of channel {Name} have not reached the control plane yet") { RetryAfterSeconds = 1 };
+            return !Ended ? read() : ifEnded is not null ? ifEnded() : throw _around.NotLeader(Name);
         }
-
-        return new ControlResponse(result.Ack, Term, repeat, result.RolledBackTxnIds, result.LastReplicated)
+        finally
         {
-            Missing = result.LastReplicated is { } last
-                ? _machine.Taken.FirstOrDefault(t => t.IsOf(last.ClusterId, last.Channel))?.Missing
-                : null,
-        };
+            _exclusive.Release();
+        }
     }
 
     /// <summary>
@@ -53,6 +35,30 @@ internal sealed partial class LedChannel
         _around.Mirror.Mirror is { MaxLagMs: not null } mirror && _around.Mirror.PlaceOf(Name).Kind != ChannelKind.Excluded
             ? WriteBoundedAsync(mirror, prepare, check)
             : ChangeAsync(Writer.Client, prepare, check);
+
+    /// <summary>A client's write under a bound on lag.</summary>
+    private async Task<TAnswer> WriteBoundedAsync<TAnswer>(
+        MirrorStanding mirror, Func<Moment, Prepared<TAnswer>> prepare, Func<IReadOnlyList<WalRecord>, ApiError?>? check)
+        where TAnswer : class
+    {
+        // A client that belongs elsewhere is told so, not kept waiting.
+        if (Mirror.CheckRole() is null && _around.Heard.Now?.Superseded is null)
+        {
+            await Secondaries.AdmitAsync();
+        }
+
+        var lsn = 0L;
+        var answer = await ChangeAsync(Writer.Client, Prepare, check);
+        await Secondaries.ConfirmAsync(lsn, mirror);
+        return answer;
+
+        Prepared<TAnswer> Prepare(Moment now)
+        {
+            var prepared = prepare(now);
+            lsn = prepared.DurableLsn;
+            return prepared;
+        }
+    }
 
     /// <summary>Decides, appends and applies in turn; the answer comes when what it rests on is durable.</summary>
     private async Task<TAnswer> ChangeAsync<TAnswer>(
@@ -87,6 +93,20 @@ internal sealed partial class LedChannel
         return prepared.Answer!;
     }
 
+    /// <summary>Runs <paramref name="write"/> under the lock. It returns the task that completes when its records are durable.</summary>
+    private async Task<Task> WriteLockedAsync(Func<Task<Task>> write)
+    {
+        await EnterAsync();
+        try
+        {
+            return await write();
+        }
+        finally
+        {
+            _exclusive.Release();
+        }
+    }
+
     private async Task EnterAsync()
     {
         try
@@ -107,6 +127,24 @@ internal sealed partial class LedChannel
         }
     }
 
+    /// <summary>Under the lock, before a record of this cluster's own: checks the role, and writes the epoch's gap if it is due.</summary>
+    private async ValueTask<ChannelKind> AdmitAsync()
+    {
+        var place = _around.Mirror.PlaceOf(Name);
+        if (_around.Mirror.CheckWrite(Name, place, _machine.Epoch) is { } refusal)
+        {
+            throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null };
+        }
+
+        if (_machine.PrepareEpoch(place.Epoch) is { } gap)
+        {
+            RolledBackByGap = _machine.OpenTransactionCount;
+            _ = await PutAsync(gap);
+        }
+
+        return place.Kind;
+    }
+
     /// <summary>Hands the records to the log and applies them. Returns what the answer has to wait for.</summary>
     private async Task<Task> PutAsync<TAnswer>(Prepared<TAnswer> prepared)
         where TAnswer : class
@@ -119,7 +157,7 @@ internal sealed partial class LedChannel
         if (prepared.Records.Count == 0)
         {
             // Writes settle in order: when the last one has, so has the one that this request repeats.
-            return prepared.DurableLsn <= Volatile.Read(ref _publishedLsn) ? Task.CompletedTask : _tail;
+            return prepared.DurableLsn <= Volatile.Read(ref _publishedLsn) ? Task.CompletedTask : Tail;
         }
 
         var append = Enqueue(prepared.Records);
@@ -130,8 +168,9 @@ internal sealed partial class LedChannel
         }
 
         Apply(append, prepared.Records);
-        _tail = WhenDurableAsync(append, CountOf(prepared.Records), _machine.LastConfirmedLsn, Kafka.Applied, _metadata?.Head, started);
-        return _tail;
+        var applied = new AppliedAppend(
+            append.FirstLsn, CountOf(prepared.Records), started, _machine.LastConfirmedLsn, Kafka.Applied, Metadata?.Head);
+        return Tail = WhenDurableAsync(append, applied);
     }
 
     private static int CountOf(IReadOnlyList<WalRecord> records) =>
@@ -166,28 +205,18 @@ internal sealed partial class LedChannel
             foreach (var record in records)
             {
                 lsn += record.Positions;
-                var applied = _machine.Apply(lsn, record);
-                _sizes.Apply(record);
-                _metadata?.Apply(lsn, record);
-                Cdc.Applied(lsn, record);
-                WatchExpiry(record);
-                Kafka.Apply(lsn, record, _machine);
-                Index.Apply(lsn, record);
-                if (_sizes.Count > MaxSizesKept)
+                var applied = new AppliedRecord(lsn, record, _machine.Apply(lsn, record), append.Durable, _machine);
+                foreach (var observer in _applyObservers)
                 {
-                    _sizes.Keep([.. _machine.OpenTransactions.Select(t => t.TxnId)]);
+                    observer.OnApplied(applied);
                 }
-
-                if (applied.Ack is { Source: not null } ack)
-                {
-                    _acks.Add(new PendingAck(lsn, record.BroadcastId, ack, append.Durable));
-                }
-
-                Report(record, applied);
             }
 
             Volatile.Write(ref _openTransactions, _machine.OpenTransactionCount);
-            _snapshots.Grown(records.Count, records.Sum(r => (long)r.Payload.Length));
+            foreach (var observer in _applyObservers)
+            {
+                observer.OnAppended(records);
+            }
         }
         catch (InvalidDataException)
         {
@@ -197,63 +226,20 @@ internal sealed partial class LedChannel
         }
     }
 
-    private void Report(WalRecord record, Applied applied)
-    {
-        if (record.Type != WalRecordType.AlterReplicateConfig || applied.Ack?.Message.AlterReplicateConfig is not { } change)
-        {
-            return;
-        }
-
-        LogConfiguration(_around.Log, Name, Term, record.BroadcastId, change.Forced, change.Ignored, _machine.Role, applied.RolledBackTxnIds.Count);
-        foreach (var txnId in applied.RolledBackTxnIds)
-        {
-            LogRolledBack(_around.Log, Name, txnId, record.BroadcastId, change.Forced);
-        }
-
-        if (change.Forced && applied.RolledBackTxnIds.Count > 0)
-        {
-            _around.Metrics.TransactionsRolledBack(Name, applied.RolledBackTxnIds.Count);
-        }
-    }
-
-    private async Task WhenDurableAsync(
-        WalAppend append, int count, long confirmedLsn, (long All, long Committed) kafkaEnds, MetadataState? metadata, long started)
+    private async Task WhenDurableAsync(WalAppend append, AppliedAppend applied)
     {
         await append.Durable;
-        if (metadata is not null)
+        foreach (var observer in _durableObservers)
         {
-            // Before the answer: who has it, reads it here.
-            _metadata!.Durable(metadata);
+            observer.OnDurable(applied);
         }
 
-        _around.Metrics.Appended(Name, count, _around.Time.GetElapsedTime(started));
-        if (_opening is not null)
-        {
-            TraceFirst(_around.Time.GetElapsedTime(started));
-        }
-
-        DurableProgress.Raise(ref _confirmedLsn, confirmedLsn);
-        Kafka.Durable(kafkaEnds);
         DurableProgress.Raise(ref _publishedLsn, append.LastLsn);
-        Secondaries.Written(append.FirstLsn);
-        if (_around.Mirror.Mirror is { Secondaries.Count: > 0 })
-        {
-            _around.Mirror.News.Pulse();
-        }
-
         _progress.Pulse();
     }
 
-    // An append that comes much later is nobody's wait for the failover.
-    private void TraceFirst(TimeSpan took)
-    {
-        if (Interlocked.Exchange(ref _opening, null) is { } opening && DateTime.UtcNow - opening.StartTimeUtc < FirstAppendWithin)
-        {
-            FailoverTrace.Add("FirstAppend", opening.Id, DateTimeOffset.UtcNow, took);
-        }
-    }
-
-    private async Task SettledAsync(Task durable)
+    /// <summary>Waits for a write to the log, and reports its failure as an API error.</summary>
+    public async Task SettledAsync(Task durable)
     {
         try
         {
@@ -281,12 +267,16 @@ internal sealed partial class LedChannel
         });
     }
 
-    [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "Channel {Channel} (term {Term}) received a replicate configuration in broadcast {BroadcastId}: "
-            + "forceUpdate={forceUpdate} ignored={Ignored}; role {Role}, {RolledBack} transactions rolled back")]
-    private static partial void LogConfiguration(ILogger log, string channel, long term, long broadcastId, bool forceUpdate, bool ignored, Core.Replication.ClusterRole role, int rolledBack);
+    /// <summary>Who asks for a change, which decides what it is checked against.</summary>
+    private enum Writer
+    {
+        /// <summary>The role of the channel, whatever its kind.</summary>
+        Client,
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} rolled back transaction {TxnId} by broadcast {BroadcastId}: forceUpdate={forceUpdate}")]
-    private static partial void LogRolledBack(ILogger log, string channel, long txnId, long broadcastId, bool forceUpdate);
+        /// <summary>The role of a mirrored partition.</summary>
+        Broadcast,
+
+        /// <summary>Nothing: a configuration, or metadata, which has its own check.</summary>
+        Cluster,
+    }
 }

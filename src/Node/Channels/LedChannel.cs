@@ -1,19 +1,17 @@
-using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Core.Metadata;
 using Baton.Core.Replication;
-using Baton.Core.Topics;
-using Baton.Edge.Telemetry;
 using Baton.Node.Broadcasts;
 using Baton.Node.Cdc;
 using Baton.Node.Kafka;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
+using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Retention;
 using Baton.Storage.Wal;
-using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Channels;
 
@@ -33,75 +31,53 @@ internal enum LeadershipEnd
 /// <summary>
 /// A channel that this node leads: the rules (<see cref="ChannelMachine"/>) with a log under them. One request at a time is decided, handed to the
 /// log and applied; its answer waits outside for the log to be durable, so that many requests share one write. A change of configuration keeps
-/// everybody out until it is durable.
+/// everybody out until it is durable. Everything else follows the records as an <see cref="IChannelObserver"/>.
 /// </summary>
 internal sealed partial class LedChannel : IAsyncDisposable
 {
     /// <summary>The role that assignments, heartbeats and statuses call leading.</summary>
     public const string LeaderRole = "leader";
 
-    /// <summary>
-    /// Segments behind the newest snapshot from which on an opening asks for a new one, however few the records: each change of leader begins a segment, each segment is a call of the next opening, and a channel that few write
-    /// to would take longer to change hands each time.
-    /// </summary>
-    private const int MaxSegmentsRead = 4;
-
-    /// <summary>For how long the log's last records are kept that the opening read.</summary>
-    private static readonly TimeSpan RecoveredFor = TimeSpan.FromSeconds(2);
-
     private readonly ChannelMachine _machine;
     private readonly IWalWriter _writer;
-    private readonly WalStore _store;
-    private readonly BroadcastAcks _acks;
     private readonly TransactionSizes _sizes;
     private readonly ChannelSurroundings _around;
+    private readonly ExpiryWatch _expiry;
+    private readonly IChannelObserver[] _applyObservers;
+    private readonly IChannelObserver[] _durableObservers;
     private readonly SemaphoreSlim _exclusive = new(1, 1);
     private readonly DurableProgress _progress = new();
-    private readonly LongPoll _readers;
-    private readonly RecentBatches _recent;
     private readonly TaskCompletionSource<LeadershipEnd> _end = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task _tail = Task.CompletedTask;
-    private long _confirmedLsn;
 
     /// <summary>LSN up to which readers see the log. It trails <see cref="LastDurableLsn"/> by a moment.</summary>
     private long _publishedLsn;
     private int _openTransactions;
 
-    /// <summary>The span of its opening, until something was appended; null where that is not traced.</summary>
-    private Activity? _opening = FailoverTrace.Current;
-
     public LedChannel(
-        ChannelMachine machine,
-        IWalWriter writer,
-        WalStore store,
-        BroadcastAcks acks,
-        TransactionSizes sizes,
-        TimeIndex index,
-        ChannelSurroundings around,
-        LedMetadata? metadata = null)
+        ChannelRecovery recovery, IWalWriter writer, WalStore store, BroadcastAcks acks, ChannelSurroundings around, LedMetadata? metadata)
     {
-        (_machine, _writer, _store, _acks, _sizes, _around, _metadata) = (machine, writer, store, acks, sizes, around, metadata);
-        (Name, Term, _confirmedLsn, _openTransactions) = (machine.Channel, writer.Term, machine.LastConfirmedLsn, machine.OpenTransactionCount);
-        _publishedLsn = writer.LastDurableLsn;
-        _readers = new LongPoll(around.Time);
-        _recent = new RecentBatches(around.RecentBytes);
-        _feed = new LeaderFeed(writer.Term, writer.LastDurableLsn, _recent);
-        _snapshots = new SnapshotWorker(machine.Channel, around.SnapshotEveryRecords, around.SnapshotTurns, TakeSnapshotAsync, around.Time, around.Metrics, around.Log)
-        {
-            TakesEarly = writer is not JournalledWriter,
-        };
-        _expiry = new ExpiryWatch(EndExpiredAsync, around.Time);
+        var (machine, sizes) = (recovery.Machine, recovery.Sizes);
+        (_machine, _writer, _sizes, _around, Acks, Metadata) = (machine, writer, sizes, around, acks, metadata);
+        (Name, Term) = (machine.Channel, writer.Term);
+        (_publishedLsn, _openTransactions) = (writer.LastDurableLsn, machine.OpenTransactionCount);
+        var recent = new RecentBatches(around.RecentBytes);
+        Reads = new ChannelReads(this, writer, store, recent, _progress, around);
+        Replicas = new LeaderFeed(this, recent, around);
+        History = new LeaderHistory(this, writer, store, around);
+        Snapshots = new ChannelSnapshots(this, machine, sizes, writer, store, around);
+        _expiry = new ExpiryWatch(this, around.Time);
+        Mirror = new ChannelMirror(this, machine, writer, store, around);
         Secondaries = new SecondaryProgress(Name, () => LastDurableLsn, around.Mirror, around.Time);
         Copy = new CopyProgress(around.Time);
-        Kafka = new KafkaLog(this, writer, RecordsAsync, around);
-        Index = new ChannelTimeIndex(index, writer, (from, through, ct) => store.ReadCompactedAsync(Name, from, through, ct));
-        Cleanup = new PartitionCleanup(this, writer, store, around);
+        Kafka = new KafkaLog(this, writer, Reads.RecordsAsync, around);
+        Index = new ChannelTimeIndex(recovery.Index, writer, (from, through, ct) => store.ReadCompactedAsync(Name, from, through, ct));
+        Cleanup = new PartitionCleanup(this, machine, writer, store, around);
         Cdc = new ChannelCdc(
             new CdcSource(
                 machine.ClusterId,
                 Name,
                 Term,
-                UncompactedRecordsAsync,
+                Reads.UncompactedRecordsAsync,
                 _progress,
                 () => LastDurableLsn,
                 () => writer.History.FirstLsn,
@@ -111,6 +87,11 @@ internal sealed partial class LedChannel : IAsyncDisposable
                 Acked = (target, lsn) => Secondaries.Acked(target, lsn, version: 0),
             },
             machine.LastLsn);
+
+        var telemetry = new ChannelTelemetry(Name, Term, around);
+        IChannelObserver[] ofMetadata = metadata is null ? [] : [metadata];
+        _applyObservers = [sizes, .. ofMetadata, Cdc, _expiry, Kafka, Index, acks, telemetry, Snapshots];
+        _durableObservers = [.. ofMetadata, telemetry, Reads, Kafka, Mirror];
     }
 
     /// <summary>The channel.</summary>
@@ -125,6 +106,45 @@ internal sealed partial class LedChannel : IAsyncDisposable
     /// <summary>What Kafka's clients read of it.</summary>
     public KafkaLog Kafka { get; }
 
+    /// <summary>Its durable records.</summary>
+    public ChannelReads Reads { get; }
+
+    /// <summary>The replicas that follow it.</summary>
+    public LeaderFeed Replicas { get; }
+
+    /// <summary>What replicas and recovery sessions read of its log.</summary>
+    public LeaderHistory History { get; }
+
+    /// <summary>Its snapshots.</summary>
+    public ChannelSnapshots Snapshots { get; }
+
+    /// <summary>Its part in mirroring.</summary>
+    public ChannelMirror Mirror { get; }
+
+    /// <summary>How far the secondaries have it.</summary>
+    public SecondaryProgress Secondaries { get; }
+
+    /// <summary>How far it has its primary.</summary>
+    public CopyProgress Copy { get; }
+
+    /// <summary>Its records by time.</summary>
+    public ChannelTimeIndex Index { get; }
+
+    /// <summary>Its retention and compaction, where it is a partition.</summary>
+    public PartitionCleanup Cleanup { get; }
+
+    /// <summary>Its broadcast acks that are in flight to the control plane.</summary>
+    public BroadcastAcks Acks { get; }
+
+    /// <summary>The metadata, if this channel is its log.</summary>
+    public LedMetadata? Metadata { get; }
+
+    /// <summary>Completes when everything applied so far is durable. Read it under the lock.</summary>
+    public Task Tail { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Transactions that were open when this leader wrote its epoch's gap. Read it under the lock.</summary>
+    public int RolledBackByGap { get; private set; }
+
     /// <summary>Completes at the next change of what can be read.</summary>
     public Task Moved => _progress.Moved;
 
@@ -137,20 +157,20 @@ internal sealed partial class LedChannel : IAsyncDisposable
     /// <summary>LSN up to which the log is durable.</summary>
     public long LastDurableLsn => _writer.LastDurableLsn;
 
-    /// <summary>LSN up to which committed readers can read.</summary>
-    public long ConfirmedLsn => Volatile.Read(ref _confirmedLsn);
+    /// <summary>The first LSN that the storage still has.</summary>
+    public long FirstLsn => _writer.Manifest.FirstStoredLsn;
 
-    /// <summary>Acks on their way to the control plane.</summary>
-    public int PendingAcks => _acks.Pending;
+    /// <summary>Where it begins for readers.</summary>
+    public long StartLsn => _writer.FirstWantedLsn;
+
+    /// <summary>Its void tails.</summary>
+    public IReadOnlyList<LsnRange> Voids => _machine.Voids;
 
     /// <summary>Transactions that the log leaves open; one that has expired stays among them until the next record.</summary>
     public int OpenTransactions => Volatile.Read(ref _openTransactions);
 
     /// <summary>Bytes that wait for the storage.</summary>
     public long QueuedBytes => _writer.QueuedBytes;
-
-    /// <summary>Reads that wait for the channel to grow.</summary>
-    public int WaitingReaders => _readers.Waiting;
 
     /// <summary>The status of a channel that this node does not lead.</summary>
     public static ChannelStatus NotLed(string channel) => new(channel, "none", 0, 0, 0, ClusterRole.Standalone, null, [], 0);
@@ -165,7 +185,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
                 .Select(t => new MissingRecords(t.ClusterId, _machine.ClusterId, t.Missing!)),
             .. progress.Where(p => p.Missing is not null).Select(p => new MissingRecords(_machine.ClusterId, p.TargetCluster, p.Missing!)),
         ];
-        return new HeartbeatChannel(Name, Term, LeaderRole, LastDurableLsn, Volatile.Read(ref _confirmedLsn))
+        return new HeartbeatChannel(Name, Term, LeaderRole, LastDurableLsn, Reads.ConfirmedLsn)
         {
             Cdc = progress.Count > 0 ? progress : null,
             Missing = missing.Length > 0 ? missing : null,
@@ -173,56 +193,19 @@ internal sealed partial class LedChannel : IAsyncDisposable
     }
 
     /// <summary>Where it stands. Waits for the channel's turn and for nothing else: a log that is full or slow is when somebody looks.</summary>
-    public async Task<ChannelStatus> StatusAsync()
+    public Task<ChannelStatus> StatusAsync() => LockedAsync(() =>
     {
-        await _exclusive.WaitAsync();
-        try
-        {
-            ThrowIfEnded();
-            var durableLsn = LastDurableLsn;
+        var durableLsn = LastDurableLsn;
 
-            // The rules are ahead of the log: what they confirm may still be on its way.
-            var confirmedLsn = durableLsn == _machine.LastLsn ? _machine.LastConfirmedLsn : Volatile.Read(ref _confirmedLsn);
-            return new ChannelStatus(
-                Name, LeaderRole, Term, durableLsn, _machine.LastTimeTick, _machine.Role, _machine.Checkpoint, [.. _machine.OpenTransactions.Select(t => t.TxnId)], confirmedLsn, _feed.Replicas());
-        }
-        finally
-        {
-            _exclusive.Release();
-        }
-    }
+        // The rules are ahead of the log: what they confirm may still be on its way.
+        var confirmedLsn = durableLsn == _machine.LastLsn ? _machine.LastConfirmedLsn : Reads.ConfirmedLsn;
+        return new ChannelStatus(
+            Name, LeaderRole, Term, durableLsn, _machine.LastTimeTick, _machine.Role, _machine.Checkpoint,
+            [.. _machine.OpenTransactions.Select(t => t.TxnId)], confirmedLsn, Replicas.Status());
+    });
 
-    /// <summary>Messages outside any transaction.</summary>
-    public async Task<AppendResponse> AppendAsync(AppendRequest request) =>
-        request.Kafka is { } batch
-            ? await AppendKafkaAsync(request, batch)
-            : Written(await WriteAsync(now => _machine.PrepareAppend(request, now)));
-
-    /// <summary>Begins a transaction.</summary>
-    public Task<BeginTransactionResponse> BeginAsync(BeginTransactionRequest request) => WriteAsync(now => _machine.PrepareBegin(request, now));
-
-    /// <summary>Messages of a transaction.</summary>
-    public async Task<AppendResponse> AppendToTransactionAsync(long txnId, AppendRequest request) =>
-        Written(await WriteAsync(now => _machine.PrepareTransactionAppend(txnId, request, now), _sizes.Check));
-
-    /// <summary>Makes a transaction's messages visible.</summary>
-    public async Task<AppendResponse> CommitAsync(long txnId) => Written(await WriteAsync(now => _machine.PrepareCommit(txnId, now)));
-
-    /// <summary>Drops a transaction.</summary>
-    public async Task<AppendResponse> RollbackAsync(long txnId) => Written(await WriteAsync(now => _machine.PrepareRollback(txnId, now)));
-
-    /// <summary>Messages from an LSN on; waits for the first one up to <paramref name="wait"/>.</summary>
-    public Task<ReadResponse> ReadAsync(
-        long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, bool salvage, CancellationToken ct) => _readers.ReadAsync(
-        _progress,
-        from,
-        wait,
-        async next =>
-        {
-            ThrowIfEnded();
-            return await LookAsync(new LogRead(next, LastDurableLsn, max, isolation, showTokens), salvage, ct);
-        },
-        ct);
+    /// <summary>The metadata with every command that was accepted so far.</summary>
+    public Task<MetadataState> MetadataHeadAsync() => LockedAsync(() => Metadata!.Head);
 
     /// <summary>Completes when leading ends, by order or because the log says so.</summary>
     public Task<LeadershipEnd> WaitEndAsync() => _end.Task;
@@ -232,7 +215,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
     {
         End(LeadershipEnd.Closed);
         await Cdc.DisposeAsync();
-        await _snapshots.DisposeAsync();
+        await Snapshots.DisposeAsync();
         await _expiry.DisposeAsync();
         await _exclusive.WaitAsync();
         try
@@ -244,7 +227,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
             _exclusive.Release();
         }
 
-        await _acks.DisposeAsync();
+        await Acks.DisposeAsync();
     }
 
     /// <summary>Starts the watch over the log and over open transactions, the acks still owed, and a snapshot where the opening had to read so much that the next one should not.</summary>
@@ -252,90 +235,33 @@ internal sealed partial class LedChannel : IAsyncDisposable
     {
         foreach (var ack in recovery.Owed)
         {
-            _acks.Add(ack);
+            Acks.Add(ack);
         }
 
         Kafka.Begin(recovery.Ends);
         Index.Begin(_machine.LastLsn, _machine.LastTimeTick);
-        _metadata?.Durable(_metadata.Head);
-        _recent.Begin(recovery.Last);
-        _feed.OpenedAt(recovery.LastRecord);
-        _ = ForgetRecoveredAsync();
-        _writer.Observe(_feed);
+        Metadata?.Begin();
+        Reads.Begin(recovery);
+        Replicas.OpenedAt(recovery.LastRecord);
+        _writer.Observe(Replicas);
         _ = WatchLogAsync();
-        var isLong = _writer.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
-        _snapshots.Grown(isLong ? _around.SnapshotEveryRecords : recovery.Records, recovery.PayloadBytes);
-        _ = (_writer as JournalledWriter)?.ProvideState(CaptureStateAsync);
+        Snapshots.Begin(recovery);
         if (_machine.TimeToExpiry(_around.Now) is not null)
         {
             _expiry.Begun();
         }
     }
 
-    // Where nobody reads, nobody else would let go of it.
-    private async Task ForgetRecoveredAsync()
-    {
-        await Task.Delay(RecoveredFor, _around.Time);
-        _recent.ForgetBegin();
-    }
-
-    private AppendResponse Written(WriteAnswer answer) => new(answer.FirstLsn, answer.LastLsn, answer.TimeTick, Term);
-
-    private async Task<Look> LookAsync(LogRead read, bool salvage, CancellationToken ct)
-    {
-        if (!salvage && _around.Mirror.PlaceOf(Name).Kind == ChannelKind.Retired)
-        {
-            throw MirrorRole.Retired(Name).ToException();
-        }
-
-        if ((salvage ? FirstLsn : StartLsn) is var first && read.From < first)
-        {
-            throw LogReader.BelowHistory(first);
-        }
-
-        try
-        {
-            var (messages, next) = await LogReader.ReadAsync(salvage ? AllRecordsAsync : RecordsAsync, read, ct);
-            return new Look(messages, next, read.Through);
-        }
-        catch (WalFaultedException e)
-        {
-            LogReadFailed(_around.Log, e, Name, read.From);
-            throw new ApiException(ApiErrorCode.Unavailable, "the log cannot be read at the moment") { RetryAfterSeconds = 1 };
-        }
-    }
-
-    /// <summary>The durable records that are not void.</summary>
-    public IAsyncEnumerable<WalEntry> RecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
-        WithoutVoids(AllRecordsAsync, fromLsn, throughLsn, ct);
-
-    /// <summary>The durable records, void or not. What was written just now is in memory; all else is in the storage.</summary>
-    public IAsyncEnumerable<WalEntry> AllRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
-        fromLsn > _writer.Manifest.CompactedLsn && _recent.Find(fromLsn, throughLsn, Term) is { } recent
-            ? recent.ToAsyncEnumerable()
-            : _around.Reads.ReadAsync(Name, Term, fromLsn, throughLsn, ct, _writer.Manifest.Compacted?.Segments[^1]);
-
-    /// <summary>For replication by <c>pchannels</c>, which renumbers records and cannot carry holes.</summary>
-    private IAsyncEnumerable<WalEntry> UncompactedRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
-        fromLsn > Cleanup.Compaction.ThroughLsn
-            ? RecordsAsync(fromLsn, throughLsn, ct)
-            : WithoutVoids((from, through, end) => _store.ReadAsync(Name, from, through, end), fromLsn, throughLsn, ct);
-
-    private IAsyncEnumerable<WalEntry> WithoutVoids(ReadLog log, long fromLsn, long throughLsn, CancellationToken ct) =>
-        _machine.Voids is [.., var last] voids && last.LastLsn >= fromLsn
-            ? VoidFilter.ReadAsync(log, voids, fromLsn, throughLsn, ct)
-            : log(fromLsn, throughLsn, ct);
-
     private void End(LeadershipEnd end)
     {
         if (_end.TrySetResult(end))
         {
             _around.Metrics.LeadershipEnded(end);
-            _metadata?.End();
+            Metadata?.End();
             Cdc.Stop();
             _progress.Pulse();
             _around.Mirror.News.Pulse();
-            _feed.End();
+            Replicas.End();
         }
     }
 
@@ -346,7 +272,4 @@ internal sealed partial class LedChannel : IAsyncDisposable
             throw _around.NotLeader(Name);
         }
     }
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} could not be read from LSN {FromLsn}")]
-    public static partial void LogReadFailed(ILogger log, Exception exception, string channel, long fromLsn);
 }

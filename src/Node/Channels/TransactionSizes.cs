@@ -5,12 +5,12 @@ using Baton.Node.Answers;
 namespace Baton.Node.Channels;
 
 /// <summary>Payload bytes of open local transactions. A reader gets a transaction in one answer, so a transaction has a bound of its own. Used in the channel's turn only.</summary>
-internal sealed class TransactionSizes(int maxBytes = RequestLimits.TransactionBytes)
+internal sealed class TransactionSizes(int maxBytes = RequestLimits.TransactionBytes) : IChannelObserver
 {
-    private readonly Dictionary<long, long> _bytes = [];
+    /// <summary>Above this many sizes, those of ended transactions are dropped. It is more than can be open at once.</summary>
+    private const int MaxKept = 1_024;
 
-    /// <summary>Transactions with a size.</summary>
-    public int Count => _bytes.Count;
+    private readonly Dictionary<long, long> _bytes = [];
 
     /// <summary>Null where the transaction may grow by <paramref name="bodies"/>, which are all of one.</summary>
     public ApiError? Check(IReadOnlyList<WalRecord> bodies)
@@ -24,6 +24,15 @@ internal sealed class TransactionSizes(int maxBytes = RequestLimits.TransactionB
         return _bytes.GetValueOrDefault(txnId) + bodies.Sum(b => (long)b.Payload.Length) <= maxBytes
             ? null
             : new ApiError(ApiErrorCode.PayloadTooLarge, $"transaction {txnId} would hold more than {maxBytes} bytes: commit it and begin another");
+    }
+
+    public void OnApplied(in AppliedRecord applied)
+    {
+        Apply(applied.Record);
+        if (_bytes.Count > MaxKept)
+        {
+            Keep([.. applied.Machine.OpenTransactions.Select(t => t.TxnId)]);
+        }
     }
 
     /// <summary>A record is in the log.</summary>

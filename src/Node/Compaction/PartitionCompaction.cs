@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Baton.Core.Channels;
 using Baton.Core.Topics;
 using Baton.Node.Channels;
 using Baton.Node.Kafka;
@@ -7,7 +8,8 @@ using Baton.Storage.Wal;
 namespace Baton.Node.Compaction;
 
 /// <summary>Compacts one led partition by its <see cref="CompactionPlan"/>. <see cref="WalCompaction"/> has the crash table.</summary>
-internal sealed class PartitionCompaction(LedChannel led, IWalWriter writer, WalStore store, ChannelSurroundings around)
+internal sealed class PartitionCompaction(
+    LedChannel led, ChannelMachine machine, IWalWriter writer, WalStore store, ChannelSurroundings around)
 {
     private long _attemptedLsn;
 
@@ -64,7 +66,7 @@ internal sealed class PartitionCompaction(LedChannel led, IWalWriter writer, Wal
         WalCompaction output, long throughLsn, TopicPolicy policy, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {
         var (startLsn, cleanLsn, nowMs) = (led.StartLsn, output.From.CompactedLsn, NowMs);
-        var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, await led.KeptRecordsAsync(ct));
+        var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, await KeptRecordsAsync(ct));
         throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), throughLsn, around.Cleanup.MaxKeys, ct);
         TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
         var (expiredThroughLsn, hasOutput) = (marks is [var oldest, ..] ? oldest.FirstLsn - 1 : cleanLsn, false);
@@ -83,6 +85,19 @@ internal sealed class PartitionCompaction(LedChannel led, IWalWriter writer, Wal
         await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, ct);
         around.Metrics.Compacted(writer.Manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0);
         return true;
+    }
+
+    /// <summary>What a pass of compaction that begins now must keep.</summary>
+    private async Task<KeptRecords> KeptRecordsAsync(CancellationToken ct)
+    {
+        var ends = await led.Kafka.EndsAsync(ct);
+        var (kept, durable) = await led.LockedAsync(
+            () => (new KeptRecords((ends.EndLsn - 1, ends.StableLsn - 1), machine.ProducerLsns(), led.Voids), led.Tail),
+            ct: CancellationToken.None);
+
+        // A producer's earlier batch may go only when its last is durable.
+        await led.SettledAsync(durable);
+        return kept;
     }
 
     private async IAsyncEnumerable<WalEntry> ReadAsync(long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Baton.Core.Time;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
+using Baton.Node.Channels;
 using Baton.Node.Messages;
 using Baton.Storage.Wal;
 
@@ -14,7 +15,7 @@ namespace Baton.Node.Kafka;
 /// <param name="index">What the opening has restored and replayed.</param>
 /// <param name="writer">The log.</param>
 /// <param name="records">Its records, void or not.</param>
-internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadLog records)
+internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadLog records) : IChannelObserver
 {
     private readonly Lock _gate = new();
     private Task _refining = Task.CompletedTask;
@@ -74,10 +75,9 @@ internal sealed class ChannelTimeIndex(TimeIndex index, IWalWriter writer, ReadL
         }
     }
 
-    /// <summary>A record was handed to the log.</summary>
-    public void Apply(long lsn, WalRecord record)
+    public void OnApplied(in AppliedRecord applied)
     {
-        var range = RangeOf(lsn, record);
+        var range = RangeOf(applied.Lsn, applied.Record);
         lock (_gate)
         {
             index.Add(range);

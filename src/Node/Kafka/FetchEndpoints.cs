@@ -76,7 +76,8 @@ internal static class FetchEndpoints
             var ends = await led.Kafka.EndsAsync(ct);
             if (wanted.Timestamp == Earliest)
             {
-                return new FoundOffset(wanted.Channel, null, ends.FirstLsn) { SizeBytes = led.SizeBytes, UpgradedAt = led.UpgradedAt };
+                var (size, upgradedAt) = (led.Cleanup.SizeBytes, led.Cleanup.UpgradedAt);
+                return new FoundOffset(wanted.Channel, null, ends.FirstLsn) { SizeBytes = size, UpgradedAt = upgradedAt };
             }
 
             var found = wanted.Timestamp switch

@@ -14,7 +14,7 @@ namespace Baton.Node.Kafka;
 internal sealed record KafkaRead(FetchedChannel Found, long NextLsn, IReadOnlyList<ReadOnlyMemory<byte>> Batches);
 
 /// <summary>A led channel as Kafka's clients read it. It sees each record that is applied, and so knows where their logs end.</summary>
-internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog records, ChannelSurroundings around)
+internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog records, ChannelSurroundings around) : IChannelObserver
 {
     private ReadableEnds _ends = new();
     private long _lastShown;
@@ -28,13 +28,12 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
     /// <summary>Begins with what the opening has found.</summary>
     public void Begin(ReadableEnds ends) => (_ends, _lastShown, _lastCommitted) = (ends, ends.All, ends.Committed);
 
-    /// <summary>The rules have applied a record, in the channel's turn.</summary>
-    public void Apply(long lsn, WalRecord record, ChannelMachine machine)
+    public void OnApplied(in AppliedRecord applied)
     {
-        _ends.Apply(lsn, record, machine);
+        _ends.Apply(applied.Lsn, applied.Record, applied.Machine);
 
         // The last message may just have become void. The log is then searched for it, as after an opening.
-        if (record.Type == WalRecordType.Gap && _ends.All == 0)
+        if (applied.Record.Type == WalRecordType.Gap && _ends.All == 0)
         {
             Volatile.Write(ref _lastShown, 0);
             Volatile.Write(ref _lastCommitted, 0);
@@ -42,21 +41,20 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
         }
     }
 
-    /// <summary>What <see cref="Applied"/> once was is durable.</summary>
-    public void Durable((long All, long Committed) ends)
+    public void OnDurable(in AppliedAppend append)
     {
-        DurableProgress.Raise(ref _lastShown, ends.All);
-        DurableProgress.Raise(ref _lastCommitted, ends.Committed);
+        DurableProgress.Raise(ref _lastShown, append.KafkaEnds.All);
+        DurableProgress.Raise(ref _lastCommitted, append.KafkaEnds.Committed);
     }
 
     /// <summary>Batches from an LSN on. None where there is nothing yet.</summary>
     /// <exception cref="ApiException">RangeNotSatisfiable outside the log; CorruptMessage at damage; Unavailable.</exception>
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
-        var (through, confirmed, first) = (writer.LastDurableLsn, led.ConfirmedLsn, writer.FirstWantedLsn);
+        var (through, confirmed, first) = (writer.LastDurableLsn, led.Reads.ConfirmedLsn, writer.FirstWantedLsn);
         var all = await LastShownAsync(Isolation.All, first, through, through, ct);
         var committed = await LastShownAsync(Isolation.Committed, first, confirmed, through, ct);
-        if (from < first || (from > through + 1 && !led.WaitsAt(from)))
+        if (from < first || (from > through + 1 && !led.Mirror.WaitsAt(from)))
         {
             throw new ApiException(
                 ApiErrorCode.RangeNotSatisfiable,
@@ -125,7 +123,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
     /// <exception cref="ApiException">RangeNotSatisfiable behind the last message; NotLeader; Unavailable: it is done or not.</exception>
     public async Task<DeletedMessages> DeleteMessagesAsync(long beforeLsn, CancellationToken ct)
     {
-        if (led.CheckRole() is { } refusal)
+        if (led.Mirror.CheckRole() is { } refusal)
         {
             throw refusal.ToException();
         }
@@ -144,7 +142,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
             around.Mirror.News.Pulse();
 
             // A switchover that began meanwhile may not have waited for it.
-            return led.CheckRole() is { } changed ? throw changed.ToException() : new DeletedMessages(writer.FirstWantedLsn);
+            return led.Mirror.CheckRole() is { } changed ? throw changed.ToException() : new DeletedMessages(writer.FirstWantedLsn);
         }
         catch (Exception e) when (e is WalFencedException or ObjectDisposedException)
         {
@@ -172,7 +170,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
         }
         catch (Exception e) when (e is WalFaultedException or WalDamagedException)
         {
-            LedChannel.LogReadFailed(around.Log, e, led.Name, from);
+            ChannelReads.LogReadFailed(around.Log, e, led.Name, from);
             throw e is WalDamagedException
                 ? new ApiException(ApiErrorCode.CorruptMessage, $"channel {led.Name} is damaged: run `baton wal verify {led.Name}`")
                 : new ApiException(ApiErrorCode.Unavailable, "the log cannot be read") { RetryAfterSeconds = 1 };
@@ -181,7 +179,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
 
     private (long FromLsn, long EndLsn, long ThroughLsn) Bounds(Isolation isolation)
     {
-        var (confirmed, through) = (led.ConfirmedLsn, writer.LastDurableLsn);
+        var (confirmed, through) = (led.Reads.ConfirmedLsn, writer.LastDurableLsn);
         return (writer.FirstWantedLsn, isolation == Isolation.All ? through : confirmed, through);
     }
 

@@ -29,7 +29,7 @@ internal static class MessageEndpoints
         var from = QueryNumber.Read(context.Request.Query, "from", 1, 0, long.MaxValue);
         var through = QueryNumber.Read(context.Request.Query, "through", long.MaxValue, 0, long.MaxValue);
         return drain.AnswerAsync(
-            context, async ct => Results.Json(await channels.Led(channel).ChecksumAsync(from, through, ct), BatonJson.Options));
+            context, async ct => Results.Json(await channels.Led(channel).Reads.ChecksumAsync(from, through, ct), BatonJson.Options));
     }
 
     private static async Task<IResult> AppendAsync(
@@ -85,7 +85,7 @@ internal static class MessageEndpoints
         return await drain.AnswerAsync(context, context.WhileAllowed(async ct =>
         {
             var answer = own is null
-                ? await channels.Led(channel).ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
+                ? await channels.Led(channel).Reads.ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
                 : await own.ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, ct);
             return Results.Json(answer, BatonJson.Options);
         }));

@@ -37,7 +37,8 @@ internal sealed partial class HighWatermarks(
         var moved = new List<MetadataCommand>();
         foreach (var led in channels.Held())
         {
-            if (state.FindPartition(led.Name) is var (topic, partition) && topic.Partitions.TryGetValue(partition, out var known) && led.ConfirmedLsn is var confirmed && confirmed > known.HighWatermark)
+            if (state.FindPartition(led.Name) is var (topic, partition) && topic.Partitions.TryGetValue(partition, out var known)
+                && led.Reads.ConfirmedLsn is var confirmed && confirmed > known.HighWatermark)
             {
                 moved.Add(new SetHighWatermark(topic.Name, partition, confirmed, topic.TopicId));
             }

@@ -2,17 +2,17 @@ using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Metadata;
 using Baton.Core.Time;
-using Baton.Core.Wal;
+using Baton.Node.Channels;
 
 namespace Baton.Node.Metadata;
 
 /// <summary>
-/// The catalogue on the leader of <c>__metadata</c>: what its <see cref="Channels.LedChannel"/> does for a metadata command beside the channel's own rules. Decided and applied in the channel's
-/// turn, on the state that everything handed to the log so far leads to; published, to readers and to those who wait, when the log has it.
+/// The metadata on the leader of <c>__metadata</c>. Its <see cref="LedChannel"/> decides and applies commands under the channel's lock,
+/// against everything appended so far. A state is published to readers when it is durable.
 /// </summary>
 /// <param name="recovered">What the log had led to when it was opened.</param>
 /// <param name="copy">What readers see.</param>
-internal sealed class LedMetadata(MetadataState recovered, MetadataCopy copy)
+internal sealed class LedMetadata(MetadataState recovered, MetadataCopy copy) : IChannelObserver
 {
     /// <summary>The state with everything that was handed to the log. Changed in the channel's turn only; may be ahead of what is durable.</summary>
     public MetadataState Head { get; private set; } = recovered;
@@ -26,11 +26,12 @@ internal sealed class LedMetadata(MetadataState recovered, MetadataCopy copy)
         return prepared.Error is null && prepared.Records.Count > 0 && MetadataRules.CheckAll(Head, commands) is { } refused ? throw refused.ToException() : prepared;
     }
 
-    /// <summary>A record was handed to the log.</summary>
-    public void Apply(long lsn, WalRecord record) => Head = Head.Apply(lsn, record);
+    /// <summary>Publishes the recovered state.</summary>
+    public void Begin() => copy.Publish(Head);
 
-    /// <summary>The log has everything that <paramref name="state"/> rests on.</summary>
-    public void Durable(MetadataState state) => copy.Publish(state);
+    public void OnApplied(in AppliedRecord applied) => Head = Head.Apply(applied.Lsn, applied.Record);
+
+    public void OnDurable(in AppliedAppend append) => copy.Publish(append.Metadata!);
 
     /// <summary>This node leads no more: until now its copy was the leader's.</summary>
     public void End() => copy.SeenLeaderAt(copy.State.LastLsn);

@@ -141,7 +141,8 @@ internal sealed class MetadataWriter(
         // This node is one of them, and has it.
         var nodes = copy.State.Nodes;
         var others = nodes.Count / 2;
-        if (!await led.WaitForFollowersAsync(lsn, others, n => n != node.Value.Id && nodes.ContainsKey(n), TimeSpan.FromMilliseconds(settings.Value.QuorumTimeoutMs), ct))
+        var timeout = TimeSpan.FromMilliseconds(settings.Value.QuorumTimeoutMs);
+        if (!await led.Replicas.WaitForFollowersAsync(lsn, others, n => n != node.Value.Id && nodes.ContainsKey(n), timeout, ct))
         {
             throw new ApiException(
                 ApiErrorCode.Unavailable,

@@ -80,7 +80,7 @@ internal sealed class FetchHandler(
 
         long? CommonLsn(TopicPositions asked, PartitionPosition position) => TopicOf(metadata, asked, position) is not { } topic
             ? metadata.Mirror is null ? null : 0
-            : channels.Find(topic.ChannelOf(position.Partition))?.DurableEnd.CommonLsn(position.End);
+            : channels.Find(topic.ChannelOf(position.Partition))?.Mirror.DurableEnd.CommonLsn(position.End);
     }
 
     /// <summary>The standing, where this cluster is the primary of <paramref name="secondary"/> by it and by its metadata.</summary>
@@ -106,19 +106,19 @@ internal sealed class FetchHandler(
     private async Task PlanAsync(Part part, string secondary, ReplicateStanding standing, CancellationToken ct)
     {
         var (led, target) = (part.Led!, part.Position);
-        var plan = ShipmentPlan.Of(led.DurableEnd, part.Epoch, target.End);
+        var plan = ShipmentPlan.Of(led.Mirror.DurableEnd, part.Epoch, target.End);
         if (plan.Step == ShipmentStep.BeginEpoch)
         {
             await led.BeginEpochAsync();
-            plan = ShipmentPlan.Of(led.DurableEnd, part.Epoch, target.End);
+            plan = ShipmentPlan.Of(led.Mirror.DurableEnd, part.Epoch, target.End);
         }
 
         var hasTail = plan.KeptLsn < target.End.Lsn;
-        var removedLsn = led.RemovedTombstoneLsn;
+        var removedLsn = led.Mirror.RemovedTombstoneLsn;
         if (plan.Step != ShipmentStep.Send || target.IsLostToCompaction(plan.KeptLsn, led.StartLsn, removedLsn)
             || (!hasTail && !await HoldsAsync(led, secondary, target.End, ct)))
         {
-            await led.ConfirmLeadershipAsync(ct);
+            await led.Mirror.ConfirmLeadershipAsync(ct);
             part.Outcome = MirrorOutcome.Diverged;
             led.Secondaries.Acked(secondary, 0, standing.Version, problem: "its log has diverged, and it is copying the topic again");
             return;
@@ -141,11 +141,11 @@ internal sealed class FetchHandler(
             return true;
         }
 
-        var own = (await led.PositionAsync(0)).End;
+        var own = (await led.Mirror.PositionAsync(0)).End;
         var holds = (own.Lsn, own.TimeTick) == (end.Lsn, end.TimeTick);
         if (!holds)
         {
-            await foreach (var entry in led.RecordsAsync(end.Lsn, led.LastDurableLsn, ct))
+            await foreach (var entry in led.Reads.RecordsAsync(end.Lsn, led.LastDurableLsn, ct))
             {
                 holds = entry.Record.Type is WalRecordType.Gap or WalRecordType.Hole
                     || (entry.Lsn, entry.Record.TimeTick) == (end.Lsn, end.TimeTick);
@@ -161,7 +161,7 @@ internal sealed class FetchHandler(
     {
         var (led, plan) = (part.Led!, part.Plan!);
         led.ThrowIfEnded();
-        var (end, firstLsn) = (led.DurableEnd, led.FirstLsn);
+        var (end, firstLsn) = (led.Mirror.DurableEnd, led.FirstLsn);
         var shipment = new Shipment(part.Position.End.Lsn, plan.KeptLsn, maxBytes);
         if (maxBytes > 0 && plan.FromLsn <= end.Lsn)
         {
@@ -170,7 +170,7 @@ internal sealed class FetchHandler(
                 shipment.SkipTo(firstLsn, end.Epochs);
             }
 
-            await foreach (var entry in led.RecordsAsync(Math.Max(plan.FromLsn, firstLsn), end.Lsn, ct))
+            await foreach (var entry in led.Reads.RecordsAsync(Math.Max(plan.FromLsn, firstLsn), end.Lsn, ct))
             {
                 if (!shipment.TryAdd(entry.Lsn, entry.Record))
                 {
@@ -182,7 +182,7 @@ internal sealed class FetchHandler(
         }
 
         // A pass that began before the secondary was attached may have removed a tombstone since the plan. The next request finds out.
-        part.Batches = led.RemovedTombstoneLsn > Math.Max(plan.KeptLsn, part.RemovedTombstoneLsn) ? [] : shipment.ToBatches();
+        part.Batches = led.Mirror.RemovedTombstoneLsn > Math.Max(plan.KeptLsn, part.RemovedTombstoneLsn) ? [] : shipment.ToBatches();
         (part.StartLsn, part.Behind) = (led.StartLsn, end.PositionsAfter(part.Batches.Count > 0 ? shipment.LastLsn : plan.KeptLsn));
     }
 

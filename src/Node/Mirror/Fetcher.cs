@@ -145,7 +145,7 @@ internal sealed class Fetcher(
         var writes = new List<Task>();
         try
         {
-            await partition.Led.NoteRemovedTombstoneAsync(part.RemovedTombstoneLsn);
+            await partition.Led.Mirror.NoteRemovedTombstoneAsync(part.RemovedTombstoneLsn);
             for (; !batches.IsEmpty; batches = batches[WalBatchCodec.SizeOf(batches.Span)..])
             {
                 var batch = WalBatchCodec.Decode(batches[..WalBatchCodec.SizeOf(batches.Span)]);
@@ -165,7 +165,7 @@ internal sealed class Fetcher(
         try
         {
             await written;
-            await partition.Led.BeginAtAsync(part.StartLsn, version);
+            await partition.Led.Mirror.BeginAtAsync(part.StartLsn, version);
             partition.Led.Copy.Heard(primary.ClusterId, askedAt, part.Behind);
         }
         catch (Exception e) when (e is ApiException or ObjectDisposedException)

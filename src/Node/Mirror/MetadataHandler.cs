@@ -37,7 +37,7 @@ internal sealed class MetadataHandler(
             if (news.IsComplete)
             {
                 // The secondary deletes whatever this does not list, so it must not come from a leader that has been replaced.
-                await led.ConfirmLeadershipAsync(ct);
+                await led.Mirror.ConfirmLeadershipAsync(ct);
                 return news;
             }
 

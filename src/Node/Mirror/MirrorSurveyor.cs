@@ -88,7 +88,7 @@ internal sealed class MirrorSurveyor(
                 var place = role.PlaceOf(led.Name);
                 if (place.Kind == ChannelKind.Mirrored || MetadataChannel.Is(led.Name))
                 {
-                    said.Add(await led.MirrorStatusAsync(standing, place));
+                    said.Add(await led.Mirror.StatusAsync(standing, place));
                 }
                 else if (led.Cdc.Progress() is { Count: > 0 } tasks)
                 {

@@ -20,7 +20,7 @@ internal static class Positions
             {
                 try
                 {
-                    positions.Add(await led.PositionAsync(partition));
+                    positions.Add(await led.Mirror.PositionAsync(partition));
                     asked.Add(item);
                 }
                 catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotLeader)

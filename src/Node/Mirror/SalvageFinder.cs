@@ -140,14 +140,14 @@ internal sealed class SalvageFinder(
         try
         {
             var count = 0L;
-            await foreach (var (lsn, _, record) in led.AllRecordsAsync(range.FirstLsn, range.LastLsn, CancellationToken.None))
+            await foreach (var (lsn, _, record) in led.Reads.AllRecordsAsync(range.FirstLsn, range.LastLsn, CancellationToken.None))
             {
                 count += record.Type switch
                 {
                     WalRecordType.Message or WalRecordType.Broadcast => 1,
                     WalRecordType.KafkaBatch => RecordBatch.First(record.Payload).Count,
                     WalRecordType.TxnCommit =>
-                        await led.AllRecordsAsync(Math.Max(record.TxnBeginLsn, led.FirstLsn), lsn, CancellationToken.None)
+                        await led.Reads.AllRecordsAsync(Math.Max(record.TxnBeginLsn, led.FirstLsn), lsn, CancellationToken.None)
                         .CountAsync(e => e.Record.Type == WalRecordType.TxnBody && e.Record.TxnId == record.TxnId),
                     _ => 0,
                 };

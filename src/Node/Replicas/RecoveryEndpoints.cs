@@ -43,7 +43,7 @@ internal static class RecoveryEndpoints
         ChannelTable channels, string channel, ChannelHistoryRequest request, CancellationToken ct)
     {
         Require(request.Lsn is null or >= 1, $"lsn is {request.Lsn}: LSNs start at 1");
-        return channels.Led(channel).HistoryAsync(request.Lsn, request.VerifySnapshot, ct);
+        return channels.Led(channel).History.DescribeAsync(request.Lsn, request.VerifySnapshot, ct);
     }
 
     // A look at a leader's log: the other half of a handshake.
@@ -57,7 +57,9 @@ internal static class RecoveryEndpoints
             lsn.Length == 0 || (long.TryParse(lsn, NumberStyles.None, CultureInfo.InvariantCulture, out at) && at >= 1),
             "lsn must be a whole number, 1 or above");
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
-        return Results.Json(await channels.Led(channel).HistoryAsync(lsn.Length == 0 ? null : at, query["verifySnapshot"] == "true", either.Token), BatonJson.Options);
+        var history = await channels.Led(channel).History.DescribeAsync(
+            lsn.Length == 0 ? null : at, query["verifySnapshot"] == "true", either.Token);
+        return Results.Json(history, BatonJson.Options);
     }
 
     private static Step Of<T>(string name, Action<T> check, Func<Follower, T, CancellationToken, Task<object>> run)

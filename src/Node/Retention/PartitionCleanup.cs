@@ -1,6 +1,10 @@
+using Baton.Core.Channels;
+using Baton.Core.Replication;
 using Baton.Core.Topics;
+using Baton.Node.Broadcasts;
 using Baton.Node.Channels;
 using Baton.Node.Compaction;
+using Baton.Node.Mirror;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Retention;
@@ -23,7 +27,8 @@ internal sealed record CleanupBounds(long NeededFromLsn, bool Expires, bool Comp
 /// trim                                    the manifest, then blobs                blobs that the next sweep deletes
 /// </code>
 /// </summary>
-internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer, WalStore store, ChannelSurroundings around)
+internal sealed partial class PartitionCleanup(
+    LedChannel led, ChannelMachine machine, IWalWriter writer, WalStore store, ChannelSurroundings around)
 {
     /// <summary>
     /// A sweep has followed the last change. An earlier leader may have died between the two, and a quiet partition takes no snapshot.
@@ -31,10 +36,28 @@ internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer
     private bool _isSwept = writer.Manifest is { FirstLsn: 1, Compacted: null };
 
     /// <summary>Its compaction.</summary>
-    public PartitionCompaction Compaction { get; } = new(led, writer, store, around);
+    public PartitionCompaction Compaction { get; } = new(led, machine, writer, store, around);
 
     /// <summary>The opening is over: the manifest has the end of the previous leader's segment.</summary>
     public bool IsReady => writer.IsListed;
+
+    /// <summary>Its bytes in the storage account. A journalled log knows the size of its last segment only after a flush.</summary>
+    public long SizeBytes => Math.Max(writer.SizeBytes, writer.Manifest.IsJournalled ? led.Index.Read(i => i.Bytes) : 0);
+
+    /// <summary>When it was first opened after a version that did not apply topic configs had written it.</summary>
+    public DateTimeOffset? UpgradedAt => writer.Manifest.UpgradedAt;
+
+    /// <summary>Null where nothing may be deleted now.</summary>
+    public Task<CleanupBounds?> BoundsAsync() => led.LockedAsync(() =>
+    {
+        var primary = around.Mirror.PlaceOf(led.Name).Kind == ChannelKind.Mirrored ? around.Mirror.Mirror?.Source : null;
+        return NeededFromLsn(led.Acks.Owed()) is { } needed
+            ? new CleanupBounds(
+                Math.Min(needed, Math.Min(led.Reads.ConfirmedLsn, led.LastDurableLsn) + 1),
+                Expires: primary is null,
+                Compacts: primary is null || led.Copy.LinkTo(primary).Problem is null)
+            : null;
+    });
 
     /// <summary>Does what is due. That costs no call where nothing is.</summary>
     /// <param name="currentPolicy">The topic's policy; null while it is not known to be current.</param>
@@ -65,18 +88,36 @@ internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer
                 await writer.RollAsync();
             }
 
-            if (await led.CleanupBoundsAsync() is { Compacts: true } now
+            if (await BoundsAsync() is { Compacts: true } now
                 && Compaction.Plan(policy, now.NeededFromLsn).ThroughLsn is > 0 and var throughLsn)
             {
-                var (began, before) = (around.Time.GetTimestamp(), led.SizeBytes);
+                var (began, before) = (around.Time.GetTimestamp(), SizeBytes);
                 _isSwept = false;
                 await Compaction.CompactAsync(throughLsn, currentPolicy, ct);
                 _isSwept = true;
                 await EraseAsync(now.NeededFromLsn, ct);
                 var elapsedMs = (long)around.Time.GetElapsedTime(began).TotalMilliseconds;
-                LogCompacted(around.Log, led.Name, writer.Manifest.CompactedLsn, before, led.SizeBytes, elapsedMs);
+                LogCompacted(around.Log, led.Name, writer.Manifest.CompactedLsn, before, SizeBytes, elapsedMs);
             }
         }
+    }
+
+    /// <summary>
+    /// The lowest LSN that is still needed; null if nothing may be deleted. Committed readers read an open transaction from its begin, a
+    /// broadcast stays until the control plane has its ack, and other clusters need what they lack. A channel that has just become a
+    /// secondary keeps everything: its new source sends the first record only after it has read this log up to that change.
+    /// </summary>
+    private long? NeededFromLsn(IReadOnlyList<PendingAck> owed)
+    {
+        if (machine is { Role: ClusterRole.Secondary, Checkpoint.TimeTick: 0 }
+            || led.Cdc.NeededFromLsn(machine.Configuration) is not { } cdc
+            || led.Mirror.NeededFromLsn() is not { } mirror)
+        {
+            return null;
+        }
+
+        var unconfirmed = Math.Min(machine.LastConfirmedLsn + 1, Math.Min(cdc, mirror));
+        return owed.Count == 0 ? unconfirmed : Math.Min(unconfirmed, owed[0].Lsn);
     }
 
     /// <summary>The policy and the bounds are read again behind the wait, which may be long.</summary>
@@ -103,7 +144,7 @@ internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer
         }
 
         async Task<(TopicPolicy, CleanupBounds)?> DueAsync() =>
-            IsReady && await led.CleanupBoundsAsync() is { } bounds && currentPolicy() is { } policy && isDue(policy, bounds)
+            IsReady && await BoundsAsync() is { } bounds && currentPolicy() is { } policy && isDue(policy, bounds)
                 ? (policy, bounds)
                 : null;
     }
@@ -117,7 +158,7 @@ internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer
 
     private RetentionPlan PlanRetention(TopicPolicy policy, CleanupBounds bounds)
     {
-        var (upgradedAtMs, nowMs) = (led.UpgradedAt?.ToUnixTimeMilliseconds() ?? 0, around.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        var (upgradedAtMs, nowMs) = (UpgradedAt?.ToUnixTimeMilliseconds() ?? 0, around.Time.GetUtcNow().ToUnixTimeMilliseconds());
         return bounds.Expires
             ? led.Index.Read(index => RetentionPlan.Of(index, policy, led.StartLsn, bounds.NeededFromLsn, upgradedAtMs, nowMs))
             : new RetentionPlan(led.StartLsn, null);
@@ -141,7 +182,7 @@ internal sealed partial class PartitionCleanup(LedChannel led, IWalWriter writer
         if (writer.ObsoleteThroughLsn(neededFromLsn) > writer.Manifest.SnapshotLsn)
         {
             using var turn = await around.SnapshotTurns.TakeAsync(ct);
-            await led.WriteSnapshotAsync(ct);
+            await led.Snapshots.WriteAsync(ct);
         }
 
         if (HasObsolete(neededFromLsn))

@@ -24,10 +24,10 @@ internal static class NodeGauges
         PerLeader("baton_node_channel_term", "Term of each channel led here.", c => c.Term);
         PerLeader("baton_node_last_durable_lsn", "Last durable LSN of each channel led here.", c => c.LastDurableLsn);
         PerLeader("baton_node_open_transactions", "Open transactions of each channel led here.", c => c.OpenTransactions);
-        PerLeader("baton_node_waiting_readers", "Long polls waiting for records.", c => c.WaitingReaders);
+        PerLeader("baton_node_waiting_readers", "Long polls waiting for records.", c => c.Reads.Waiting);
         PerLeader("baton_node_log_queued_bytes", "Bytes queued for storage, including those in flight.", c => c.QueuedBytes);
-        PerLeader("baton_node_broadcast_acks_pending", "Broadcast acks in flight to the control plane.", c => c.PendingAcks);
-        PerLeader("baton_replica_feeds", "Replicas that follow each channel led here.", c => c.Feeds);
+        PerLeader("baton_node_broadcast_acks_pending", "Broadcast acks in flight to the control plane.", c => c.Acks.Pending);
+        PerLeader("baton_replica_feeds", "Replicas that follow each channel led here.", c => c.Replicas.Count);
         PerReplica("baton_replica_flushed_lsn", "Last LSN on this node's disk of each channel followed here.", f => f.FlushedLsn);
         PerReplica("baton_replica_lag_records", "Records known to be durable that are not on this node's disk.", f => f.LagRecords);
         metrics.Gauge("baton_replica_disk_bytes", "Disk space that all replicas on this node take.", () => replicas.Disk.UsedBytes);

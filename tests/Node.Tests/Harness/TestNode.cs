@@ -138,7 +138,7 @@ internal sealed class TestNode : IAsyncDisposable
         OkAsync<ReadResponse>(Client.GetAsync($"channels/{channel}/messages?from={from}&max={max}&waitMs={waitMs}&isolation={isolation}"));
 
     /// <summary>Reads that wait for the channel to grow.</summary>
-    public int WaitingReaders(string channel) => Services.GetRequiredService<ChannelTable>().Find(channel)?.WaitingReaders ?? 0;
+    public int WaitingReaders(string channel) => Services.GetRequiredService<ChannelTable>().Find(channel)?.Reads.Waiting ?? 0;
 
     /// <summary>Payloads as text, of what a reader sees.</summary>
     public async Task<string[]> TextsAsync(string channel, string isolation = "committed") =>

@@ -222,7 +222,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
     {
         var led = Node.Services.GetRequiredService<ChannelTable>().Led(Channel);
         var batches = new List<RecordBatch>();
-        await foreach (var entry in led.RecordsAsync(1, led.LastDurableLsn, CancellationToken.None))
+        await foreach (var entry in led.Reads.RecordsAsync(1, led.LastDurableLsn, CancellationToken.None))
         {
             batches.Add(RecordBatch.FromProducer(entry.Record.Payload.ToArray()));
         }

@@ -33,7 +33,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task A_new_leader_finds_every_timestamp_exactly_and_reads_a_small_part_of_the_log_for_it()
     {
-        await _scene.Led.WriteSnapshotAsync(default);
+        await _scene.Led.Snapshots.WriteAsync(default);
         await _scene.FailOverAsync();
         await _scene.ListOffsetsAsync(-1);
 
@@ -41,7 +41,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         {
             _scene.Calls.Reset();
             await AssertFoundAsync(timestamp, _written);
-            Assert.InRange(_scene.Calls.ReadBytes, 0, _scene.Led.SizeBytes / 10);
+            Assert.InRange(_scene.Calls.ReadBytes, 0, _scene.Led.Cleanup.SizeBytes / 10);
         }
     }
 
@@ -60,7 +60,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task A_log_whose_snapshot_has_no_index_is_read_once()
     {
-        await _scene.Led.WriteSnapshotAsync(default);
+        await _scene.Led.Snapshots.WriteAsync(default);
         await AppendWithoutIndexAsync();
         await _scene.FailOverAsync();
         await AssertFoundAsync(-3, _written);
@@ -68,7 +68,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         _scene.Calls.Reset();
         await AssertFoundAsync(1_000_000, _written);
 
-        Assert.InRange(_scene.Calls.ReadBytes, 1, _scene.Led.SizeBytes / 10);
+        Assert.InRange(_scene.Calls.ReadBytes, 1, _scene.Led.Cleanup.SizeBytes / 10);
     }
 
     /// <summary>Leads the log as an earlier version does: one more record, and a snapshot without an index.</summary>

@@ -40,7 +40,7 @@ internal static class FeedEndpoints
 
         var led = channels.Led(channel);
         using var subscriber = new FeedSubscriber(nodeId, mode, settings.Value.FeedQueueBytes);
-        led.Subscribe(term, subscriber);
+        led.Replicas.Subscribe(term, subscriber);
         var start = new FeedStart(term, subscriber.Start.NextLsn, subscriber.Start.DurableLsn);
         try
         {
@@ -51,7 +51,8 @@ internal static class FeedEndpoints
             await context.Response.BodyWriter.WriteAsync(FeedFrame.Start(start), either.Token);
             var wantsTrims = context.Request.Headers.ContainsKey(FeedFrame.TrimsHeader);
             var idle = TimeSpan.FromMilliseconds(settings.Value.FeedIdleMs);
-            await PushAsync(subscriber, () => wantsTrims ? led.ErasedBelowLsn : 1, context.Response.BodyWriter, idle, time, either.Token);
+            await PushAsync(
+                subscriber, () => wantsTrims ? led.History.ErasedBelowLsn : 1, context.Response.BodyWriter, idle, time, either.Token);
         }
         catch (OperationCanceledException) when (drain.Over.IsCancellationRequested && !context.RequestAborted.IsCancellationRequested)
         {
@@ -59,7 +60,7 @@ internal static class FeedEndpoints
         }
         finally
         {
-            led.Unsubscribe(subscriber);
+            led.Replicas.Unsubscribe(subscriber);
         }
     }
 
@@ -144,7 +145,7 @@ internal static class FeedEndpoints
             throw new ApiException(ApiErrorCode.InvalidArgument, $"flushedLsn is {progress.FlushedLsn}: it must be 0 or above");
         }
 
-        channels.Led(channel).ReplicaAt(progress.Term, nodeId, progress.FlushedLsn);
+        channels.Led(channel).Replicas.Progress(progress.Term, nodeId, progress.FlushedLsn);
         return Results.NoContent();
     }
 

@@ -13,17 +13,14 @@ namespace Baton.Node.Replicas.Feed;
 /// get it, and when it is durable, when async replicas get it and all hear so, and readers find it in memory. One batch is under way at a time. Without replicas and
 /// readers it keeps two numbers and copies nothing.
 /// </summary>
-/// <param name="term">The term at which the channel is led.</param>
-/// <param name="lastDurableLsn">Where the log ends.</param>
-/// <param name="recent">What readers find.</param>
-internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches recent) : IWalBatchObserver
+internal sealed class LeaderFeed(LedChannel led, RecentBatches recent, ChannelSurroundings around) : IWalBatchObserver
 {
     private readonly Lock _gate = new();
     private readonly List<IFeedSubscriber> _subscribers = [];
     private readonly Dictionary<string, long> _flushed = new(StringComparer.Ordinal);
     private readonly DurableProgress _reports = new();
-    private long _durableLsn = lastDurableLsn;
-    private long _nextLsn = lastDurableLsn + 1;
+    private long _durableLsn = led.LastDurableLsn;
+    private long _nextLsn = led.LastDurableLsn + 1;
     private byte[]? _underWay;
     private bool _ended;
 
@@ -44,15 +41,31 @@ internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches r
         }
     }
 
-    /// <summary>Completes when a replica next tells how far it is. Take it before <see cref="CountAt"/>.</summary>
-    public Task Reported => _reports.Moved;
-
-    /// <summary>How many of the replicas that follow and count have told that they have everything through <paramref name="lsn"/>.</summary>
-    public int CountAt(long lsn, Func<string, bool> counts)
+    /// <summary>Whether enough of the replicas that count report <paramref name="lsn"/> within <paramref name="wait"/>.</summary>
+    public async Task<bool> WaitForFollowersAsync(long lsn, int followers, Func<string, bool> counts, TimeSpan wait, CancellationToken ct)
     {
-        lock (_gate)
+        var began = around.Time.GetTimestamp();
+        while (true)
         {
-            return _flushed.Count(f => f.Value >= lsn && counts(f.Key));
+            var reported = _reports.Moved;
+            lock (_gate)
+            {
+                if (_flushed.Count(f => f.Value >= lsn && counts(f.Key)) >= followers)
+                {
+                    return true;
+                }
+            }
+
+            // The record is in the log, so the caller must not get NotLeader.
+            var left = wait - around.Time.GetElapsedTime(began);
+            if (left <= TimeSpan.Zero || led.Ended)
+            {
+                return false;
+            }
+
+            Task either = Task.WhenAny(reported, led.WaitEndAsync());
+            await either.WaitAsync(left, around.Time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
         }
     }
 
@@ -75,35 +88,20 @@ internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches r
     }
 
     /// <summary>Adds a replica. A replica that follows already moves to the new subscriber.</summary>
-    /// <returns>False where the leadership has ended.</returns>
-    /// <exception cref="ApiException">Overloaded: too many follow.</exception>
-    public bool Subscribe(string channel, IFeedSubscriber subscriber)
+    /// <exception cref="ApiException">Conflict: another term. NotLeader: the leadership has ended. Overloaded: too many follow.</exception>
+    public void Subscribe(long term, IFeedSubscriber subscriber)
     {
+        CheckTerm(term);
         lock (_gate)
         {
-            if (_ended)
+            if (!_ended)
             {
-                return false;
+                Add(subscriber);
+                return;
             }
-
-            // What is left of an earlier connection of the same node is not known to be dead yet.
-            foreach (var earlier in _subscribers.Where(s => s.NodeId == subscriber.NodeId).ToArray())
-            {
-                Drop(earlier);
-            }
-
-            if (_subscribers.Count >= (channel == MetadataChannel.Name ? FollowSettings.MaxMetadataSubscribers : FollowSettings.MaxSubscribers))
-            {
-                throw new ApiException(ApiErrorCode.Overloaded, $"channel {channel} has reached its limit of {_subscribers.Count} replicas")
-                {
-                    RetryAfterSeconds = 5,
-                };
-            }
-
-            subscriber.Begin(_nextLsn, _durableLsn);
-            _subscribers.Add(subscriber);
-            return true;
         }
+
+        throw around.NotLeader(led.Name);
     }
 
     /// <summary>Takes a replica out.</summary>
@@ -120,8 +118,10 @@ internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches r
     }
 
     /// <summary>A replica has told how far it is. Of one that does not follow this says nothing, and nothing is kept.</summary>
-    public void Progress(string nodeId, long flushedLsn)
+    /// <exception cref="ApiException">Conflict: it follows another term.</exception>
+    public void Progress(long term, string nodeId, long flushedLsn)
     {
+        CheckTerm(term);
         lock (_gate)
         {
             if (_subscribers.Exists(s => s.NodeId == nodeId))
@@ -134,7 +134,7 @@ internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches r
     }
 
     /// <summary>The replicas that follow.</summary>
-    public IReadOnlyList<ReplicaStatus> Replicas()
+    public IReadOnlyList<ReplicaStatus> Status()
     {
         lock (_gate)
         {
@@ -152,7 +152,7 @@ internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches r
             if (_subscribers.Count > 0)
             {
                 var extent = WalBatchExtent.Of(batch.Span);
-                _writing = new LogPosition(extent.LastLsn, term, extent.LastRecordCrc);
+                _writing = new LogPosition(extent.LastLsn, led.Term, extent.LastRecordCrc);
             }
 
             PushTo(ReplicaMode.Sync, new FeedPush(_underWay, 0));
@@ -184,6 +184,33 @@ internal sealed class LeaderFeed(long term, long lastDurableLsn, RecentBatches r
             _underWay = null;
             recent.Close();
         }
+    }
+
+    private void CheckTerm(long term)
+    {
+        if (term != led.Term)
+        {
+            throw new ApiException(ApiErrorCode.Conflict, $"this node leads channel {led.Name} at term {led.Term}, not {term}");
+        }
+    }
+
+    private void Add(IFeedSubscriber subscriber)
+    {
+        // What is left of an earlier connection of the same node is not known to be dead yet.
+        foreach (var earlier in _subscribers.Where(s => s.NodeId == subscriber.NodeId).ToArray())
+        {
+            Drop(earlier);
+        }
+
+        var limit = led.Name == MetadataChannel.Name ? FollowSettings.MaxMetadataSubscribers : FollowSettings.MaxSubscribers;
+        if (_subscribers.Count >= limit)
+        {
+            var why = $"channel {led.Name} has reached its limit of {_subscribers.Count} replicas";
+            throw new ApiException(ApiErrorCode.Overloaded, why) { RetryAfterSeconds = 5 };
+        }
+
+        subscriber.Begin(_nextLsn, _durableLsn);
+        _subscribers.Add(subscriber);
     }
 
     // A replica that came while a batch was under way has no bytes of it: the durable mark tells it of the gap.

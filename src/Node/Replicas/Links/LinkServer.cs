@@ -78,7 +78,7 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
             case LinkFrameKind.Progress when frame.Lsn >= 0:
                 if (_feeds.TryGetValue(frame.Call, out var feed))
                 {
-                    feed.Led.ReplicaAt(feed.Led.Term, nodeId, frame.Lsn);
+                    feed.Led.Replicas.Progress(feed.Led.Term, nodeId, frame.Lsn);
                 }
 
                 break;
@@ -114,7 +114,7 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
         var feed = new LinkSubscriber(socket, frame.Call, led, nodeId, mode, _maxQueuedBytes);
         try
         {
-            led.Subscribe(frame.Term, feed);
+            led.Replicas.Subscribe(frame.Term, feed);
             _feeds[frame.Call] = feed;
         }
         catch (ApiException e)
@@ -127,7 +127,7 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
     {
         if (_feeds.TryRemove(call, out var feed))
         {
-            feed.Led.Unsubscribe(feed);
+            feed.Led.Replicas.Unsubscribe(feed);
         }
         else if (_requests.TryGetValue(call, out var request))
         {
@@ -200,7 +200,7 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
     private async Task<LinkFrame> RespondAsync(LinkFrame frame, LedChannel led, CancellationToken ct)
     {
         var result = new LinkFrame(LinkFrameKind.Result, frame.Call);
-        var history = led.History;
+        var history = led.History.Bounds;
         switch (frame.Kind)
         {
             case LinkFrameKind.Bounds:
@@ -210,7 +210,7 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
             case LinkFrameKind.Position when frame.Lsn > history.CommittedLsn:
                 // The follower may have read it from storage before this node has seen its own write succeed.
                 return LinkFrame.Failure(frame.Call, $"LSN {frame.Lsn} is not durable yet");
-            case LinkFrameKind.Position when led.KnownPosition(frame.Lsn) is { } known:
+            case LinkFrameKind.Position when led.Replicas.KnownPosition(frame.Lsn) is { } known:
                 return With(result, known);
         }
 
@@ -219,8 +219,8 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
         {
             return frame.Kind switch
             {
-                LinkFrameKind.Position => With(result, await led.ReadPositionAsync(frame.Lsn, ct) ?? default),
-                LinkFrameKind.Snapshot => result with { Lsn = await led.FindSnapshotAsync(ct) ?? 0 },
+                LinkFrameKind.Position => With(result, await led.History.ReadPositionAsync(frame.Lsn, ct) ?? default),
+                LinkFrameKind.Snapshot => result with { Lsn = await led.History.FindSnapshotAsync(ct) ?? 0 },
                 _ => await SendBatchesAsync(frame, led, ct),
             };
         }
@@ -241,7 +241,7 @@ internal sealed partial class LinkServer(LinkSocket socket, string nodeId, Chann
         var sentBytes = 0L;
         if (frame.Lsn <= throughLsn)
         {
-            await foreach (var batch in led.ReadBatchesAsync(frame.Lsn, throughLsn, ct))
+            await foreach (var batch in led.History.ReadBatchesAsync(frame.Lsn, throughLsn, ct))
             {
                 socket.Send(new LinkFrame(LinkFrameKind.Batch, frame.Call, batch.Term, batch.FirstLsn, batch.LastLsn, batch.Bytes));
                 if ((sentBytes += batch.Bytes.Length) >= ReadBytes)

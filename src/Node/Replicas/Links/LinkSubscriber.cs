@@ -45,7 +45,7 @@ internal sealed class LinkSubscriber(LinkSocket socket, long call, LedChannel le
     /// <summary>Tells the replica if the log's first LSN has moved. One caller at a time.</summary>
     public void SendTrim()
     {
-        if (!_hasEnded && Led.ErasedBelowLsn is var lsn && lsn > _trimmedLsn)
+        if (!_hasEnded && Led.History.ErasedBelowLsn is var lsn && lsn > _trimmedLsn)
         {
             socket.Send(new LinkFrame(LinkFrameKind.Trimmed, call, Lsn: _trimmedLsn = lsn));
         }

@@ -1,0 +1,143 @@
+using Baton.Core.Channels;
+using Baton.Core.Metadata;
+using Baton.Core.Wal;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+
+namespace Baton.Node.Channels;
+
+/// <summary>Writes the snapshots from which a led channel is next opened, and trims the log behind them.</summary>
+internal sealed partial class ChannelSnapshots(
+    LedChannel led, ChannelMachine machine, TransactionSizes sizes, IWalWriter writer, WalStore store, ChannelSurroundings around)
+    : IChannelObserver, IAsyncDisposable
+{
+    /// <summary>No snapshot is taken while pending acks hold more payload. The next opening then reads them from the log.</summary>
+    private const long MaxOwedBytes = 16L * 1024 * 1024;
+
+    /// <summary>
+    /// An opening that reads this many segments asks for a snapshot, however few the records. Each change of leader starts a segment,
+    /// and each segment costs the next opening a call, so a quiet channel would fail over more slowly each time.
+    /// </summary>
+    private const int MaxSegmentsRead = 4;
+
+    private readonly SnapshotWorker _worker = new(
+        led.Name, around.SnapshotEveryRecords, around.SnapshotTurns, ct => led.Snapshots.WriteAndTrimAsync(ct), around.Time, around.Metrics,
+        around.Log)
+    {
+        TakesEarly = writer is not JournalledWriter,
+    };
+
+    /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
+    private volatile UnlistedSnapshot? _unlisted;
+
+    /// <summary>Counts what the opening read towards the next snapshot, and offers the state to the journal.</summary>
+    public void Begin(ChannelRecovery recovery)
+    {
+        var isLong = writer.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
+        _worker.Grown(isLong ? around.SnapshotEveryRecords : recovery.Records, recovery.PayloadBytes);
+        _ = (writer as JournalledWriter)?.ProvideState(CaptureStateAsync);
+    }
+
+    public void OnAppended(IReadOnlyList<WalRecord> records) => _worker.Grown(records.Count, records.Sum(r => (long)r.Payload.Length));
+
+    public ValueTask DisposeAsync() => _worker.DisposeAsync();
+
+    /// <summary>Writes a snapshot of the present state. Returns its size; null where the channel has ended.</summary>
+    public async Task<long?> WriteAsync(CancellationToken ct)
+    {
+        if (await CaptureAsync(ct) is not { } capture)
+        {
+            return null;
+        }
+
+        if (capture.OwedBytes > MaxOwedBytes)
+        {
+            throw new InvalidOperationException(
+                $"{capture.State.Owed.Count} acks of {capture.OwedBytes} bytes are pending for the control plane; "
+                + $"the limit is {MaxOwedBytes} bytes");
+        }
+
+        // The machine is ahead of the log. A snapshot must not hold records that never become durable.
+        await capture.Durable.WaitAsync(ct);
+        var content = _unlisted is { } retry && retry.Lsn == capture.Lsn ? retry.Content : capture.Content.Encode();
+        _unlisted = new UnlistedSnapshot(capture.Lsn, content);
+        await writer.WriteSnapshotAsync(capture.Lsn, content, ct);
+        _unlisted = null;
+        around.Metrics.SnapshotWritten();
+        LogSnapshot(around.Log, led.Name, led.Term, capture.Lsn, content.Length);
+        return content.Length;
+    }
+
+    /// <summary>The state for the journal's checkpoint; null where there is none to write.</summary>
+    private async Task<WalSnapshot?> CaptureStateAsync(CancellationToken ct)
+    {
+        if (await CaptureAsync(ct) is not { OwedBytes: <= MaxOwedBytes } capture)
+        {
+            return null;
+        }
+
+        await capture.Durable.WaitAsync(ct);
+        var lastRecord = led.Replicas.KnownPosition(capture.Lsn);
+        var content = capture.Content with { LastMessageLsn = capture.LastMessageLsn, LastRecord = lastRecord };
+        return new WalSnapshot(capture.Lsn, content.Encode());
+    }
+
+    private async Task<long?> WriteAndTrimAsync(CancellationToken ct)
+    {
+        if (await WriteAsync(ct) is not { } size)
+        {
+            return null;
+        }
+
+        // Partitions are trimmed by their topic's policy: see PartitionCleanup.
+        if (around.Policies.IsPlain(led.Name) && await led.Cleanup.BoundsAsync() is { } bounds)
+        {
+            var trim = await writer.TrimAsync(bounds.NeededFromLsn, ct);
+            if (trim.Segments > 0)
+            {
+                led.Index.ForgetTrimmed();
+                LogTrimmed(around.Log, led.Name, led.Term, trim.Segments, trim.Bytes, trim.FirstLsn);
+            }
+        }
+
+        // Deletes the blobs that unfinished openings and rolls orphaned.
+        await store.SweepAsync(led.Name, ct);
+        return size;
+    }
+
+    /// <summary>Captures the state under the lock, which blocks appends for some milliseconds. Null if the channel has ended.</summary>
+    private Task<Capture?> CaptureAsync(CancellationToken ct) => led.LockedAsync<Capture?>(CaptureLocked, ifEnded: () => null, ct);
+
+    private Capture CaptureLocked()
+    {
+        OwedAck[] owed = [.. led.Acks.Owed().Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))];
+        sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
+        var state = new ChannelSnapshot(ChannelSnapshot.Present, machine.EncodeSnapshot(), sizes.Sorted(), owed, null, led.Index.Encode());
+        var (all, committed) = led.Kafka.Applied;
+        long? lastMessageLsn = machine.OpenTransactionCount == 0 && all > 0 && all == committed ? all : null;
+        return new Capture(machine.LastLsn, state, led.Metadata?.Head, lastMessageLsn, led.Tail);
+    }
+
+    [LoggerMessage(Level = LogLevel.Debug, Message = "Channel {Channel} (term {Term}): snapshot at LSN {Lsn}, {LengthBytes} bytes")]
+    private static partial void LogSnapshot(ILogger log, string channel, long term, long lsn, int lengthBytes);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Channel {Channel} (term {Term}): deleted {Segments} segments, {LengthBytes} bytes; "
+            + "the log now begins at LSN {FirstLsn}")]
+    private static partial void LogTrimmed(ILogger log, string channel, long term, int segments, long lengthBytes, long firstLsn);
+
+    private sealed record UnlistedSnapshot(long Lsn, byte[] Content);
+
+    /// <param name="Lsn">The last LSN whose effect is in it.</param>
+    /// <param name="State">Everything but the metadata, which is encoded outside the lock.</param>
+    /// <param name="Metadata">The metadata, if the channel is its log.</param>
+    /// <param name="LastMessageLsn">Where all Kafka readers find the end, if that is known. It saves the next leader a read.</param>
+    /// <param name="Durable">Completes when the log has <paramref name="Lsn"/>.</param>
+    private sealed record Capture(long Lsn, ChannelSnapshot State, MetadataState? Metadata, long? LastMessageLsn, Task Durable)
+    {
+        public long OwedBytes => State.Owed.Sum(o => (long)(o.Request.Message.Payload?.Length ?? 0));
+
+        public ChannelSnapshot Content => State with { Metadata = Metadata is null ? null : MetadataSnapshot.Encode(Metadata) };
+    }
+}

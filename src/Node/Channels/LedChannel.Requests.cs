@@ -1,0 +1,206 @@
+using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Metadata;
+using Baton.Core.Replication;
+using Baton.Core.Time;
+using Baton.Core.Wal;
+using Baton.Kafka.Records;
+using Baton.Node.Broadcasts;
+
+namespace Baton.Node.Channels;
+
+/// <content>The requests that append to the channel, and how each is decided.</content>
+internal sealed partial class LedChannel
+{
+    /// <summary>Messages outside any transaction.</summary>
+    public async Task<AppendResponse> AppendAsync(AppendRequest request) =>
+        request.Kafka is { } batch
+            ? await AppendKafkaAsync(request, batch)
+            : Written(await WriteAsync(now => _machine.PrepareAppend(request, now)));
+
+    /// <summary>Begins a transaction.</summary>
+    public Task<BeginTransactionResponse> BeginAsync(BeginTransactionRequest request) =>
+        WriteAsync(now => _machine.PrepareBegin(request, now));
+
+    /// <summary>Messages of a transaction.</summary>
+    public async Task<AppendResponse> AppendToTransactionAsync(long txnId, AppendRequest request) =>
+        Written(await WriteAsync(now => _machine.PrepareTransactionAppend(txnId, request, now), _sizes.Check));
+
+    /// <summary>Makes a transaction's messages visible.</summary>
+    public async Task<AppendResponse> CommitAsync(long txnId) => Written(await WriteAsync(now => _machine.PrepareCommit(txnId, now)));
+
+    /// <summary>Drops a transaction.</summary>
+    public async Task<AppendResponse> RollbackAsync(long txnId) =>
+        Written(await WriteAsync(now => _machine.PrepareRollback(txnId, now)));
+
+    /// <summary>Appends a batch, and completes when it is durable.</summary>
+    /// <param name="request">The append.</param>
+    /// <param name="batch">Its batch.</param>
+    /// <param name="deciding">Is called under the channel's lock: an append that starts after it is decided after this one.</param>
+    public async Task<AppendResponse> AppendKafkaAsync(AppendRequest request, KafkaBatch batch, Action? deciding = null)
+    {
+        var written = await WriteAsync(now =>
+        {
+            deciding?.Invoke();
+            return PrepareKafka(request, batch, now);
+        });
+        return Written(written) with { StartLsn = StartLsn, AppendTimeMs = batch.UsesAppendTime ? AppendTimeOf(written) : null };
+    }
+
+    /// <summary>One vchannel's record of a broadcast.</summary>
+    public async Task<ControlResponse> ControlAsync(ControlRequest request)
+    {
+        var repeat = false;
+        var result = await ChangeAsync(request.Message?.AlterReplicateConfig is null ? Writer.Broadcast : Writer.Cluster, now =>
+        {
+            var prepared = _machine.PrepareControl(request, now);
+            repeat = prepared.Records.Count == 0;
+            return prepared;
+        });
+        if (request.Message?.AlterReplicateConfig is not null
+            && !await Acks.FlushedBelowAsync(result.Ack.Lsn, _around.AckFlushTimeout, CancellationToken.None))
+        {
+            // The change is in force; its caller counts broadcasts next, and would miss pending acks. A retry gets the same response.
+            var why = $"{Acks.Pending} broadcast acks of channel {Name} have not reached the control plane yet";
+            throw new ApiException(ApiErrorCode.Unavailable, why) { RetryAfterSeconds = 1 };
+        }
+
+        return new ControlResponse(result.Ack, Term, repeat, result.RolledBackTxnIds, result.LastReplicated)
+        {
+            Missing = result.LastReplicated is { } last
+                ? _machine.Taken.FirstOrDefault(t => t.IsOf(last.ClusterId, last.Channel))?.Missing
+                : null,
+        };
+    }
+
+    /// <summary>Appends metadata commands, all or none, and completes when they are published. A retry gets the first response.</summary>
+    /// <exception cref="ApiException">One is refused; or what any append may be refused for.</exception>
+    public Task<AppendResponse> CommandAsync(IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer) =>
+        CommandAsync(commands, producer, head => _around.Mirror.CheckCommands(commands, head));
+
+    /// <summary>Commands that copy the primary's metadata, which clients could not write here.</summary>
+    /// <exception cref="ApiException">As above; or the configuration is no longer of <paramref name="version"/>.</exception>
+    public Task<AppendResponse> MirrorCommandsAsync(IReadOnlyList<MetadataCommand> commands, long version) =>
+        CommandAsync(commands, producer: null, _ => _around.Heard.Now?.Version == version ? null : Core.Mirror.MirrorAccess.Changing);
+
+    /// <summary>Records of the source cluster.</summary>
+    public async Task<ReplicateResponse> ReplicateAsync(ReplicateRequest request)
+    {
+        var records = request.Records?.Count ?? 0;
+        var (appended, ignored, next) = (0, 0, 0);
+        IReadOnlyList<TakenHistory>? taken = null;
+        ReplicateAnswer answer = null!;
+        await SettledAsync(await WriteLockedAsync(async () =>
+        {
+            if (Acks.Pending >= BroadcastAcks.MaxPending && (request.Records?.Any(r => r?.BroadcastId is > 0) ?? false))
+            {
+                var why = $"{Acks.Pending} broadcast acks of channel {Name} wait for the control plane";
+                throw new ApiException(ApiErrorCode.Overloaded, why) { RetryAfterSeconds = 1 };
+            }
+
+            Task durable;
+            do
+            {
+                var step = _machine.PrepareReplicate(request, next, _around.Now);
+                durable = await PutAsync(step);
+                answer = step.Answer!;
+                Debug.Assert(answer.Next > next || records == 0, "a step takes a record at least");
+                (appended, ignored, next) = (appended + answer.Appended, ignored + answer.Ignored, answer.Next);
+            }
+            while (next < records);
+            taken = records == 0 ? _machine.Taken : null;
+            return durable;
+        }));
+        return new ReplicateResponse(appended, ignored, answer.Checkpoint, LastDurableLsn)
+        {
+            Knowledge = taken is null
+                ? null
+                : new TargetKnowledge(taken, _machine.RemembersAll, await Reads.HoldsAsync(request.Followed), _machine.ReplicatedTxnId),
+        };
+    }
+
+    /// <summary>Writes the gap of the cluster's epoch, where the log lacks it.</summary>
+    /// <exception cref="ApiException">The partition takes no writes now.</exception>
+    public async Task BeginEpochAsync() => await SettledAsync(await WriteLockedAsync(async () =>
+    {
+        await AdmitAsync();
+        return Tail;
+    }));
+
+    /// <summary>Appends a batch of the primary. Returns when it is queued, with the task that completes when it is durable.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="version">The configuration version under which it was fetched.</param>
+    /// <exception cref="ApiException">It does not continue the log, or the configuration has changed since.</exception>
+    public Task<Task> AppendMirroredAsync(WalBatch batch, long version) => WriteLockedAsync(async () =>
+    {
+        Mirror.ThrowUnlessSecondary(version);
+        Secondaries.Forget();
+        return SettledAsync(await PutAsync(_machine.PrepareMirrored(batch)));
+    });
+
+    /// <summary>Appends a time tick if a transaction has expired. <c>Next</c> is when to check again; null if none can expire.</summary>
+    public async Task<(Task Durable, TimeSpan? Next)> TickIfDueAsync(CancellationToken ct)
+    {
+        await _exclusive.WaitAsync(ct);
+        try
+        {
+            if (Ended)
+            {
+                return (Task.CompletedTask, null);
+            }
+
+            // A secondary gets the ends of its transactions from the primary. Promoted, it rolls them back with its gap.
+            if (Mirror.CheckRole() is not null)
+            {
+                return (Task.CompletedTask, _machine.OpenTransactionCount > 0 ? ExpiryWatch.Backoff : null);
+            }
+
+            if (_machine.OpenTransactionCount > 0)
+            {
+                await AdmitAsync();
+            }
+
+            var now = _around.Now;
+            var durable = _machine.PrepareTimeTick(now) is { } tick ? await PutAsync(tick) : Task.CompletedTask;
+            return (durable, _machine.TimeToExpiry(now));
+        }
+        finally
+        {
+            _exclusive.Release();
+        }
+    }
+
+    private async Task<AppendResponse> CommandAsync(
+        IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer, Func<MetadataState, ApiError?> checkRole)
+    {
+        var metadata = Metadata ?? throw new InvalidOperationException($"Channel {Name} is not the metadata channel.");
+
+        // Encoded outside the lock, so that other requests do not wait for it.
+        var encoded = new AppendRequest([.. commands.Select(c => new MessageBody(MetadataCodec.Encode(c)))], producer);
+        return Written(await ChangeAsync(
+            Writer.Cluster,
+            now => checkRole(metadata.Head) is { } refusal
+                ? throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null }
+                : metadata.Prepare(_machine, commands, encoded, now)));
+    }
+
+    private AppendResponse Written(WriteAnswer answer) => new(answer.FirstLsn, answer.LastLsn, answer.TimeTick, Term);
+
+    // From the time tick, so that it never goes back within a partition and a repeat gets the time that was written.
+    private static long AppendTimeOf(WriteAnswer written) =>
+        (written.TimeTick - (written.LastLsn - written.FirstLsn)) / TimeTicks.PerMillisecond;
+
+    private Prepared<WriteAnswer> PrepareKafka(AppendRequest request, KafkaBatch batch, Moment now)
+    {
+        var prepared = _machine.PrepareAppend(request, now);
+        if (batch.UsesAppendTime && prepared.Records is [var record])
+        {
+            // In the request's own buffer, which the log has not copied yet.
+            RecordBatch.SetMaxTimestamp(MemoryMarshal.AsMemory(record.Payload).Span, AppendTimeOf(prepared.Answer!), isAppendTime: true);
+        }
+
+        return prepared;
+    }
+}

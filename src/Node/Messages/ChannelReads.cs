@@ -1,0 +1,155 @@
+using Baton.Core.Api;
+using Baton.Core.Replication;
+using Baton.Node.Channels;
+using Baton.Node.Mirror;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Messages;
+
+/// <summary>Reads of a led channel's durable records. They do not take the channel's lock.</summary>
+internal sealed partial class ChannelReads(
+    LedChannel led, IWalWriter writer, WalStore store, RecentBatches recent, DurableProgress progress, ChannelSurroundings around)
+    : IChannelObserver
+{
+    /// <summary>How long the last records that the opening read stay in memory.</summary>
+    private static readonly TimeSpan RecoveredFor = TimeSpan.FromSeconds(2);
+
+    private readonly LongPoll _polls = new(around.Time);
+    private long _confirmedLsn;
+
+    /// <summary>LSN up to which committed readers can read.</summary>
+    public long ConfirmedLsn => Volatile.Read(ref _confirmedLsn);
+
+    /// <summary>Reads that wait for the channel to grow.</summary>
+    public int Waiting => _polls.Waiting;
+
+    /// <summary>Starts from what the opening read.</summary>
+    public void Begin(ChannelRecovery recovery)
+    {
+        _confirmedLsn = recovery.Machine.LastConfirmedLsn;
+        recent.Begin(recovery.Last);
+        _ = ForgetRecoveredAsync();
+    }
+
+    public void OnDurable(in AppliedAppend append) => DurableProgress.Raise(ref _confirmedLsn, append.ConfirmedLsn);
+
+    /// <summary>Messages from an LSN on; waits for the first one up to <paramref name="wait"/>.</summary>
+    public Task<ReadResponse> ReadAsync(
+        long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, bool salvage, CancellationToken ct) => _polls.ReadAsync(
+        progress,
+        from,
+        wait,
+        async next =>
+        {
+            led.ThrowIfEnded();
+            return await ReadOnceAsync(new LogRead(next, led.LastDurableLsn, max, isolation, showTokens), salvage, ct);
+        },
+        ct);
+
+    /// <summary>The checksum of one chunk of what readers can see.</summary>
+    /// <exception cref="ApiException">NotLeader; Unavailable where the log cannot be read.</exception>
+    public async Task<ChannelChecksum> ChecksumAsync(long fromLsn, long throughLsn, CancellationToken ct)
+    {
+        led.ThrowIfEnded();
+        var startLsn = led.StartLsn;
+        while (true)
+        {
+            try
+            {
+                var checksum = await LogChecksum.OfAsync(RecordsAsync, startLsn, led.LastDurableLsn, fromLsn, throughLsn, ct);
+                return checksum with { CompactedLsn = writer.Manifest.CompactedLsn is > 0 and var lsn ? lsn : null };
+            }
+            catch (WalTrimmedException e) when (e.FirstLsn > startLsn)
+            {
+                // Retention overtook the read. The response names the new start.
+                startLsn = e.FirstLsn;
+            }
+            catch (WalFaultedException e)
+            {
+                LogReadFailed(around.Log, e, led.Name, fromLsn);
+                throw new ApiException(ApiErrorCode.Unavailable, "the log cannot be read at the moment") { RetryAfterSeconds = 1 };
+            }
+        }
+    }
+
+    /// <summary>The durable records that are not void.</summary>
+    public IAsyncEnumerable<WalEntry> RecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+        WithoutVoids(AllRecordsAsync, fromLsn, throughLsn, ct);
+
+    /// <summary>The durable records, void or not. What was written just now is in memory; all else is in storage.</summary>
+    public IAsyncEnumerable<WalEntry> AllRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+        fromLsn > writer.Manifest.CompactedLsn && recent.Find(fromLsn, throughLsn, led.Term) is { } found
+            ? found.ToAsyncEnumerable()
+            : around.Reads.ReadAsync(led.Name, led.Term, fromLsn, throughLsn, ct, writer.Manifest.Compacted?.Segments[^1]);
+
+    /// <summary>For replication by <c>pchannels</c>, which renumbers records and cannot carry holes.</summary>
+    public IAsyncEnumerable<WalEntry> UncompactedRecordsAsync(long fromLsn, long throughLsn, CancellationToken ct) =>
+        fromLsn > led.Cleanup.Compaction.ThroughLsn
+            ? RecordsAsync(fromLsn, throughLsn, ct)
+            : WithoutVoids((from, through, end) => store.ReadAsync(led.Name, from, through, end), fromLsn, throughLsn, ct);
+
+    /// <summary>
+    /// Whether this is the log that another cluster has followed up to a position. A deleted record cannot be compared and counts as a
+    /// match: a recreated log rarely gets that far.
+    /// </summary>
+    public async Task<bool> HoldsAsync(ReplicateCheckpoint? position)
+    {
+        if (position is not { HasAny: true } || position.Lsn > led.LastDurableLsn)
+        {
+            return position is not { HasAny: true };
+        }
+
+        try
+        {
+            await foreach (var entry in UncompactedRecordsAsync(position.Lsn, position.Lsn, CancellationToken.None))
+            {
+                return entry.Record.TimeTick == position.TimeTick;
+            }
+        }
+        catch (WalTrimmedException)
+        {
+            return true;
+        }
+
+        return false;
+    }
+
+    private IAsyncEnumerable<WalEntry> WithoutVoids(ReadLog log, long fromLsn, long throughLsn, CancellationToken ct) =>
+        led.Voids is [.., var last] voids && last.LastLsn >= fromLsn
+            ? VoidFilter.ReadAsync(log, voids, fromLsn, throughLsn, ct)
+            : log(fromLsn, throughLsn, ct);
+
+    // Without readers, nothing else would free these records.
+    private async Task ForgetRecoveredAsync()
+    {
+        await Task.Delay(RecoveredFor, around.Time);
+        recent.ForgetBegin();
+    }
+
+    private async Task<Look> ReadOnceAsync(LogRead read, bool salvage, CancellationToken ct)
+    {
+        if (!salvage && around.Mirror.PlaceOf(led.Name).Kind == ChannelKind.Retired)
+        {
+            throw MirrorRole.Retired(led.Name).ToException();
+        }
+
+        if ((salvage ? led.FirstLsn : led.StartLsn) is var first && read.From < first)
+        {
+            throw LogReader.BelowHistory(first);
+        }
+
+        try
+        {
+            var (messages, next) = await LogReader.ReadAsync(salvage ? AllRecordsAsync : RecordsAsync, read, ct);
+            return new Look(messages, next, read.Through);
+        }
+        catch (WalFaultedException e)
+        {
+            LogReadFailed(around.Log, e, led.Name, read.From);
+            throw new ApiException(ApiErrorCode.Unavailable, "the log cannot be read at the moment") { RetryAfterSeconds = 1 };
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Channel {Channel} could not be read from LSN {FromLsn}")]
+    public static partial void LogReadFailed(ILogger log, Exception exception, string channel, long fromLsn);
+}

@@ -1,0 +1,121 @@
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Node.Channels;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>A led channel's part in mirroring: its role, its position, and its status towards the other clusters.</summary>
+internal sealed class ChannelMirror(LedChannel led, ChannelMachine machine, IWalWriter writer, WalStore store, ChannelSurroundings around)
+    : IChannelObserver
+{
+    /// <summary>The end of what is durable, without a time tick.</summary>
+    public LogEnd DurableEnd
+    {
+        get
+        {
+            var (lsn, epochs) = (led.LastDurableLsn, machine.End.Epochs);
+            return new LogEnd(lsn, 0, epochs is [.., var last] && last.Lsn > lsn ? [.. epochs.Where(e => e.Lsn <= lsn)] : epochs);
+        }
+    }
+
+    /// <summary>The last tombstone that its log lacks.</summary>
+    public long RemovedTombstoneLsn => writer.Manifest.RemovedTombstoneLsn;
+
+    public void OnDurable(in AppliedAppend append)
+    {
+        led.Secondaries.Written(append.FirstLsn);
+        if (around.Mirror.Mirror is { Secondaries.Count: > 0 })
+        {
+            around.Mirror.News.Pulse();
+        }
+    }
+
+    /// <summary>Where a partition is, for a request to another cluster.</summary>
+    public Task<PartitionPosition> PositionAsync(int partition) => led.LockedAsync(() => new PartitionPosition(
+        partition, machine.End, led.LastDurableLsn, writer.WantedFromLsn, led.Cleanup.Compaction.ThroughLsn, RemovedTombstoneLsn));
+
+    /// <summary>
+    /// How it is mirrored under <paramref name="standing"/>. It is read under the channel's lock: a write that was accepted before the
+    /// node learnt that status is counted, and none can be accepted under an older one afterwards.
+    /// </summary>
+    public Task<ChannelMirrorStatus> StatusAsync(ReplicateStanding standing, ChannelPlace place) => led.LockedAsync(() =>
+    {
+        var mirror = standing.Mirror!;
+        var hasGap = mirror.Source is null && place.Epoch > 0 && machine.Epoch == place.Epoch;
+        var start = led.Metadata is null ? led.StartLsn : 1;
+        return new ChannelMirrorStatus(
+            led.Name,
+            led.Term,
+            hasGap ? machine.End.Epochs[^1].PreviousLsn : machine.LastLsn,
+            hasGap ? led.RolledBackByGap : machine.OpenTransactionCount,
+            mirror.Source is { } primary
+                ? [led.Copy.LinkTo(primary)]
+                : [.. mirror.Peers.Select(p => led.Secondaries.LinkTo(p.ClusterId, standing.Version, start, machine.LastLsn))])
+        {
+            CompleteAt = led.Copy.CompleteAt,
+            KnownMissing = led.Copy.Behind,
+        };
+    });
+
+    /// <summary>The records that a secondary gets next come from a log without the tombstones through <paramref name="lsn"/>.</summary>
+    public Task NoteRemovedTombstoneAsync(long lsn) =>
+        lsn > RemovedTombstoneLsn ? led.SettledAsync(writer.NoteRemovedTombstoneAsync(lsn, CancellationToken.None)) : Task.CompletedTask;
+
+    /// <summary>Moves a secondary's start to the primary's, but not beyond its own end.</summary>
+    /// <exception cref="ApiException">The configuration has changed, or the log cannot be written.</exception>
+    public async Task BeginAtAsync(long startLsn, long version)
+    {
+        ThrowUnlessSecondary(version);
+        if (Math.Min(startLsn, led.LastDurableLsn + 1) is var start && start != writer.WantedFromLsn)
+        {
+            await led.SettledAsync(writer.BeginAtAsync(start, CancellationToken.None));
+        }
+    }
+
+    /// <summary>Asks storage whether this node still leads. A replaced leader has an older log than its secondaries may have.</summary>
+    /// <exception cref="ApiException">NotLeader.</exception>
+    public async Task ConfirmLeadershipAsync(CancellationToken ct)
+    {
+        if (await store.ReadTermAsync(led.Name, ct) != led.Term)
+        {
+            throw around.NotLeader(led.Name);
+        }
+    }
+
+    /// <summary>
+    /// Whether a Kafka consumer at <paramref name="lsn"/>, beyond the log's end, waits instead of being reset. It may have come from a
+    /// cluster that was ahead of this one.
+    /// </summary>
+    public bool WaitsAt(long lsn)
+    {
+        var place = around.Mirror.PlaceOf(led.Name);
+        var end = DurableEnd;
+        var nextLsn = end.Lsn + ((place.Epoch - end.Epoch) * LogGap.LsnsPerEpoch) + 1;
+        return place.Kind == ChannelKind.Unknown
+            || (place.Kind == ChannelKind.Mirrored && (around.Mirror.CheckWrite(place.State) is not null || lsn <= nextLsn));
+    }
+
+    /// <summary>Null where clients may change the channel as far as mirroring goes.</summary>
+    public ApiError? CheckRole() => around.Mirror.CheckWrite(led.Name, around.Mirror.PlaceOf(led.Name), machine.Epoch);
+
+    /// <summary>The lowest LSN that mirroring needs; null where nothing may be deleted.</summary>
+    public long? NeededFromLsn() => (around.Mirror.PlaceOf(led.Name).Kind, around.Mirror.Mirror) switch
+    {
+        (ChannelKind.Unknown or ChannelKind.Retired, _) => null,
+        (ChannelKind.Mirrored, { Source: null, Peers: var peers }) =>
+            peers.Select(p => led.Secondaries.Of(p.ClusterId)?.Lsn + 1 ?? 1).Append(long.MaxValue).Min(),
+        _ => long.MaxValue,
+    };
+
+    /// <summary>Throws unless this cluster is a secondary under configuration <paramref name="version"/>.</summary>
+    public void ThrowUnlessSecondary(long version)
+    {
+        if (around.Heard.Now is not { Mirror.Source: not null } standing || standing.Version != version)
+        {
+            throw MirrorAccess.Changing.ToException();
+        }
+    }
+}
