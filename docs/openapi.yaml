@@ -2765,7 +2765,7 @@ components:
         capacity: {type: integer, format: int32, minimum: 1, maximum: 1000, default: 1, description: Relative capacity; 1 by default.}
         instance: {type: string, description: 'A random id chosen at process start. The same id shows that the process never stopped,
             so it was wrongly suspected. A new id shows that it restarted.'}
-        knowsJournal: {type: boolean, default: false, description: 'It can lead journalled channels, and agrees that channels enter the journal.'}
+        knowsJournal: {type: boolean, default: false, description: It can lead journalled channels.}
     JoinNodeResponse:
       description: The node's incarnation, its current assignments, and the cluster's replication status.
       type: object

@@ -39,7 +39,8 @@ internal static class CostBench
             Console.WriteLine(string.Create(
                 CultureInfo.InvariantCulture,
                 $"{partitions} partitions, {load.Messages:N0} messages/s, {producer.Failed} errors, median latency {load.LatencyMs:0} ms: "
-                + $"{load.CountedWrites:0.0} billed writes a second and {load.LaterFlushes:0.0} later flushes, {load.MonthlyUsd:N0} USD a month"));
+                + $"{load.CountedWrites:0.0} billed writes a second and {load.LaterFlushes:0.0} later flushes, "
+                + $"{load.MonthlyUsd:N0} USD a month"));
             return producer.Failed == 0 ? 0 : 1;
         }
         finally

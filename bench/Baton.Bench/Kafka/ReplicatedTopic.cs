@@ -27,7 +27,10 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
 
     public static Task<LocalCluster> StartClusterAsync(LocalMachine machine, string clusterId, int paceMs, CancellationToken ct)
     {
-        var paced = new Dictionary<string, string>(StringComparer.Ordinal) { ["Wal__PaceMs"] = paceMs.ToString(CultureInfo.InvariantCulture) };
+        var paced = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["Wal__PaceMs"] = paceMs.ToString(CultureInfo.InvariantCulture),
+        };
         return machine.StartClusterAsync(clusterId, o => o with { Nodes = Nodes, Channels = 1, KafkaPort = 0, NodeSettings = paced }, ct);
     }
 

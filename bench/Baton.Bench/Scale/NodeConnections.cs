@@ -21,7 +21,9 @@ internal static class NodeConnections
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
             .Where(fields => fields[3] == Established)
             .ToLookup(
-                f => $"socket:[{f[9]}]", f => int.Parse(f[2][^4..], NumberStyles.HexNumber, CultureInfo.InvariantCulture), StringComparer.Ordinal);
+                f => $"socket:[{f[9]}]",
+                f => int.Parse(f[2][^4..], NumberStyles.HexNumber, CultureInfo.InvariantCulture),
+                StringComparer.Ordinal);
         var nodes = cluster.RunningNodes;
         return nodes.SelectMany(a => nodes.Where(b => a < b).Select(b => Count(a, b) + Count(b, a))).Max();
 

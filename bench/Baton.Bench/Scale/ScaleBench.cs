@@ -37,7 +37,7 @@ internal static class ScaleBench
             }
         });
         var pace = CostBench.PaceOption();
-        var command = new Command("scale", "Storage calls, connections and orchestrations by the number of partitions.") { partitions, pace };
+        var command = new Command("scale", "Storage calls, connections and orchestrations by partition count.") { partitions, pace };
         command.SetAction(async (parsed, ct) =>
         {
             var hasMissed = false;
@@ -85,10 +85,11 @@ internal static class ScaleBench
         Add("seconds until the topic is created, each partition written, and all replicas in sync", clock.Elapsed.TotalSeconds, 60);
 
         Console.WriteLine($"Writing {MessagesPerSecond} messages a second …");
+        var isPaced = paceMs == GoalPaceMs;
         var load = await SteadyLoad.MeasureAsync(topic, producer, counter, MessagesPerSecond, Counted, ct);
-        Add(Text($"billed writes a second, {load.LaterFlushes:0.0} later flushes included"), load.Writes, paceMs == GoalPaceMs ? 35 : null);
-        Add("USD a month for them", load.MonthlyUsd, paceMs == GoalPaceMs ? 600 : null);
-        Add(Text($"median latency in ms, at {load.Messages:0} messages a second"), load.LatencyMs, paceMs == GoalPaceMs ? 2 * paceMs : null);
+        Add(Text($"billed writes a second, {load.LaterFlushes:0.0} later flushes included"), load.Writes, isPaced ? 35 : null);
+        Add("USD a month for them", load.MonthlyUsd, isPaced ? 600 : null);
+        Add(Text($"median latency in ms, at {load.Messages:0} messages a second"), load.LatencyMs, isPaced ? 2 * paceMs : null);
         if (NodeConnections.MostBetweenTwo(cluster) is { } connections)
         {
             Add("connections between two nodes", connections, 10);

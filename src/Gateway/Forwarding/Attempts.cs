@@ -103,7 +103,7 @@ internal sealed class Attempts : IDisposable
         }
     }
 
-    /// <summary>Asks a node to switch a connection to <paramref name="protocol"/>. The setback says that another server responded.</summary>
+    /// <summary>Asks a node to switch a connection to <paramref name="protocol"/>. A setback if another server responds.</summary>
     public async Task<(HttpResponseMessage Response, Setback? Stranger)> UpgradeAsync(
         RouteEntry node, string path, string protocol, CancellationToken ct)
     {

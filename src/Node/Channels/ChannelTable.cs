@@ -40,7 +40,7 @@ internal sealed partial class ChannelTable(
     /// <summary>The channel if this node leads it.</summary>
     public LedChannel? Find(string channel) => _slots.TryGetValue(channel, out var slot) && slot.Current is { Ended: false } led ? led : null;
 
-    /// <summary>Sets whether channels enter the journal. Those that are open need a new term for that, so the node then joins again.</summary>
+    /// <summary>Sets whether channels enter the journal. Open ones need a new term for that, so the node then joins again.</summary>
     public void UseJournal(bool usesJournal)
     {
         opener.UsesJournal = orders.IsUnbounded = usesJournal;

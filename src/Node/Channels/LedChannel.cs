@@ -12,6 +12,7 @@ using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Retention;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Channels;
 

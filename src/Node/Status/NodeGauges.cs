@@ -12,7 +12,8 @@ namespace Baton.Node.Status;
 /// <summary>The gauges of a node, which read its channels and replicas at each scrape and export: docs/metrics.md.</summary>
 internal static class NodeGauges
 {
-    public static void AddTo(MetricRegistry metrics, ChannelTable channels, ReplicaTable replicas, Membership membership, NodeJournal journal)
+    public static void AddTo(
+        MetricRegistry metrics, ChannelTable channels, ReplicaTable replicas, Membership membership, NodeJournal journal)
     {
         metrics.Gauge("baton_node_incarnation", "The incarnation assigned by the control plane; 0 until the node has joined.",
             () => membership.Incarnation);

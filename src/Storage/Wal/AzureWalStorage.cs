@@ -110,7 +110,8 @@ internal sealed class AzureWalStorage : IWalStorage
     public Task<IReadOnlyList<WalManifest>> ReadManifestsAsync(IReadOnlyList<string> channels, CancellationToken cancellationToken) =>
         CallAsync<IReadOnlyList<WalManifest>>(
             "read manifests",
-            async () => [.. (await ReadRowsAsync(channels, cancellationToken).ConfigureAwait(false)).Select(TryDecode).OfType<WalManifest>()],
+            async () =>
+                [.. (await ReadRowsAsync(channels, cancellationToken).ConfigureAwait(false)).Select(TryDecode).OfType<WalManifest>()],
             cancellationToken);
 
     public Task<VersionedDirectory?> ReadDirectoryAsync(CancellationToken cancellationToken) => CallAsync(
@@ -141,7 +142,8 @@ internal sealed class AzureWalStorage : IWalStorage
         }
 
         var wanted = new SortedSet<string>(channels, StringComparer.Ordinal);
-        var range = TableClient.CreateQueryFilter($"PartitionKey ge {wanted.Min} and PartitionKey le {wanted.Max} and RowKey eq {ManifestRow}");
+        var range = TableClient.CreateQueryFilter(
+            $"PartitionKey ge {wanted.Min} and PartitionKey le {wanted.Max} and RowKey eq {ManifestRow}");
         return await _manifests.QueryAsync<TableEntity>(range, cancellationToken: ct).Where(row => wanted.Contains(row.PartitionKey))
             .ToListAsync(ct).ConfigureAwait(false);
     }

@@ -3,7 +3,7 @@ using Baton.Core.Wal;
 namespace Baton.Storage.Wal;
 
 /// <summary>In which form readers hand a batch on, so that one way through a log serves both.</summary>
-/// <param name="Open">Makes it of a batch's bytes, which never change, and its term; throws <see cref="WalFormatException"/> when they are damaged.</param>
+/// <param name="Open">Makes it of a batch's immutable bytes and its term, or throws <see cref="WalFormatException"/>.</param>
 /// <param name="FirstLsn">LSN of its first record.</param>
 /// <param name="LastLsn">LSN of its last record.</param>
 internal sealed record WalBatchForm<T>(Func<ReadOnlyMemory<byte>, long, T> Open, Func<T, long> FirstLsn, Func<T, long> LastLsn)

@@ -29,7 +29,12 @@ internal sealed partial class WalLogReader
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async IAsyncEnumerable<(long Term, T Batch)> BatchesAsync<T>(
-        WalBatchForm<T> form, string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct, bool compacted = false)
+        WalBatchForm<T> form,
+        string channel,
+        long fromLsn,
+        long throughLsn,
+        [EnumeratorCancellation] CancellationToken ct,
+        bool compacted = false)
         where T : class
     {
         var next = fromLsn;

@@ -44,7 +44,9 @@ internal sealed partial class WalLogReader(
 
     /// <summary>See <see cref="WalWriter.PlaceBefore"/>.</summary>
     public (long Lsn, long Offset) PlaceBefore(WalManifest manifest, long lsn) =>
-        manifest.Segments is [var first, ..] && lsn >= first.FirstLsn && PlaceOf(manifest, lsn) is var place ? (place.Lsn, place.Offset) : default;
+        manifest.Segments is [var first, ..] && lsn >= first.FirstLsn && PlaceOf(manifest, lsn) is var place
+            ? (place.Lsn, place.Offset)
+            : default;
 
     /// <summary>See <see cref="WalWriter.NotePlace"/>.</summary>
     public void NotePlace(WalManifest manifest, long lsn, long offset)
@@ -100,7 +102,7 @@ internal sealed partial class WalLogReader(
         }
     }
 
-    /// <summary>Batches from the one that holds <paramref name="fromLsn"/> to the one that holds <paramref name="throughLsn"/>, as far as the channel's own segments go now, and their terms.</summary>
+    /// <summary>The batches of the channel's own segments that hold these LSNs, as far as they go now, and their terms.</summary>
     /// <remarks>
     /// A manifest in memory may be old. What it lists is the log all the same, or was: later segments are missing, and the blobs of the oldest may have been deleted since. So
     /// it is read again at its end, and where a blob is missing, not before every read.

@@ -25,13 +25,13 @@ public sealed class WalOptions
     /// More: fewer and larger calls where calls cost money, and every lone append is that much slower.</summary>
     public int LingerMs { get; set; }
 
-    /// <summary>The least time from the start of one write of a node's journal to the next, in milliseconds, unless a block is full.</summary>
+    /// <summary>The least milliseconds from the start of one write of a journal to the next, unless a block is full.</summary>
     public int PaceMs { get; set; }
 
     /// <summary>Age at which journalled records are flushed to their channel's own segments, in milliseconds.</summary>
     public int FlushAfterMs { get; set; } = 600_000;
 
-    /// <summary>Memory of a node for journalled records that are not flushed. Flushing begins at half of it, and writes wait at all.</summary>
+    /// <summary>A node's memory for unflushed records. Flushing begins when it is half full, and writes wait when it is full.</summary>
     public long MaxUnflushedBytes { get; set; } = 256L * 1024 * 1024;
 
     /// <summary>Bytes that may wait for the storage, a channel; the append that reaches it is the last one taken. Above it appends wait, then are refused, so that memory is bounded and callers feel the pressure.</summary>

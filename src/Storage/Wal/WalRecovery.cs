@@ -5,7 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Storage.Wal;
 
 /// <summary>Step 4 of <see cref="WalFence"/>: rebuilds the state that a log stands for, from its newest usable snapshot and the records behind that, and finds the log's end.</summary>
-internal sealed class WalRecovery(IWalStorage storage, WalRetry retry, WalSegmentIndex index, WalSnapshots snapshots, int rangeBytes, ILogger logger)
+internal sealed class WalRecovery(
+    IWalStorage storage, WalRetry retry, WalSegmentIndex index, WalSnapshots snapshots, int rangeBytes, ILogger logger)
 {
     private static readonly Meter Meter = new("Baton.Storage");
     private static readonly Counter<long> Refused = Meter.CreateCounter<long>(

@@ -92,7 +92,13 @@ public sealed class WalStore
         OpenAsync(channel, term, owner, openId, replay: null, termAt, cancellationToken);
 
     private async Task<WalWriter> OpenAsync(
-        string channel, long term, string owner, string openId, WalReplay? replay, Func<long, long>? termAt, CancellationToken cancellationToken)
+        string channel,
+        long term,
+        string owner,
+        string openId,
+        WalReplay? replay,
+        Func<long, long>? termAt,
+        CancellationToken cancellationToken)
     {
         ChannelName.Check(channel);
         ArgumentOutOfRangeException.ThrowIfLessThan(term, 1);
@@ -206,7 +212,8 @@ public sealed class WalStore
         var (history, isJournalled) = await ReadOwnHistoryAsync(channel, cancellationToken).ConfigureAwait(false);
         if (isJournalled)
         {
-            await foreach (var batch in RawAsync(channel, history!.CommittedLsn + 1, long.MaxValue, cancellationToken).ConfigureAwait(false))
+            var unflushed = RawAsync(channel, history!.CommittedLsn + 1, long.MaxValue, cancellationToken);
+            await foreach (var batch in unflushed.ConfigureAwait(false))
             {
                 history = history with { HeadLsn = batch.LastLsn, CommittedLsn = batch.LastLsn };
             }

@@ -42,7 +42,8 @@ public sealed class WalVerifier
     /// this returns, which list what was flushed meanwhile, and name the present term and owner.
     /// </summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task<IReadOnlyList<WalManifest>> ReadJournalsAsync(IReadOnlyList<WalManifest> manifests, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<WalManifest>> ReadJournalsAsync(
+        IReadOnlyList<WalManifest> manifests, CancellationToken cancellationToken)
     {
         if (!manifests.Any(m => m.IsJournalled))
         {
@@ -137,7 +138,7 @@ public sealed class WalVerifier
         }
 
         WalScanned Damaged(WalDamagedException e, long? firstLsn, long? lastLsn) =>
-            new(segment, next, 0, 0, null, new WalDamage(WalDamageKind.Unreadable, tail.Channel, e.Segment, e.Offset, firstLsn, lastLsn, e.Problem));
+            new(segment, next, 0, 0, null, new(WalDamageKind.Unreadable, tail.Channel, e.Segment, e.Offset, firstLsn, lastLsn, e.Problem));
     }
 
     private async IAsyncEnumerable<WalScanned> ScanSegmentsAsync(

@@ -317,7 +317,8 @@ public sealed partial class WalWriter : IWalWriter
     }
 
     /// <summary>What appends get after the end of a writer.</summary>
-    internal static Func<Exception> Refusal(string channel, long term, WalEndReason reason, Exception cause) => reason == WalEndReason.Fenced
-        ? () => new WalFencedException(channel, term, "it has stopped")
-        : () => new WalFaultedException($"The writer of channel '{channel}' at term {term} has stopped.", cause);
+    internal static Func<Exception> Refusal(string channel, long term, WalEndReason reason, Exception cause) =>
+        reason == WalEndReason.Fenced
+            ? () => new WalFencedException(channel, term, "it has stopped")
+            : () => new WalFaultedException($"The writer of channel '{channel}' at term {term} has stopped.", cause);
 }

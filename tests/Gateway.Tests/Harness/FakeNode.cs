@@ -15,7 +15,8 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Gateway.Tests.Harness;
 
 /// <summary>A request as a fake node got it.</summary>
-internal sealed record ReceivedRequest(string Method, string Path, string Query, string? ContentType, string? Authorization, string? Term, string? Stamp, byte[] Body)
+internal sealed record ReceivedRequest(
+    string Method, string Path, string Query, string? ContentType, string? Authorization, string? Term, string? Stamp, byte[] Body)
 {
     /// <summary>It is a batch that came on a produce stream.</summary>
     public bool IsStreamed { get; init; }

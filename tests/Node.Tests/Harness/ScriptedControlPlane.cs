@@ -83,7 +83,7 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     public int AcksRefused;
 
     /// <summary>What a joining node is told. Without the journal, every channel appends to its own log.</summary>
-    public bool UsesJournal { get; set; } = true;
+    public bool UsesJournal { get; set; }
 
     /// <summary>While false, joins are answered 503.</summary>
     public bool TakesJoins { get; set; } = true;
@@ -191,7 +191,7 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             var joined = new JoinNodeResponse(id, incarnation, _assignments.GetValueOrDefault(id, []), Replication)
             {
                 Watch = Watch,
-                UsesJournal = UsesJournal,
+                UsesJournal = UsesJournal && join.KnowsJournal,
             };
             return Results.Json(joined, BatonJson.Options);
         });

@@ -11,7 +11,7 @@ public sealed class DamagedFetchTests(NodeFixture fixture) : IClassFixture<NodeF
     [Fact]
     public async Task A_fetch_gets_the_batches_before_the_damage_and_the_next_one_the_error()
     {
-        await using var scene = await PartitionScene.StartAsync(fixture);
+        await using var scene = await PartitionScene.StartAsync(fixture, ("Node:UseJournal", "false"));
         foreach (var value in new[] { "first", "second", "damaged", "last" })
         {
             await scene.ProduceAsync(new Message("k", value));

@@ -15,7 +15,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
 
     public async Task InitializeAsync()
     {
-        _scene = await PartitionScene.StartAsync(fixture);
+        _scene = await PartitionScene.StartAsync(fixture, ("Node:UseJournal", "false"));
         var (random, value) = (new Random(4), new string('x', 1_000));
         for (var batch = 0; batch < Batches; batch++)
         {

@@ -16,7 +16,6 @@ public sealed class JournalledChannelTests(NodeFixture fixture) : IClassFixture<
     public async Task When_the_last_node_knows_the_journal_a_leader_joins_again_and_its_channel_enters_it_whole()
     {
         await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = false;
         await using var node = await TestNode.LeadingAsync(fixture, plane, _channel);
         await node.AppendAsync(_channel, "before");
 
@@ -35,6 +34,7 @@ public sealed class JournalledChannelTests(NodeFixture fixture) : IClassFixture<
     public async Task A_node_that_is_not_told_of_the_journal_opens_a_journalled_log_in_it_all_the_same()
     {
         await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.UsesJournal = true;
         await using var first = await TestNode.LeadingAsync(fixture, plane, _channel);
         await first.AppendAsync(_channel, "journalled");
 
@@ -49,6 +49,7 @@ public sealed class JournalledChannelTests(NodeFixture fixture) : IClassFixture<
     {
         var (other, fault) = (NodeFixture.NewChannel(), new StorageFault { Only = _channel, Broken = true });
         await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.UsesJournal = true;
         plane.Assign("node-1", new Assignment(_channel, "leader", 1, null), new Assignment(other, "leader", 1, null));
         await using var node = await TestNode.StartAsync(
             fixture, plane, "node-1", fault, ("Wal:MaxAttempts", "2"), ("Wal:FlushAfterMs", "1000"), ("Node:OpenGiveUpMs", "60000"));

@@ -47,6 +47,7 @@ internal sealed class PartitionScene : IAsyncDisposable
     {
         var options = new StorageOptions { ConnectionString = fixture.ConnectionString };
         var scene = new PartitionScene(await ScriptedControlPlane.StartAsync(), BatonStorage.Open(options));
+        scene._plane.UsesJournal = true;
         for (var i = 0; i < 2; i++)
         {
             var calls = new StorageCalls();

@@ -12,7 +12,7 @@ public sealed class UpgradedLogTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private TableClient Manifests => _scene.Storage.Tables.GetTableClient("WalManifests");
 
-    public async Task InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture);
+    public async Task InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture, ("Node:UseJournal", "false"));
 
     public async Task DisposeAsync() => await _scene.DisposeAsync();
 

@@ -40,7 +40,8 @@ internal sealed class LogSources(WalStore store, FeedClient client, FollowSettin
                 isJournalled = await IsJournalledAsync(assignment.Channel, ct);
                 if (!isJournalled)
                 {
-                    return new StorageSource(assignment, store, _storageReads, _ => throw new FeedException("the leader cannot be reached"));
+                    return new StorageSource(
+                        assignment, store, _storageReads, _ => throw new FeedException("the leader cannot be reached"));
                 }
             }
         }

@@ -43,7 +43,7 @@ internal sealed class DirectoryClient(IWalStorage storage, WalRetry retry)
     {
         var blobs = await retry.RunAsync("list blobs", token => storage.Segments.ListAsync(JournalFormat.Folder, token), ct)
             .ConfigureAwait(false);
-        foreach (var blob in blobs.Where(b => JournalFormat.ParseBlobName(b) is var (journal, segment) && Known.IsObsolete(journal, segment)))
+        foreach (var blob in blobs.Where(b => JournalFormat.ParseBlobName(b) is var (id, segment) && Known.IsObsolete(id, segment)))
         {
             await retry.RunAsync("delete a blob", token => storage.Segments.DeleteAsync(blob, token), ct).ConfigureAwait(false);
         }

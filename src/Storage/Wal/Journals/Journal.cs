@@ -10,7 +10,7 @@ namespace Baton.Storage.Wal.Journals;
 /// </summary>
 internal sealed class Journal : IAsyncDisposable
 {
-    /// <summary>Below this, requests that have arrived get the processor before the next block is composed, so that more share it.</summary>
+    /// <summary>Below this, requests that have arrived run before the next block is composed, so that more of them share it.</summary>
     private const int WorthACallBytes = 512 * 1024;
 
     private readonly WalStore _store;
@@ -224,7 +224,8 @@ internal sealed class Journal : IAsyncDisposable
 
         lock (_gate)
         {
-            while (_states.TryPeek(out var next) && (block.Bytes == 0 || block.Bytes + next.Entry.Body.Length <= _store.Options.MaxBatchBytes))
+            while (_states.TryPeek(out var next)
+                && (block.Bytes == 0 || block.Bytes + next.Entry.Body.Length <= _store.Options.MaxBatchBytes))
             {
                 _states.Dequeue();
                 _queuedBytes -= next.Entry.Body.Length;
@@ -239,7 +240,8 @@ internal sealed class Journal : IAsyncDisposable
         lock (_gate)
         {
             var most = _store.Options.MaxUnflushedBytes;
-            while (_ready.TryPeek(out var writer) && (blockBytes == 0 || blockBytes + writer.NextBatchBytes < JournalFormat.MaxBodyBytes / 2))
+            while (_ready.TryPeek(out var writer)
+                && (blockBytes == 0 || blockBytes + writer.NextBatchBytes < JournalFormat.MaxBodyBytes / 2))
             {
                 _ready.Dequeue();
 

@@ -39,7 +39,8 @@ internal sealed class JournalAppender(long id, WalStore store)
 
             try
             {
-                if (_segment is { Length: < MaxSegmentBytes, Blocks: < MaxSegmentBlocks } && _end.Segment >= Volatile.Read(ref _leastSegment))
+                if (_segment is { Length: < MaxSegmentBytes, Blocks: < MaxSegmentBlocks }
+                    && _end.Segment >= Volatile.Read(ref _leastSegment))
                 {
                     await WriteAsync(_segment, held, ct).ConfigureAwait(false);
                     return (held, _end.Segment);

@@ -1,5 +1,3 @@
-using System.Text.Json.Serialization;
-
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>
@@ -64,7 +62,7 @@ internal sealed record JournalDirectory(
         }
     }
 
-    /// <summary>Ends tenures whose writers have failed, so that they do not keep the segments that the journal writes from now on.</summary>
+    /// <summary>Ends tenures whose writers have failed, so that they do not keep the journal's later segments.</summary>
     public JournalDirectory Abandon(long journal, IEnumerable<(string Channel, long Term)> channels) =>
         Change(channels.Where(c => Holds(journal, c.Channel, c.Term)).Select(c => (c.Channel, TenuresOf(c.Channel))));
 
@@ -127,8 +125,7 @@ internal sealed record JournalPlace(long Segment, long Block, long Offset);
 /// <param name="Journal">The journal.</param>
 /// <param name="FirstSegment">What the term wrote into earlier segments is in the channel's own log.</param>
 /// <param name="LastSegment">The segment at which the channel was handed over or abandoned; null until then.</param>
-internal sealed record Tenure(
-    long Term, long Journal, long FirstSegment, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? LastSegment = null)
+internal sealed record Tenure(long Term, long Journal, long FirstSegment, long? LastSegment = null)
 {
     public bool Covers(long journal, long segment) => Journal == journal && segment >= FirstSegment && !(segment > LastSegment);
 }

@@ -22,7 +22,8 @@ internal enum JournalEntryKind : byte
 /// <param name="FirstLsn">Of a batch, its first LSN. Of a state, the first LSN that the channel's own log may lack.</param>
 /// <param name="LastLsn">The last LSN that it covers.</param>
 /// <param name="Body">The batch or the state.</param>
-internal sealed record JournalEntry(JournalEntryKind Kind, string Channel, long Term, long FirstLsn, long LastLsn, ReadOnlyMemory<byte> Body);
+internal sealed record JournalEntry(
+    JournalEntryKind Kind, string Channel, long Term, long FirstLsn, long LastLsn, ReadOnlyMemory<byte> Body);
 
 /// <summary>A block as it was read. Bodies are slices of it.</summary>
 internal sealed record JournalBlock(long Number, IReadOnlyList<JournalEntry> Entries);
@@ -37,7 +38,8 @@ internal static class JournalFormat
 
     private const int FixedBytes = 1 + (3 * sizeof(long)) + sizeof(ushort) + sizeof(int);
 
-    public static WalBatchForm<JournalBlock> Blocks { get; } = new(static (bytes, _) => Decode(bytes), static b => b.Number, static b => b.Number);
+    public static WalBatchForm<JournalBlock> Blocks { get; } =
+        new(static (bytes, _) => Decode(bytes), static b => b.Number, static b => b.Number);
 
     /// <summary>The name that stands in a channel's place in blob names and segment headers.</summary>
     public static string NameOf(long journal) => string.Create(CultureInfo.InvariantCulture, $"{Folder}{journal}");

@@ -64,7 +64,8 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
     /// <param name="skipsTrimmed">For a reader that does not hold the channels: a segment that was flushed meanwhile is no damage.</param>
     /// <param name="ct">Gives up.</param>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task ScanAsync(IReadOnlyList<JournalTail> tails, Func<long, JournalPlace?>? startOf, bool skipsTrimmed, CancellationToken ct)
+    public async Task ScanAsync(
+        IReadOnlyList<JournalTail> tails, Func<long, JournalPlace?>? startOf, bool skipsTrimmed, CancellationToken ct)
     {
         var byChannel = tails.ToDictionary(t => t.Channel, StringComparer.Ordinal);
         var segments = tails.SelectMany(t => t.Tenures).DistinctBy(t => (t.Journal, t.FirstSegment, t.LastSegment))
@@ -108,7 +109,9 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
         JournalTail[] tails =
         [
             .. manifests.Select(m => new JournalTail(
-                m.Channel, [.. now.TenuresOf(m.Channel).Where(t => t.Term >= m.JournalTerm)], Math.Max(afterLsn, m.FirstLsnAfterSealed - 1))),
+                m.Channel,
+                [.. now.TenuresOf(m.Channel).Where(t => t.Term >= m.JournalTerm)],
+                Math.Max(afterLsn, m.FirstLsnAfterSealed - 1))),
         ];
         await ScanAsync(tails, startOf: null, skipsTrimmed: true, ct).ConfigureAwait(false);
         return tails;

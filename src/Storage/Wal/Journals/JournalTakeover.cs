@@ -128,7 +128,9 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         try
         {
             // A log that is marked as deleted, or was deleted, is claimed now: that removes the mark, and voids the old log's tenures.
-            manifest = manifest is { IsJournalled: true, DeletedAt: null } ? manifest : await node.ClaimAsync(request).ConfigureAwait(false);
+            manifest = manifest is { IsJournalled: true, DeletedAt: null }
+                ? manifest
+                : await node.ClaimAsync(request).ConfigureAwait(false);
             var (replayedManifest, lastLsn) = await ReplayAsync(request, manifest).ConfigureAwait(false);
             Tenure[] earlier = [.. Earlier(request).Where(t => t.Term >= manifest.JournalTerm)];
             if (earlier.Length > 0)
@@ -165,7 +167,8 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
 
             try
             {
-                return (manifest, (await store.Recovery.ReplayAsync(manifest, replay, progress, node.Stop).ConfigureAwait(false)).NextLsn - 1);
+                var read = await store.Recovery.ReplayAsync(manifest, replay, progress, node.Stop).ConfigureAwait(false);
+                return (manifest, read.NextLsn - 1);
             }
             catch (WalDamagedException damage)
             {
@@ -175,7 +178,9 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
                     throw;
                 }
 
-                manifest = attempt < MaxReplays ? now : throw new WalFaultedException($"The log of '{now.Channel}' keeps changing.", damage);
+                manifest = attempt < MaxReplays
+                    ? now
+                    : throw new WalFaultedException($"The log of '{now.Channel}' keeps changing.", damage);
             }
         }
     }
@@ -187,12 +192,15 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         {
             await TryAsync(request, async () =>
             {
-                var damage = tail.Damage ?? (tail.ContiguousFromLsn is { } from && from > lastLsn + 1 ? tail.Missing(lastLsn + 1, from - 1) : null);
+                var damage = tail.Damage
+                    ?? (tail.ContiguousFromLsn is { } from && from > lastLsn + 1 ? tail.Missing(lastLsn + 1, from - 1) : null);
                 if (damage is not null)
                 {
                     // What a later term has flushed and deleted is missed here, and is no damage.
-                    var isHeld = (await store.Directory.ReadAsync(node.Stop).ConfigureAwait(false)).Holds(journal.Id, request.Channel, request.Term);
-                    throw isHeld ? damage : new WalFencedException(request.Channel, request.Term, "it was handed over to a later term");
+                    var now = await store.Directory.ReadAsync(node.Stop).ConfigureAwait(false);
+                    throw now.Holds(journal.Id, request.Channel, request.Term)
+                        ? damage
+                        : new WalFencedException(request.Channel, request.Term, "it was handed over to a later term");
                 }
 
                 await OpenAsync(request, manifest, lastLsn, lastLsn, tail.Batches).ConfigureAwait(false);

@@ -251,7 +251,8 @@ internal sealed class JournalUpkeep
         catch (Exception failure)
         {
             var level = _journal.Stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning;
-            _store.Logger.Log(level, failure, "Failed to checkpoint or trim journal {Journal}; the next failover may take longer", _journal.Id);
+            _store.Logger.Log(
+                level, failure, "Failed to checkpoint or trim journal {Journal}; the next failover may take longer", _journal.Id);
             await Task.Delay(Rest, _store.Time, _journal.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

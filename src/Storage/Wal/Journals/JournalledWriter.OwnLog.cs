@@ -74,16 +74,19 @@ public sealed partial class JournalledWriter
     public int SegmentsBehind(long lsn) => 0;
 
     /// <inheritdoc/>
-    public (long Lsn, long Offset) PlaceBefore(long lsn) => lsn > Unflushed.FlushedLsn ? default : _store.Reader.PlaceBefore(_manifest, lsn);
+    public (long Lsn, long Offset) PlaceBefore(long lsn) =>
+        lsn > Unflushed.FlushedLsn ? default : _store.Reader.PlaceBefore(_manifest, lsn);
 
     /// <inheritdoc/>
     public void NotePlace(long lsn, long offset) => _store.Reader.NotePlace(_manifest, lsn, offset);
 
     /// <inheritdoc/>
-    public long ObsoleteThroughLsn(long neededFromLsn) => WalRetention.ObsoleteThroughLsn(_manifest, neededFromLsn, _store.Time.GetUtcNow());
+    public long ObsoleteThroughLsn(long neededFromLsn) =>
+        WalRetention.ObsoleteThroughLsn(_manifest, neededFromLsn, _store.Time.GetUtcNow());
 
     /// <inheritdoc/>
-    public async Task RollAsync() => await (await OwnLogAsync(CancellationToken.None).ConfigureAwait(false)).RollAsync().ConfigureAwait(false);
+    public async Task RollAsync() =>
+        await (await OwnLogAsync(CancellationToken.None).ConfigureAwait(false)).RollAsync().ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<WalCompaction> BeginCompactionAsync(CancellationToken cancellationToken) =>
@@ -110,11 +113,13 @@ public sealed partial class JournalledWriter
 
     /// <inheritdoc/>
     public async Task<WalTrim> TrimAsync(long neededFromLsn, CancellationToken cancellationToken) =>
-        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false)).TrimAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
+        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false))
+            .TrimAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
 
     /// <inheritdoc/>
     public async Task<WalTrim> EraseAsync(long neededFromLsn, CancellationToken cancellationToken) =>
-        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false)).EraseAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
+        await (await OwnLogAsync(cancellationToken).ConfigureAwait(false))
+            .EraseAsync(neededFromLsn, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Appends everything that is durable now to the channel's own log. The flush goes on if the caller gives up.</summary>
     /// <exception cref="WalFencedException">A later term has the channel.</exception>
@@ -123,7 +128,8 @@ public sealed partial class JournalledWriter
     internal Task<WalWriter> FlushAsync(CancellationToken ct) => FlushThroughAsync(LastDurableLsn).WaitAsync(ct);
 
     /// <summary>Brings the backlog into memory, or finds that it is flushed.</summary>
-    internal Task LoadBacklogAsync(CancellationToken ct) => Unflushed.Backlog is null ? Task.CompletedTask : _log.Backlog.LoadAsync(this, ct);
+    internal Task LoadBacklogAsync(CancellationToken ct) =>
+        Unflushed.Backlog is null ? Task.CompletedTask : _log.Backlog.LoadAsync(this, ct);
 
     /// <summary>A manifest of the channel was read or written in this process.</summary>
     internal void Note(WalManifest manifest)
@@ -140,7 +146,7 @@ public sealed partial class JournalledWriter
         return FlushAsync(ct);
     }
 
-    // A successor reads the manifest after its hand-over, and claims it only later. So a change counts if the channel is still held after it.
+    // A successor reads the manifest after its hand-over, and claims it later. So a change counts if the channel is held after it.
     private async Task ChangeAsync(Func<WalWriter, Task> change, CancellationToken ct)
     {
         await change(await OwnLogAsync(ct).ConfigureAwait(false)).ConfigureAwait(false);

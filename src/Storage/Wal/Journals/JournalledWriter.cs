@@ -26,7 +26,10 @@ public sealed partial class JournalledWriter : IWalWriter
         (_store, _journal, _log, _manifest, _lastDurableLsn) = (store, journal, log, log.Manifest, log.LastLsn);
         (Channel, Term, OpenedAt) = (log.Manifest.Channel, log.Term, store.Time.GetTimestamp());
         _queue = new WalAppendQueue(Channel, store.Options, store.Time, log.LastLsn + 1);
-        Unflushed = new UnflushedBatches(log.FlushedLsn, log.LastLsn, journal.UnflushedChanged);
+
+        // Sealed segments may be compacted or deleted since the state was written, and memory must not bring their records back.
+        var flushedLsn = Math.Max(log.FlushedLsn, log.Manifest.FirstLsnAfterSealed - 1);
+        Unflushed = new UnflushedBatches(flushedLsn, log.LastLsn, journal.UnflushedChanged);
     }
 
     /// <summary>The channel.</summary>
@@ -54,7 +57,7 @@ public sealed partial class JournalledWriter : IWalWriter
     /// <inheritdoc/>
     public void Observe(IWalBatchObserver? observer) => _observer = observer;
 
-    /// <summary>Has the channel's state written to the journal, now and in every checkpoint. A successor then needs no read of its own.</summary>
+    /// <summary>Has the channel's state written to the journal, now and in every checkpoint.</summary>
     /// <param name="capture">The state as of a durable LSN that covers every append before the call; null if there is none.</param>
     /// <returns>Completes when the first state is settled. Never fails.</returns>
     public Task ProvideState(Func<CancellationToken, Task<WalSnapshot?>> capture)
@@ -74,7 +77,7 @@ public sealed partial class JournalledWriter : IWalWriter
     /// <inheritdoc/>
     public ValueTask WaitForRoomAsync(CancellationToken cancellationToken) => _queue.WaitForRoomAsync(cancellationToken);
 
-    /// <summary>Takes no more appends, and writes what is queued. The journal keeps the channel until it is flushed or handed over.</summary>
+    /// <summary>Takes no more appends, and writes what is queued. The journal holds the channel until it is flushed.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_ended.Task.IsCompleted)
@@ -121,7 +124,7 @@ public sealed partial class JournalledWriter : IWalWriter
         }
     }
 
-    /// <summary>The next batch, which the journal must complete or fail. Null if there is none: the next append then asks for a turn.</summary>
+    /// <summary>The next batch, which the journal must complete or fail. After a null, the next append asks for a turn.</summary>
     /// <param name="leastSegment">It will be written to this segment or a later one.</param>
     internal JournalEntry? TakeBatch(long leastSegment)
     {
@@ -180,7 +183,7 @@ public sealed partial class JournalledWriter : IWalWriter
         }
     }
 
-    /// <summary>Fails what is queued, and leaves the unflushed batches to the next leader. A batch in flight gets its own outcome.</summary>
+    /// <summary>Fails what is queued, and leaves the unflushed batches to the next leader. A batch in flight is not failed.</summary>
     internal void End(Exception cause)
     {
         if (Interlocked.CompareExchange(ref _failure, cause, null) is not null)

@@ -97,7 +97,8 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
             .ConfigureAwait(false);
         try
         {
-            await (manifest.Tail is { } tail ? store.Fence.SealAsync(request.Channel, tail, Stop) : Task.CompletedTask).ConfigureAwait(false);
+            await (manifest.Tail is { } tail ? store.Fence.SealAsync(request.Channel, tail, Stop) : Task.CompletedTask)
+                .ConfigureAwait(false);
         }
         catch (WalDamagedException)
         {

@@ -101,7 +101,8 @@ internal sealed class ModelWalStorage
             {
                 if (!Monitor.Wait(_arrivals, TimeSpan.FromSeconds(120)))
                 {
-                    throw new TimeoutException($"{_live.Count} actors live, {_pending.Count} have a call: {string.Join(", ", _pending.Keys)}");
+                    throw new TimeoutException(
+                        $"{_live.Count} actors live, {_pending.Count} have a call: {string.Join(", ", _pending.Keys)}");
                 }
             }
 

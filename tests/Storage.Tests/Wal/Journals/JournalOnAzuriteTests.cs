@@ -46,7 +46,8 @@ public sealed class JournalOnAzuriteTests(StorageFixture azurite) : IClassFixtur
 
         // As both released versions read a manifest.
         var row = (await azurite.Open().Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>(_channel, "manifest")).Value;
-        var refusal = Assert.Throws<InvalidDataException>(() => LargeValue.Read<WalManifest>(row, "Compacted") ?? LargeValue.Read<WalManifest>(row));
+        var refusal = Assert.Throws<InvalidDataException>(
+            () => LargeValue.Read<WalManifest>(row, "Compacted") ?? LargeValue.Read<WalManifest>(row));
         Assert.Contains("upgrade this program", refusal.Message, StringComparison.Ordinal);
     }
 
@@ -70,7 +71,8 @@ public sealed class JournalOnAzuriteTests(StorageFixture azurite) : IClassFixtur
         }
 
         Assert.Equal(2, manifest.Term);
-        Assert.Equal([("flushed", 1), ("inherited", 1), ("new", 2)], scanned.Select(s => (s.Batch!.Records[0].Text(), s.Segment.RecordTerm)));
+        Assert.Equal(
+            [("flushed", 1), ("inherited", 1), ("new", 2)], scanned.Select(s => (s.Batch!.Records[0].Text(), s.Segment.RecordTerm)));
     }
 
     private async Task<JournalNode> NodeAsync(FaultInjectingPolicy? calls = null)

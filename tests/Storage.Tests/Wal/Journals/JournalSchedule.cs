@@ -4,7 +4,7 @@ using Baton.Storage.Wal.Journals;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
-/// <summary>One schedule of nodes with journals on the model of the storage service, with calls lost and delayed and callers killed.</summary>
+/// <summary>One schedule of nodes with journals on the storage model, with calls lost and delayed and callers killed.</summary>
 internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFault.None)
 {
     private const int FaultsPerRun = 6;
@@ -27,7 +27,8 @@ internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFaul
         {
             var (name, script, channel) = ($"n{n}", _random.Next(), JournalActors.Channels[_random.Next(3)]);
             var isDirect = _random.Next(n == 0 ? 2 : 8) == 0;
-            starts.Enqueue(() => Start(name, s => isDirect ? Actors.LeadDirectlyAsync(s, name, channel) : Actors.LeadAsync(s, name, script)));
+            starts.Enqueue(() => Start(
+                name, s => isDirect ? Actors.LeadDirectlyAsync(s, name, channel) : Actors.LeadAsync(s, name, script)));
         }
 
         starts.Enqueue(() => Start("watcher", s => Actors.WatchAsync(s, rounds: 3)));

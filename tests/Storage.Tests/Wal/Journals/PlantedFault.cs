@@ -43,7 +43,8 @@ internal sealed class FaultyStorage(IWalStorage inner, PlantedFault fault) : Int
             fault switch
             {
                 PlantedFault.ManifestLosesTheJournalMark => manifest with { JournalTerm = 0 },
-                PlantedFault.FlushLosesTheTerm => manifest with { Segments = [.. manifest.Segments.Select(s => s with { InheritedTerm = 0 })] },
+                PlantedFault.FlushLosesTheTerm =>
+                    manifest with { Segments = [.. manifest.Segments.Select(s => s with { InheritedTerm = 0 })] },
                 _ => manifest,
             },
             expected,
