@@ -52,6 +52,9 @@ internal sealed partial class ChannelOpener(
     /// <summary>Every node knows the journal, so channels enter it when they are next opened. None ever leaves it.</summary>
     public bool UsesJournal { get; set; }
 
+    /// <summary>The join in flight. A command to open can overtake its response, which says where channels are opened.</summary>
+    public Task Joining { get; set; } = Task.CompletedTask;
+
     /// <summary>What a request gets that came to the wrong node.</summary>
     public Core.Api.ApiException NotLeader(string channel) => _around.NotLeader(channel);
 
@@ -61,6 +64,7 @@ internal sealed partial class ChannelOpener(
     /// <exception cref="InvalidDataException">The log holds what the rules cannot follow.</exception>
     public async Task<LedChannel> OpenAsync(string channel, long term)
     {
+        await Joining;
         var started = time.GetTimestamp();
         var recovery = new ChannelRecovery(cluster.Value.Id, channel, log);
         var writer = await ClaimAsync(channel, term, recovery.Replay);

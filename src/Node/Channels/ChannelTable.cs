@@ -40,6 +40,23 @@ internal sealed partial class ChannelTable(
     /// <summary>The channel if this node leads it.</summary>
     public LedChannel? Find(string channel) => _slots.TryGetValue(channel, out var slot) && slot.Current is { Ended: false } led ? led : null;
 
+    /// <summary>Runs a join, and holds openings back until it has ended.</summary>
+    public async Task<JoinNodeResponse> JoinAsync(Func<Task<JoinNodeResponse>> join)
+    {
+        var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        opener.Joining = ended.Task;
+        try
+        {
+            var joined = await join();
+            UseJournal(joined.UsesJournal);
+            return joined;
+        }
+        finally
+        {
+            ended.SetResult();
+        }
+    }
+
     /// <summary>Sets whether channels enter the journal. Open ones need a new term for that, so the node then joins again.</summary>
     public void UseJournal(bool usesJournal)
     {

@@ -174,10 +174,9 @@ internal sealed partial class Membership(
                 var endpoint = settings.Value.Endpoint ?? BoundAddress();
                 var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance, settings.Value.UseJournal);
                 _heartbeatBeganAt = time.GetTimestamp();
-                var joined = await controlPlane.JoinAsync(join, ct);
+                var joined = await channels.JoinAsync(() => controlPlane.JoinAsync(join, ct));
                 Incarnation = joined.Incarnation;
                 Watch = joined.Watch ?? WatchRules.Default;
-                channels.UseJournal(joined.UsesJournal);
                 _standing.Heard();
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
                 cannotLead.Heard(Incarnation);

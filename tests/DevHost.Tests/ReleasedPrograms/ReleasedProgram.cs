@@ -36,6 +36,15 @@ internal sealed class ReleasedProgram
         var programs = Path.Combine(data, "..", "ReleasedPrograms", $"{release}.tar.gz");
         await using var packed = new GZipStream(File.OpenRead(programs), CompressionMode.Decompress);
         await TarFile.ExtractToDirectoryAsync(packed, folder, overwriteFiles: false);
+
+        // Only that file makes a package win over the framework's older assembly. It fits a release that has all of today's assemblies.
+        var own = Directory.EnumerateFiles(Path.GetDirectoryName(today)!, "Baton.*.dll").Select(f => Path.GetFileName(f));
+        if (own.All(name => File.Exists(Path.Combine(folder, name))))
+        {
+            var dependencies = Path.ChangeExtension(today, ".deps.json");
+            File.Copy(dependencies, Path.Combine(folder, Path.GetFileName(dependencies)));
+        }
+
         return new ReleasedProgram(Path.Combine(folder, Path.GetFileName(today)));
     }
 

@@ -31,6 +31,29 @@ public sealed class JournalledChannelTests(NodeFixture fixture) : IClassFixture<
     }
 
     [Fact]
+    public async Task A_command_to_open_that_overtakes_the_join_response_opens_the_channel_in_the_journal()
+    {
+        var (joinArrived, respond) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), new SemaphoreSlim(0));
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.UsesJournal = true;
+        plane.Assign("node-1", new Assignment(_channel, "leader", 1, null));
+        plane.BeforeResponse = () =>
+        {
+            joinArrived.TrySetResult();
+            respond.Wait(TimeSpan.FromSeconds(30));
+        };
+        await using var node = await TestNode.StartAsync(fixture, plane);
+        await joinArrived.Task;
+        var channels = node.Services.GetRequiredService<ChannelTable>();
+
+        var opening = channels.OpenAsync(_channel, 1);
+        await Eventually.HoldsAsync(() => channels.OpeningsUnderWay > 0 || opening.IsCompleted, "the opening has begun");
+        respond.Release();
+
+        Assert.True((await opening).IsJournalled);
+    }
+
+    [Fact]
     public async Task A_node_that_is_not_told_of_the_journal_opens_a_journalled_log_in_it_all_the_same()
     {
         await using var plane = await ScriptedControlPlane.StartAsync();
