@@ -120,11 +120,29 @@ public enum KafkaError : short
     /// <summary>The producer's id has a later epoch.</summary>
     InvalidProducerEpoch = 47,
 
-    /// <summary>Transactions are refused.</summary>
+    /// <summary>No ongoing transaction includes that, or it ended the other way.</summary>
+    InvalidTxnState = 48,
+
+    /// <summary>The transactional id does not belong to that producer id.</summary>
+    InvalidProducerIdMapping = 49,
+
+    /// <summary>The transaction timeout is outside the cluster's limit.</summary>
+    InvalidTransactionTimeout = 50,
+
+    /// <summary>The previous transaction is not complete; clients retry.</summary>
+    ConcurrentTransactions = 51,
+
+    /// <summary>The user lacks a right on the transactional id.</summary>
     TransactionalIdAuthorizationFailed = 53,
+
+    /// <summary>Another part of the request has failed.</summary>
+    OperationNotAttempted = 55,
 
     /// <summary>A wrong secret.</summary>
     SaslAuthenticationFailed = 58,
+
+    /// <summary>The producer must abort, and initialise again.</summary>
+    UnknownProducerId = 59,
 
     /// <summary>The group has members.</summary>
     NonEmptyGroup = 68,
@@ -156,6 +174,12 @@ public enum KafkaError : short
     /// <summary>A batch that is wrong in itself; clients do not send it again.</summary>
     InvalidRecord = 87,
 
+    /// <summary>A transaction has an offset pending for the partition; clients retry.</summary>
+    UnstableOffsetCommit = 88,
+
+    /// <summary>The transactional id has a later epoch.</summary>
+    ProducerFenced = 90,
+
     /// <summary>There is no such user or credential.</summary>
     ResourceNotFound = 91,
 
@@ -167,4 +191,7 @@ public enum KafkaError : short
 
     /// <summary>No topic has that id.</summary>
     UnknownTopicId = 100,
+
+    /// <summary>No such transactional id.</summary>
+    TransactionalIdNotFound = 105,
 }

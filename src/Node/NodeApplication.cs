@@ -113,6 +113,7 @@ internal static class NodeApplication
         app.MapRecovery();
         app.MapMetadata();
         app.MapGroups();
+        app.MapCoordinator();
         app.MapMirror();
         return app;
     }
@@ -246,7 +247,7 @@ internal static class NodeApplication
         services.AddSingleton<MetadataLeader>();
         services.AddSingleton<ForwardStamps>();
         services.AddSingleton<TopicInitializer>();
-        services.AddSingleton<UserSupport>();
+        services.AddSingleton<NodeVersions>();
         services.AddSingleton<MetadataWriter>();
         services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
@@ -274,6 +275,11 @@ internal static class NodeApplication
         services.AddSingleton<GroupCalls>();
         services.AddSingleton<GroupOffsets>();
         services.AddSingleton<GroupEndpoints.Calls>();
+        services.AddSingleton<CoordinatorLog>();
+        services.AddSingleton<PartitionCalls>();
+        services.AddSingleton<ProducerHandlers>();
+        services.AddSingleton<TransactionFinisher>();
+        services.AddHostedService(s => s.GetRequiredService<TransactionFinisher>());
         services.AddSingleton<CommitRelay>();
     }
 

@@ -1,6 +1,7 @@
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.Transactions;
 using Spectre.Console;
 
 namespace Baton.Cli.Promotion;
@@ -47,6 +48,35 @@ internal static class PartitionLoss
         if (Unknown(loss, source) is { } unknown)
         {
             output.Line(Printable.Plain(unknown));
+        }
+
+        foreach (var line in loss.Transactions is { } transactions ? Describe(transactions) : [])
+        {
+            output.Line(Printable.Plain(line));
+        }
+    }
+
+    /// <summary>What a promotion did with Kafka transactions; nothing where it met none.</summary>
+    private static IEnumerable<string> Describe(TransactionReport report)
+    {
+        if (!report.IsDone)
+        {
+            yield return "Kafka transactions are not checked yet: a partition has not responded. GET /api/mirror will have the result.";
+        }
+        else if (report.Aborted + report.Completed + report.TornCount > 0)
+        {
+            yield return $"Kafka transactions: {report.Aborted} aborted, {report.Completed} completed, {report.TornCount} possibly torn.";
+        }
+
+        foreach (var torn in report.Torn.Take(MostRows))
+        {
+            var who = torn.TransactionalId ?? $"producer {torn.ProducerId}";
+            yield return $"Possibly torn: transaction {torn.TxnId} of {who}, begun at {InWords.Time(torn.StartedAt)}: {torn.Reason}.";
+        }
+
+        if (report.TornCount > MostRows)
+        {
+            yield return $"and {report.TornCount - MostRows} more; --json lists {report.Torn.Count}, and the metadata leader's log all";
         }
     }
 

@@ -38,6 +38,9 @@ public enum ApiErrorCode
     /// <summary>409: a Kafka producer with a later epoch has written.</summary>
     InvalidProducerEpoch,
 
+    /// <summary>409: a Kafka producer's batch is outside its transaction.</summary>
+    InvalidTransactionState,
+
     /// <summary>400: a record batch whose length or checksum is wrong.</summary>
     CorruptMessage,
 
@@ -71,7 +74,7 @@ public static class ApiErrorCodeExtensions
         ApiErrorCode.Forbidden or ApiErrorCode.FeatureDisabled => 403,
         ApiErrorCode.NotFound => 404,
         ApiErrorCode.RequestTimeout => 408,
-        ApiErrorCode.Conflict or ApiErrorCode.ReplicateViolation => 409,
+        ApiErrorCode.Conflict or ApiErrorCode.ReplicateViolation or ApiErrorCode.InvalidTransactionState => 409,
         ApiErrorCode.OutOfOrderSequence or ApiErrorCode.DuplicateSequence or ApiErrorCode.InvalidProducerEpoch => 409,
         ApiErrorCode.PayloadTooLarge => 413,
         ApiErrorCode.RangeNotSatisfiable => 416,
@@ -211,6 +214,7 @@ public sealed record Problem(
         [ApiErrorCode.OutOfOrderSequence] = "Out of order sequence",
         [ApiErrorCode.DuplicateSequence] = "Duplicate sequence",
         [ApiErrorCode.InvalidProducerEpoch] = "Invalid producer epoch",
+        [ApiErrorCode.InvalidTransactionState] = "Invalid transaction state",
         [ApiErrorCode.CorruptMessage] = "Corrupt message",
         [ApiErrorCode.PayloadTooLarge] = "Payload too large",
         [ApiErrorCode.RangeNotSatisfiable] = "Range not satisfiable",

@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
+using System.Security.Cryptography;
 
 namespace Baton.Core.Api;
 
@@ -39,6 +40,12 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// </summary>
     public bool IsPipelined { get; init; }
 
+    /// <summary>The transaction that included its partition when it reached the gateway; 0 if it is not transactional.</summary>
+    public long TxnId { get; init; }
+
+    /// <summary>The leader's metadata says that this transaction is over.</summary>
+    public bool IsOrphan { get; init; }
+
     /// <summary>Its topic replaces the producer's timestamps with the time of the append.</summary>
     public bool UsesAppendTime { get; init; }
 }
@@ -76,6 +83,9 @@ public sealed record KafkaStamp(long ProducerId, short Epoch, int FirstSequence)
 {
     /// <summary>Producer ids from here on are those that gateways give to the batches of clients without idempotence.</summary>
     public const long FirstGatewayId = 1L << 62;
+
+    /// <summary>An id for a client. It has 62 random bits, so it is unique without being stored.</summary>
+    public static long NewProducerId() => (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> 2);
 
     /// <summary>Stands before the id of a Kafka producer, where no other producer's id can begin so.</summary>
     private const char Mark = 'K';

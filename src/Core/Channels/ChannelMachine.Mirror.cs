@@ -36,7 +36,10 @@ public sealed partial class ChannelMachine
         }
 
         var lsn = LastLsn + ((epoch - Epoch) * LogGap.LsnsPerEpoch);
-        var gap = new LogGap(LastLsn, [.. _epochs, new EpochStart(epoch, LastLsn, lsn)]);
+        var gap = new LogGap(LastLsn, [.. _epochs, new EpochStart(epoch, LastLsn, lsn)])
+        {
+            Open = OpenKafkaTransactions is { Count: > 0 } open ? open : null,
+        };
         return Append(new WriteAnswer(LastLsn + 1, lsn, LastTimeTick), [gap.ToRecord(LastLsn, lsn, LastTimeTick)]);
     }
 
@@ -89,11 +92,13 @@ public sealed partial class ChannelMachine
     private Applied ApplyGap(long lsn, WalRecord record)
     {
         var gap = LogGap.Of(record);
-        long[] open = [.. _transactions.Open.Select(s => s.TxnId)];
+        Reopen(gap.Open ?? []);
+        long[] open = [.. _transactions.Open.Where(s => s.ProducerId is null).Select(s => s.TxnId)];
         if (gap.KeptLsn < LastLsn)
         {
             Voids = [.. Voids.Where(v => v.LastLsn <= gap.KeptLsn), new LsnRange(gap.KeptLsn + 1, LastLsn)];
             _producers.ForgetAfter(gap.KeptLsn);
+            _markers.ForgetAfter(gap.KeptLsn);
             _transactions.ForgetEndedAfter(gap.KeptLsn);
         }
 

@@ -19,6 +19,9 @@ public sealed partial class ChannelMachine
     /// <summary>Version 3, or 2 without a configuration, and then epochs and void tails. Written only for a log that has either.</summary>
     private const long VersionWithEpochs = 4;
 
+    /// <summary>Version 4, and then open Kafka transactions and markers. Written only for a log that has either.</summary>
+    private const long VersionWithMarkers = 5;
+
     /// <summary>
     /// Without what is remembered of former sources. Written for a channel that no configuration ever named, which has none: so nodes of
     /// the version before can open it. Read for every channel, since the log before such a snapshot may have been deleted.
@@ -29,7 +32,10 @@ public sealed partial class ChannelMachine
     private const long VersionBeforeDepartures = 1;
 
     /// <summary>The state behind <see cref="LastLsn"/>. Machines that stand at the same place give the same bytes, however they got there.</summary>
-    public byte[] EncodeSnapshot() => Encode(_epochs.Count + Voids.Count > 0 ? VersionWithEpochs : GateVersion(_gate.Configuration));
+    public byte[] EncodeSnapshot() => Encode(
+        !_markers.IsEmpty || OpenKafkaTransactions.Count > 0 ? VersionWithMarkers
+        : _epochs.Count + Voids.Count > 0 ? VersionWithEpochs
+        : GateVersion(_gate.Configuration));
 
     private static long GateVersion(ReplicateConfiguration? configuration) =>
         configuration is null ? VersionBeforeHistories : SnapshotVersion;
@@ -42,13 +48,18 @@ public sealed partial class ChannelMachine
         writer.Text(Channel);
         writer.Number(LastLsn);
         writer.Number(LastTimeTick);
-        WriteGate(writer, version == VersionWithEpochs ? GateVersion(_gate.Configuration) : version);
+        WriteGate(writer, version >= VersionWithEpochs ? GateVersion(_gate.Configuration) : version);
         WriteTransactions(writer);
         _producers.WriteTo(writer);
         _broadcasts.WriteTo(writer);
-        if (version == VersionWithEpochs)
+        if (version >= VersionWithEpochs)
         {
             WriteEpochs(writer);
+        }
+
+        if (version >= VersionWithMarkers)
+        {
+            WriteKafkaTransactions(writer);
         }
 
         return writer.ToArray();
@@ -82,7 +93,7 @@ public sealed partial class ChannelMachine
     {
         var reader = new SnapshotReader(content);
         version = reader.Number("version");
-        if (version is not (VersionWithEpochs or SnapshotVersion or VersionBeforeHistories or VersionBeforeDepartures))
+        if (version is < VersionBeforeDepartures or > VersionWithMarkers)
         {
             throw reader.Wrong($"version {version} is unknown");
         }
@@ -103,9 +114,14 @@ public sealed partial class ChannelMachine
             LastLsn = lastLsn,
             LastTimeTick = lastTimeTick,
         };
-        if (version == VersionWithEpochs)
+        if (version >= VersionWithEpochs)
         {
             machine.ReadEpochs(ref reader);
+        }
+
+        if (version >= VersionWithMarkers)
+        {
+            machine.ReadKafkaTransactions(ref reader);
         }
 
         return reader.Left == 0 ? machine : throw reader.Wrong($"{reader.Left} bytes are left over");
@@ -161,7 +177,7 @@ public sealed partial class ChannelMachine
     {
         var json = reader.Bytes("configuration");
         var configuration = json.IsEmpty ? null : JsonSerializer.Deserialize<ReplicateConfiguration>(json, BatonJson.Options) ?? throw reader.Wrong("configuration is null");
-        version = version == VersionWithEpochs ? GateVersion(configuration) : version;
+        version = version >= VersionWithEpochs ? GateVersion(configuration) : version;
         var forced = reader.Number("forced broadcast id");
         var checkpoint = reader.Checkpoint("checkpoint");
         var transaction = reader.Flag("replicated transaction")
@@ -221,7 +237,7 @@ public sealed partial class ChannelMachine
 
     private void WriteTransactions(SnapshotWriter writer)
     {
-        var (open, ended) = (_transactions.Open, _transactions.Ended);
+        var (open, ended) = (_transactions.Open.Where(s => s.ProducerId is null).ToList(), _transactions.Ended);
         writer.Number(open.Count);
         foreach (var session in open)
         {

@@ -75,6 +75,11 @@ public sealed partial class ChannelMachine
         var repeat = batch.Stamp is { } own
             ? _producers.FindRepeat(own, batch.Count)
             : stamp is null ? null : _producers.FindRepeat(stamp);
+        if (CheckTransaction(batch, repeat) is { } outside)
+        {
+            return Refuse<WriteAnswer>(outside);
+        }
+
         if (repeat is not null)
         {
             return Repeat(repeat, repeat.LastLsn);
@@ -95,6 +100,7 @@ public sealed partial class ChannelMachine
             Type = WalRecordType.KafkaBatch,
             TimeTick = tick + batch.Count - 1,
             Positions = batch.Count,
+            TxnId = batch.TxnId,
             Payload = batch.Bytes,
             ProducerId = batch.Stamp is { } kafka ? ProducerTable.IdOf(kafka) : stamp?.Id,
             ProducerSequence = batch.Stamp is { } sequence ? ProducerTable.SequenceOf(sequence) : stamp?.Sequence ?? 0,

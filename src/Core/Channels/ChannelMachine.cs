@@ -50,11 +50,13 @@ public sealed partial class ChannelMachine
         _transactions = new TransactionTable(_limits.Transactions);
         _producers = new ProducerTable(_limits.Producers, _limits.SequencesPerProducer);
         _broadcasts = new BroadcastLog(_limits.Broadcasts);
+        _markers = new MarkerTable(_limits.Producers);
         _gate = new ReplicateGate(clusterId, channel);
     }
 
     private ChannelMachine(ChannelLimits limits, ReplicateGate gate, TransactionTable transactions, ProducerTable producers, BroadcastLog broadcasts) =>
-        (_limits, _gate, _transactions, _producers, _broadcasts) = (limits, gate, transactions, producers, broadcasts);
+        (_limits, _gate, _transactions, _producers, _broadcasts, _markers) =
+            (limits, gate, transactions, producers, broadcasts, new MarkerTable(limits.Producers));
 
     /// <summary>The cluster.</summary>
     public string ClusterId => _gate.ClusterId;
@@ -158,6 +160,7 @@ public sealed partial class ChannelMachine
         .. Voids.Select(v => $"void {v}"),
         .. _transactions.Open.Select(s => s.ToString()),
         .. _transactions.Ended.Select(s => s.ToString()),
+        .. _markers.Describe(),
         .. _producers.Describe(),
         .. _broadcasts.Describe(),
     ]);
@@ -178,6 +181,12 @@ public sealed partial class ChannelMachine
     {
         switch (record.Type)
         {
+            case WalRecordType.KafkaBatch when record.TxnId != 0:
+                ApplyTransactionalBatch(lsn, record);
+                break;
+            case WalRecordType.TxnCommit or WalRecordType.TxnRollback when TransactionMarker.Of(record) is { } marker:
+                ApplyMarker(lsn, marker);
+                break;
             case WalRecordType.TxnBegin:
                 _transactions.Begin(new TransactionSession(record.TxnId, lsn, record.KeepaliveMs, record.TimeTick, record.Source is not null));
                 break;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Time;
+using Baton.Core.Transactions;
 using Baton.Core.Wal;
 
 namespace Baton.Core.Channels;
@@ -30,6 +31,22 @@ internal sealed class ProducerTable(int producers, int sequences)
 
     /// <summary>The id of a Kafka producer here. No producer of the HTTP API can have it, since theirs have no capitals.</summary>
     public static string IdOf(KafkaStamp stamp) => string.Create(CultureInfo.InvariantCulture, $"K{stamp.ProducerId}");
+
+    /// <summary>The reverse of <see cref="IdOf"/>; null for a producer of the HTTP API.</summary>
+    public static long? KafkaIdOf(string? id) =>
+        id is ['K', ..] && long.TryParse(id.AsSpan(1), CultureInfo.InvariantCulture, out var producerId) ? producerId : null;
+
+    /// <summary>Whether the producer has written the batch's first sequence in its epoch.</summary>
+    public bool HasWritten(KafkaStamp stamp) => _byId.TryGetValue(IdOf(stamp), out var node)
+        && LastOf(stamp.ProducerId, node.Value) is var last
+        && last.Epoch == stamp.Epoch && !IsBefore(last.LastSequence, stamp.FirstSequence);
+
+    /// <summary>The Kafka producers that are not a gateway's.</summary>
+    public IEnumerable<KnownProducer> OfClients() =>
+        from producer in _oldestFirst
+        let id = KafkaIdOf(producer.Id)
+        where id < KafkaStamp.FirstGatewayId
+        select LastOf(id.Value, producer);
 
     /// <summary>Epoch and sequence in one number, which rises with both.</summary>
     public static long SequenceOf(KafkaStamp stamp) => ((long)stamp.Epoch << SequenceBits) | (uint)stamp.FirstSequence;
@@ -189,6 +206,13 @@ internal sealed class ProducerTable(int producers, int sequences)
         return table;
     }
 
+    private static KnownProducer LastOf(long producerId, Producer producer)
+    {
+        var (sequence, written) = producer.Writes[^1];
+        var last = (sequence + written.LastLsn - written.FirstLsn) & int.MaxValue;
+        return new(producerId, (short)(sequence >> SequenceBits), (int)last, written.TimeTick / TimeTicks.PerMillisecond, OpenFromLsn: 0);
+    }
+
     // Which side of another it is on, in numbers that begin again: the nearer one.
     private static bool IsBefore(long sequence, long other) => ((sequence - other) & int.MaxValue) > int.MaxValue / 2;
 
@@ -206,8 +230,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
         public List<Write> Writes { get; } = [];
 
-        private bool IsOfGateway { get; } =
-            id.StartsWith('K') && long.TryParse(id.AsSpan(1), CultureInfo.InvariantCulture, out var n) && n >= KafkaStamp.FirstGatewayId;
+        private bool IsOfGateway { get; } = KafkaIdOf(id) >= KafkaStamp.FirstGatewayId;
 
         public long Last => Writes[^1].Sequence;
 

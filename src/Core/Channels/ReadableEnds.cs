@@ -6,7 +6,8 @@ namespace Baton.Core.Channels;
 /// Where Kafka's clients find the end of a channel: behind its last message, whatever else the log has there. A reader that has got there
 /// has read all. There is one end for those who read everything, and one for those who read what is committed: it lies below the earliest
 /// open transaction, and behind a message that they will be shown. Neither goes back, unless a
-/// gap voids a tail.
+/// gap voids a tail. The messages of a Kafka transaction count for both ends even if it aborts: Kafka Streams restores a store until it
+/// has reached the first end, and a control batch takes it there.
 /// <para>
 /// It is told of every record, and of the transactions that are open behind it, since some end without a record of their own. What was
 /// before the first that it is told of it does not know: then the end is 0.
@@ -59,6 +60,11 @@ public sealed class ReadableEnds
         switch (record.Type)
         {
             case WalRecordType.Message or WalRecordType.KafkaBatch:
+                if (record.TxnId != 0)
+                {
+                    _open.TryAdd(record.TxnId, new Open(lsn - record.Positions + 1));
+                }
+
                 All = lsn;
                 Show(lsn);
                 break;
@@ -76,9 +82,10 @@ public sealed class ReadableEnds
             case WalRecordType.TxnCommit when _open.Remove(record.TxnId, out var committed):
                 committed.Bodies.ForEach(b => _waiting.Add(b));
                 break;
-            case WalRecordType.Gap when Mirror.LogGap.Of(record).KeptLsn < lsn - record.Positions:
-                (All, Committed) = (0, 0);
+            case WalRecordType.Gap when Mirror.LogGap.Of(record) is var gap && gap.KeptLsn < lsn - record.Positions:
                 _waiting.Clear();
+                _open.Clear();
+                Begin(gap.Open?.Select(t => t.TxnId) ?? []);
                 break;
             default:
                 break;
@@ -140,8 +147,8 @@ public sealed class ReadableEnds
         var later = long.MaxValue;
         foreach (var lsn in _waiting.Reverse().ToArray())
         {
-            var next = Array.BinarySearch(begins, lsn);
-            if (later < long.MaxValue && (~next == begins.Length || begins[~next] > later))
+            var next = Array.BinarySearch(begins, lsn) is var at && at >= 0 ? at + 1 : ~at;
+            if (later < long.MaxValue && (next == begins.Length || begins[next] > later))
             {
                 _waiting.Remove(lsn);
             }

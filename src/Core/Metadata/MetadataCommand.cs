@@ -29,13 +29,25 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(DeleteUser), nameof(DeleteUser))]
 [JsonDerivedType(typeof(CreateAcls), nameof(CreateAcls))]
 [JsonDerivedType(typeof(DeleteAcls), nameof(DeleteAcls))]
+[JsonDerivedType(typeof(PutTransactionalProducer), nameof(PutTransactionalProducer))]
+[JsonDerivedType(typeof(DeleteTransactionalProducer), nameof(DeleteTransactionalProducer))]
+[JsonDerivedType(typeof(PutTransaction), nameof(PutTransaction))]
+[JsonDerivedType(typeof(DecideTransaction), nameof(DecideTransaction))]
+[JsonDerivedType(typeof(DeleteTransaction), nameof(DeleteTransaction))]
+[JsonDerivedType(typeof(SetTransactionReport), nameof(SetTransactionReport))]
 public abstract record MetadataCommand
 {
     /// <summary>Only the cluster itself may send it: what it says follows from the cluster's state.</summary>
     [JsonIgnore]
     public bool IsInternal =>
         this is RegisterNode or UpdateNodeStatus or RemoveNode or AssignPartition or SetPartitionLeader or UpdateIsr
-            or SetHighWatermark or SetGroupMembership or SetMirrorState or MirrorTopic or RetireTopic or DropRetiredTopic;
+            or SetHighWatermark or SetGroupMembership or SetMirrorState or MirrorTopic or RetireTopic or DropRetiredTopic
+        || ChangesTransactions;
+
+    /// <summary>It is one of the transaction coordinator's.</summary>
+    [JsonIgnore]
+    public bool ChangesTransactions => this is PutTransactionalProducer or DeleteTransactionalProducer or PutTransaction
+        or DecideTransaction or DeleteTransaction or SetTransactionReport;
 
     /// <summary>It changes users or ACLs.</summary>
     [JsonIgnore]

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Transactions;
 using Baton.Core.Users;
 
 namespace Baton.Core.Metadata;
@@ -39,6 +40,11 @@ internal static class MetadataFit
         DeleteUser c => !state.UserTable.Users.TryGetValue(c.Name, out var user) ? NoUser(c.Name)
             : c.Mechanism is null || user.Verifiers.Any(v => v.Mechanism == c.Mechanism) ? null
             : new ApiError(ApiErrorCode.NotFound, $"User '{c.Name}' has no verifier of that mechanism."),
+        DecideTransaction c => state.Transactions.ById.GetValueOrDefault(c.TxnId) is { Phase: TransactionPhase.Ongoing } open
+            && state.Transactions.Producers.ContainsKey(open.TransactionalId)
+            && (c.LastLsns?.Count ?? open.Partitions.Count) == open.Partitions.Count
+                ? null
+                : ApiError.Conflict($"Transaction {c.TxnId} is not ongoing, or has other partitions."),
         _ => null,
     };
 

@@ -31,6 +31,12 @@ public static class MetadataSnapshot
     /// </summary>
     public const int VersionWithUsers = 4;
 
+    /// <summary>
+    /// Version 4, whose users may have LSN 0, followed by Kafka transactions as JSON. Written only once there has been a transactional
+    /// producer or a forced promotion.
+    /// </summary>
+    public const int VersionWithTransactions = 5;
+
     private const int ChecksumBytes = sizeof(uint);
 
     /// <summary>The bytes of <paramref name="state"/>.</summary>
@@ -39,7 +45,9 @@ public static class MetadataSnapshot
         ArgumentNullException.ThrowIfNull(state);
         var writer = new SnapshotWriter();
         var mirror = MirrorSection.Of(state);
-        var version = state.UsersLsn > 0 ? VersionWithUsers
+        var transactions = TransactionSection.Of(state.Transactions);
+        var version = transactions is not null ? VersionWithTransactions
+            : state.UsersLsn > 0 ? VersionWithUsers
             : mirror is not null ? VersionWithMirror
             : state.Groups.Values.Any(g => g.Name is not null) ? Version
             : VersionBeforeKafka;
@@ -93,6 +101,11 @@ public static class MetadataSnapshot
             writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(state.UserTable.ToView(), BatonJson.Options));
         }
 
+        if (version >= VersionWithTransactions)
+        {
+            writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(transactions, BatonJson.Options));
+        }
+
         var encoded = new byte[writer.Written.Length + ChecksumBytes];
         writer.Written.CopyTo(encoded);
         BinaryPrimitives.WriteUInt32LittleEndian(encoded.AsSpan(encoded.Length - ChecksumBytes), Crc32C.Compute(writer.Written));
@@ -106,7 +119,7 @@ public static class MetadataSnapshot
         try
         {
             var version = new SnapshotReader(content).Number("version");
-            if (version is not (VersionWithUsers or VersionWithMirror or Version or VersionBeforeKafka))
+            if (version is < VersionBeforeKafka or > VersionWithTransactions)
             {
                 problem = $"version {version} is unknown";
                 return null;

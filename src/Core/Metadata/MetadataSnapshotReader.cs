@@ -55,7 +55,11 @@ internal ref struct MetadataSnapshotReader
         var mirror = version < MetadataSnapshot.VersionWithMirror
             ? null
             : JsonSerializer.Deserialize<MirrorSection>(_reader.Bytes("mirroring"), BatonJson.RequestOptions);
-        var users = version < MetadataSnapshot.VersionWithUsers ? UserTable.Empty : Users();
+        var users = version < MetadataSnapshot.VersionWithUsers ? UserTable.Empty : Users(version);
+        var transactions = version < MetadataSnapshot.VersionWithTransactions
+            ? Transactions.CoordinatorState.Empty
+            : JsonSerializer.Deserialize<TransactionSection>(_reader.Bytes("transactions"), BatonJson.RequestOptions)?.ToState()
+                ?? throw _reader.Wrong("the transactions are null");
         var state = _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
         {
             LastLsn = lsn,
@@ -64,6 +68,7 @@ internal ref struct MetadataSnapshotReader
             Nodes = nodes,
             Groups = groups,
             UserTable = users,
+            Transactions = transactions,
             Deleted = deleted.ToImmutable(),
             DeletedOrder = order.ToImmutable(),
             UnassignedTopics = ImmutableSortedSet.CreateRange(StringComparer.Ordinal, _unassigned),
@@ -74,8 +79,9 @@ internal ref struct MetadataSnapshotReader
         return mirror?.AddTo(state) ?? state;
     }
 
-    private UserTable Users() =>
-        JsonSerializer.Deserialize<UsersView>(_reader.Bytes("users"), BatonJson.RequestOptions) is { Lsn: > 0 } view
+    private UserTable Users(long version) =>
+        JsonSerializer.Deserialize<UsersView>(_reader.Bytes("users"), BatonJson.RequestOptions) is { } view
+        && view.Lsn >= (version == MetadataSnapshot.VersionWithUsers ? 1 : 0)
             ? UserTable.Of(view)
             : throw _reader.Wrong("the users have no LSN");
 

@@ -31,7 +31,8 @@ public sealed partial record MetadataState
         DeleteUser c => this with { UserTable = UserTable.Delete(lsn, c) },
         CreateAcls c => this with { UserTable = UserTable.Add(lsn, c.Acls) },
         DeleteAcls c => this with { UserTable = UserTable.Remove(lsn, c.Acls) },
-        _ => throw new UnknownMetadataCommandException(command.GetType().Name, MetadataCodec.Version),
+        DecideTransaction c => Decided(at, c),
+        _ => this with { Transactions = Coordinated(command) },
     };
 
     private MetadataState Created(long lsn, DateTimeOffset at, CreateTopic c)
@@ -95,6 +96,7 @@ public sealed partial record MetadataState
             PartitionCount = PartitionCount - topic.PartitionCount,
             Groups = groups,
             GroupsOfTopic = GroupsOfTopic.Remove(name),
+            Transactions = Transactions.WithoutTopic(name),
             OffsetCount = offsets,
             Deleted = deleted,
             DeletedOrder = order,

@@ -26,6 +26,12 @@ public sealed record LogGap(long KeptLsn, IReadOnlyList<EpochStart> Epochs)
     /// </summary>
     public const long LsnsPerEpoch = 1L << 31;
 
+    /// <summary>
+    /// The Kafka transactions that stay open, for the promoted coordinator to decide. They are listed because a void tail may have ended
+    /// them. The gap ends every other transaction.
+    /// </summary>
+    public IReadOnlyList<Transactions.OpenTransaction>? Open { get; init; }
+
     /// <summary>The record that takes the LSNs behind <paramref name="afterLsn"/> through <paramref name="lsn"/>.</summary>
     public WalRecord ToRecord(long afterLsn, long lsn, long timeTick) => new()
     {
@@ -43,7 +49,7 @@ public sealed record LogGap(long KeptLsn, IReadOnlyList<EpochStart> Epochs)
         try
         {
             return JsonSerializer.Deserialize<LogGap>(record.Payload.Span, BatonJson.RequestOptions) is { KeptLsn: >= 0 } gap
-                && gap.Epochs.All(e => e is not null)
+                && gap.Epochs.All(e => e is not null) && gap.Open?.All(t => t is not null) != false
                 ? gap
                 : throw new InvalidDataException("The payload of a gap record is incomplete.");
         }

@@ -54,7 +54,10 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
             Add(new MirrorTopic(topic));
         }
 
+        var transactions = primary.Transactions ?? (primary.IsComplete ? PortableTransactions.None : null);
+        commands.AddRange(transactions?.Updates(state.Transactions) ?? []);
         commands.AddRange(primary.Groups.SelectMany(g => Updates(state, g)));
+        commands.AddRange(transactions?.Removals(state.Transactions, primary.IsComplete) ?? []);
         commands.AddRange(GoneGroups().SelectMany(id => Removals(state, id)));
         return commands;
 

@@ -58,7 +58,7 @@ public static class MirrorAccess
             UpdateTopicConfig c => IsMirrored(c.Name),
             CommitOffset c => IsMirrored(c.Topic),
             CreateConsumerGroup or UpdateConsumerGroup or DeleteConsumerGroup or SetGroupMembership => true,
-            _ => command is { ChangesUsers: true },
+            _ => command is { ChangesUsers: true } or { ChangesTransactions: true },
         };
 
         // A topic that is not here may be on its way from the primary.

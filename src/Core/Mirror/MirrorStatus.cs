@@ -34,6 +34,9 @@ public sealed record MirrorStatus(
     /// </summary>
     public IReadOnlyList<string>? UnsentChannels { get; init; }
 
+    /// <summary>On a primary: what the last forced promotion did with Kafka transactions.</summary>
+    public Transactions.TransactionReport? Transactions { get; init; }
+
     /// <summary>Every mirrored partition; only where asked for.</summary>
     public IReadOnlyList<PartitionMirror>? Partitions { get; init; }
 }
@@ -57,7 +60,7 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
 /// only the primary knows. Null where not even the time is known.
 /// </param>
 /// <param name="KnownMissing">Offsets that the primary is known to have had beyond these: a lower bound of the loss.</param>
-/// <param name="OpenTransactions">Transactions that a promotion rolls back, or has.</param>
+/// <param name="OpenTransactions">Transactions of the HTTP API that a promotion rolls back, or has.</param>
 public sealed record PartitionMirror(
     string Topic, int Partition, long? NextOffset, DateTimeOffset? CompleteAt, long KnownMissing, int OpenTransactions)
 {

@@ -59,6 +59,9 @@ public sealed class MirrorSurvey(
         {
             MaxLagMs = mirror.MaxLagMs,
             SupersededBy = standing.Superseded?.By,
+            Transactions = metadata.Mirror is not { IsCopy: false, Epoch: > 0 and var epoch } ? null
+                : metadata.Transactions.Recovery.Epoch == epoch ? metadata.Transactions.Recovery
+                : new(epoch, IsDone: false),
             UnsentChannels = HasSecondaries && Unsent() is { Count: > 0 } unsent ? unsent : null,
             Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
         };

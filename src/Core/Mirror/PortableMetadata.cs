@@ -59,9 +59,13 @@ public sealed record PortableMetadata(
     /// </summary>
     public UsersView? Users { get; init; }
 
+    /// <summary>Kafka transactions. Null if they have not changed, and from a primary that never had any.</summary>
+    public PortableTransactions? Transactions { get; init; }
+
     /// <summary>Whether a secondary has nothing to do about it.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
-    public bool IsEmpty => !IsComplete && Users is null && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
+    public bool IsEmpty => !IsComplete && Users is null && Transactions is null
+        && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
 
     /// <summary>What a secondary needs of <paramref name="now"/>.</summary>
     /// <param name="before">The state that it has; null where that is not known.</param>
@@ -89,6 +93,7 @@ public sealed record PortableMetadata(
             ReferenceEquals(before.Groups, now.Groups) ? [] : [.. before.Groups.Keys.Where(id => !now.Groups.ContainsKey(id))])
         {
             Users = now.UsersLsn == before.UsersLsn ? null : MetadataViews.Users(now),
+            Transactions = PortableTransactions.Between(before.Transactions, now),
         };
     }
 

@@ -12,6 +12,9 @@ namespace Baton.Core.Mirror;
 /// <param name="Problem">Why the partitions are not known, where they are not.</param>
 public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? MaxLagMs, string? Problem = null)
 {
+    /// <summary>What the promotion did with Kafka transactions; null before it.</summary>
+    public Transactions.TransactionReport? Transactions { get; init; }
+
     /// <summary><paramref name="report"/> with these partitions. Its loss window covers them, or is unknown where one of them is.</summary>
     public PromotionReport AddTo(PromotionReport report, DateTimeOffset orderedAt)
     {
@@ -23,7 +26,8 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
         return report with
         {
             Topics = this,
-            TransactionsRolledBack = report.TransactionsRolledBack + Partitions.Sum(p => p.OpenTransactions),
+            TransactionsRolledBack = report.TransactionsRolledBack + Partitions.Sum(p => p.OpenTransactions)
+                + (Transactions?.Aborted ?? 0),
             EstimatedLossWindowMs = report.EstimatedLossWindowMs is { } channels && windowMs is { } topics
                 ? Math.Max(channels, topics)
                 : null,

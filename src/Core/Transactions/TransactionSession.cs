@@ -26,6 +26,12 @@ public enum TransactionState
 /// <param name="Replicated">It came from the source cluster, which alone decides how it ends.</param>
 public sealed record TransactionSession(long TxnId, long BeginLsn, long KeepaliveMs, long LastTimeTick, bool Replicated)
 {
+    /// <summary>The producer of a Kafka transaction, which only its marker ends; null for a transaction of the HTTP API.</summary>
+    public long? ProducerId { get; init; }
+
+    /// <summary>The last record of a Kafka transaction.</summary>
+    public long LastLsn { get; init; }
+
     /// <summary>The tick at which it is expired, or null if it never is.</summary>
     public long? ExpiresAtTick => Replicated || KeepaliveMs == 0 ? null : LastTimeTick + TimeTicks.FromMilliseconds(KeepaliveMs);
 

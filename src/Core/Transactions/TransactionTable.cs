@@ -72,7 +72,7 @@ public sealed class TransactionTable(TransactionLimits limits)
             return ApiError.InvalidArgument($"keepaliveMs must be 1 to {limits.MaxKeepaliveMs}, or 0 for the default of {limits.DefaultKeepaliveMs}");
         }
 
-        return _open.Values.Count(s => !s.Replicated && !s.IsExpiredAt(tick)) < limits.MaxOpen
+        return _open.Values.Count(s => !s.Replicated && s.ProducerId is null && !s.IsExpiredAt(tick)) < limits.MaxOpen
             ? null
             : new ApiError(ApiErrorCode.Overloaded, $"{limits.MaxOpen} transactions are open on this channel; end one first");
     }
@@ -83,7 +83,7 @@ public sealed class TransactionTable(TransactionLimits limits)
     /// </summary>
     public ApiError? CheckInFlight(long txnId, long tick)
     {
-        if (_open.TryGetValue(txnId, out var session))
+        if (_open.TryGetValue(txnId, out var session) && session.ProducerId is null)
         {
             return session switch
             {
@@ -105,6 +105,12 @@ public sealed class TransactionTable(TransactionLimits limits)
 
     /// <summary>The open session <paramref name="txnId"/>.</summary>
     public bool TryGetOpen(long txnId, [NotNullWhen(true)] out TransactionSession? session) => _open.TryGetValue(txnId, out session);
+
+    /// <summary>Whether a Kafka producer has an open session.</summary>
+    public bool IsOpenFor(long producerId) => _open.Count > 0 && _open.Values.Any(s => s.ProducerId == producerId);
+
+    /// <summary>Ends a Kafka transaction. Its marker is remembered by producer, not here.</summary>
+    public void Forget(long txnId) => _open.Remove(txnId);
 
     /// <summary>How <paramref name="txnId"/> ended, or null where it did not or is forgotten.</summary>
     public EndedTransaction? FindEnded(long txnId) => _ended.GetValueOrDefault(txnId);

@@ -33,7 +33,7 @@ public enum WalRecordType : byte
     /// </summary>
     KafkaBatch = 9,
 
-    /// <summary>Skips LSNs, and ends every open transaction. The payload is a <see cref="Mirror.LogGap"/>. Readers never see it.</summary>
+    /// <summary>Skips LSNs, and ends open transactions. The payload is a <see cref="Mirror.LogGap"/>. Readers never see it.</summary>
     Gap = 10,
 
     /// <summary>Takes the LSNs of records that compaction has removed. It has no effect, and readers never see it.</summary>

@@ -15,7 +15,7 @@ public sealed record WalSegmentHeader(string Channel, long Term, long FirstLsn, 
     /// <summary>There may be records of type <see cref="WalRecordType.KafkaBatch"/>.</summary>
     public const ushort KafkaVersion = 2;
 
-    /// <summary>The newest version: there may be gaps, holes and inert records.</summary>
+    /// <summary>The newest version: there may be gaps, holes, inert records and Kafka transactions.</summary>
     public const ushort MirrorVersion = 3;
 
     /// <summary>Bytes at the start that say how long the header is.</summary>

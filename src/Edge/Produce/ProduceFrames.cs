@@ -14,7 +14,8 @@ namespace Baton.Edge.Produce;
 /// <param name="Stamp">The gateway's producer id and sequence, for a batch that has none. Its epoch is 0.</param>
 /// <param name="IsPipelined">See <see cref="KafkaBatch.IsPipelined"/>.</param>
 /// <param name="Length">Bytes of the batch.</param>
-public sealed record BatchHeader(int Id, string Channel, long Term, KafkaStamp? Stamp, bool IsPipelined, int Length);
+/// <param name="TxnId">See <see cref="KafkaBatch.TxnId"/>.</param>
+public sealed record BatchHeader(int Id, string Channel, long Term, KafkaStamp? Stamp, bool IsPipelined, int Length, long TxnId = 0);
 
 /// <summary>A node's response to a batch: either <paramref name="Written"/> or <paramref name="Problem"/>.</summary>
 public sealed record BatchResponse(int Id, AppendResponse? Written, Problem? Problem = null);
@@ -22,7 +23,7 @@ public sealed record BatchResponse(int Id, AppendResponse? Written, Problem? Pro
 /// <summary>The frames of the stream on which a gateway sends Kafka batches to a node, after an HTTP upgrade.</summary>
 /// <remarks>
 /// <code>
-/// batch      id:4 length:4 term:8 producerId:8 sequence:4 pipelined:1 channelLength:1, the channel, the record batch
+/// batch      id:4 length:4 term:8 producerId:8 sequence:4 pipelined:1 channelLength:1 txnId:8, the channel, the record batch
 /// response   id:4 problemLength:4 firstLsn:8 lastLsn:8 timeTick:8 term:8 startLsn:8 appendTimeMs:8, the problem as JSON
 /// </code>
 /// Numbers are little endian, and -1 stands for none. A change of the layout needs a new <see cref="Protocol"/>.
@@ -33,12 +34,12 @@ public static class ProduceFrames
     public const string Path = "/produce";
 
     /// <summary>The value of the <c>Upgrade</c> header.</summary>
-    public const string Protocol = "baton-produce/1";
+    public const string Protocol = "baton-produce/2";
 
     /// <summary>Size of the buffer that the read methods need.</summary>
     public const int ScratchBytes = byte.MaxValue;
 
-    private const int HeaderBytes = 30;
+    private const int HeaderBytes = 38;
     private const int ResponseBytes = 56;
     private const int MaxProblemBytes = 1024 * 1024;
 
@@ -53,6 +54,7 @@ public static class ProduceFrames
         WriteInt32LittleEndian(frame[24..], header.Stamp?.FirstSequence ?? 0);
         frame[28] = header.IsPipelined ? (byte)1 : (byte)0;
         frame[29] = (byte)Encoding.ASCII.GetBytes(header.Channel, frame.Slice(HeaderBytes, byte.MaxValue));
+        WriteInt64LittleEndian(frame[30..], header.TxnId);
         batch.CopyTo(frame[(HeaderBytes + frame[29])..]);
         output.Advance(HeaderBytes + frame[29] + batch.Length);
     }
@@ -65,15 +67,17 @@ public static class ProduceFrames
         await input.ReadExactlyAsync(scratch.AsMemory(0, HeaderBytes), ct);
         var (id, length, term) = (Int32(scratch, 0), Int32(scratch, 4), Int64(scratch, 8));
         var (producerId, sequence, pipelined, channelLength) = (Int64(scratch, 16), Int32(scratch, 24), scratch[28], scratch[29]);
+        var txnId = Int64(scratch, 30);
         if (length is <= 0 or > ChannelLimits.LargestKafkaBatchBytes || (term != 0 && !ExactNumbers.IsPosition(term))
-            || sequence < 0 || pipelined > 1)
+            || sequence < 0 || pipelined > 1 || (txnId != 0 && !ExactNumbers.IsPosition(txnId)))
         {
-            throw new InvalidDataException($"invalid batch header: length {length}, term {term}, sequence {sequence}, flags {pipelined}");
+            throw new InvalidDataException(
+                $"invalid batch header: length {length}, term {term}, sequence {sequence}, flags {pipelined}, transaction {txnId}");
         }
 
         await input.ReadExactlyAsync(scratch.AsMemory(0, channelLength), ct);
         var stamp = producerId < 0 ? null : new KafkaStamp(producerId, 0, sequence);
-        return new BatchHeader(id, Encoding.ASCII.GetString(scratch, 0, channelLength), term, stamp, pipelined == 1, length);
+        return new BatchHeader(id, Encoding.ASCII.GetString(scratch, 0, channelLength), term, stamp, pipelined == 1, length, txnId);
     }
 
     /// <summary>Writes a response.</summary>

@@ -71,11 +71,15 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
     public async Task<TopicLoss> LossAsync(long? maxLagMs, TimeSpan wait, CancellationToken cancellationToken)
     {
         var status = await WaitAsync(
-            s => s is { TakesWrites: true, Partitions: { } all } && all.All(p => p.NextOffset is not null),
+            s => s is { TakesWrites: true, Partitions: { } all, Transactions: not { IsDone: false } }
+                && all.All(p => p.NextOffset is not null),
             withPartitions: true,
             wait,
             cancellationToken);
-        return new TopicLoss(status.Partitions ?? [], maxLagMs, status.Partitions is null ? status.Problems.ElementAtOrDefault(0) : null);
+        return new TopicLoss(status.Partitions ?? [], maxLagMs, status.Partitions is null ? status.Problems.ElementAtOrDefault(0) : null)
+        {
+            Transactions = status.Transactions,
+        };
     }
 
     /// <summary>What only this cluster has of its partitions. One that no leader has looked at is listed as unknown.</summary>

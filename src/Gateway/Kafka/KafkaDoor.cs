@@ -10,6 +10,7 @@ using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Kafka.Transactions;
 using Baton.Gateway.Routing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -56,6 +57,8 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<RecordDeletions>();
         builder.Services.AddSingleton<ConfigPropagation>();
         builder.Services.AddSingleton<GroupRequests>();
+        builder.Services.AddSingleton<TransactionRequests>();
+        builder.Services.AddSingleton<DescribeProducersHandler>();
         builder.Services.AddSingleton<ElectLeadersHandler>();
         builder.Services.AddSingleton<DescribeLogDirsHandler>();
         builder.Services.AddSingleton<AclsHandler>();

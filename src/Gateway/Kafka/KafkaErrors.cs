@@ -30,6 +30,7 @@ internal static class KafkaErrors
         ApiErrorCode.OutOfOrderSequence => KafkaError.OutOfOrderSequenceNumber,
         ApiErrorCode.DuplicateSequence => KafkaError.DuplicateSequenceNumber,
         ApiErrorCode.InvalidProducerEpoch => KafkaError.InvalidProducerEpoch,
+        ApiErrorCode.InvalidTransactionState => KafkaError.InvalidTxnState,
         ApiErrorCode.ReplicateViolation when refusal.Error.Primary is not null => KafkaError.NotController,
         ApiErrorCode.ReplicateViolation or ApiErrorCode.Conflict or ApiErrorCode.FeatureDisabled => KafkaError.PolicyViolation,
         ApiErrorCode.Unauthorized => KafkaError.ClusterAuthorizationFailed,

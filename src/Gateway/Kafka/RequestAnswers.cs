@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Authorization;
 using Baton.Gateway.Kafka.Connections;
@@ -6,10 +7,12 @@ using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Kafka.Transactions;
 using Baton.Gateway.Status;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
+using FetchRequest = Baton.Kafka.Messages.FetchRequest;
 
 namespace Baton.Gateway.Kafka;
 
@@ -29,6 +32,8 @@ internal sealed class RequestAnswers(
     RecordDeletions deletions,
     ConfigPropagation propagation,
     GroupRequests groups,
+    TransactionRequests transactions,
+    DescribeProducersHandler producers,
     ElectLeadersHandler elections,
     DescribeLogDirsHandler logDirs,
     AclsHandler acls,
@@ -107,7 +112,11 @@ internal sealed class RequestAnswers(
         ListOffsetsRequest r => await offsets.AnswerAsync(r, call.Aborted),
         MetadataRequest r => await topics.AnswerAsync(r, call),
         FindCoordinatorRequest r => Coordinators(r, (await brokers.ReadAsync(call.Aborted)).Primary),
-        InitProducerIdRequest r => ProducerId(r),
+        _ when TransactionRequests.Handles(request) => await transactions.HandleAsync(request, call),
+        DescribeProducersRequest r => await producers.HandleAsync(r, call.Aborted),
+
+        // An idempotent producer raises its epoch itself.
+        InitProducerIdRequest => new InitProducerIdResponse(0, KafkaError.None, KafkaStamp.NewProducerId(), 0),
         CreateTopicsRequest r => await createTopics.HandleAsync(r, call.Aborted),
         DeleteTopicsRequest r => await deleteTopics.HandleAsync(r, call.Aborted),
         CreatePartitionsRequest r => await createPartitions.HandleAsync(r, call.Aborted),
@@ -142,21 +151,14 @@ internal sealed class RequestAnswers(
         [.. view.All.Select(b => new DescribedBroker(b.NodeId, b.Host, b.Port))],
         request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 
-    /// <summary>Any gateway of the primary passes requests about groups on. There are no transactions of Kafka's kind.</summary>
+    /// <summary>Any gateway of the primary passes requests about groups (type 0) and transactions (type 1) on.</summary>
     private static FindCoordinatorResponse Coordinators(FindCoordinatorRequest request, Broker primary)
     {
-        var (error, message) = request.KeyType == 0
+        var (error, message) = request.KeyType is 0 or 1
             ? (KafkaError.None, null)
-            : (KafkaError.TransactionalIdAuthorizationFailed, NoTransactions);
+            : (KafkaError.InvalidRequest, $"coordinator type {request.KeyType} is not supported");
         var (id, host, port) = (primary.NodeId, primary.Host, primary.Port);
         return new FindCoordinatorResponse(
             0, error, message, id, host, port, [.. request.Keys.Select(k => new Coordinator(k, id, host, port, error, message))]);
     }
-
-    private const string NoTransactions = "Baton does not support Kafka transactions: use an idempotent producer, or Baton's HTTP API";
-
-    /// <summary>A producer that raises its epoch does so itself.</summary>
-    private static InitProducerIdResponse ProducerId(InitProducerIdRequest request) => request.TransactionalId is null
-        ? new InitProducerIdResponse(0, KafkaError.None, ProducerIds.ForClient(), 0)
-        : new InitProducerIdResponse(0, KafkaError.TransactionalIdAuthorizationFailed, -1, -1);
 }

@@ -39,6 +39,10 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(20, 1, 6, 4, typeof(DeleteTopicsRequest), typeof(DeleteTopicsResponse)),
         new(21, 0, 2, 2, typeof(DeleteRecordsRequest), typeof(DeleteRecordsResponse)),
         new(22, 0, 4, 2, typeof(InitProducerIdRequest), typeof(InitProducerIdResponse)),
+        new(24, 0, 3, 3, typeof(AddPartitionsToTxnRequest), typeof(AddPartitionsToTxnResponse)),
+        new(25, 0, 3, 3, typeof(AddOffsetsToTxnRequest), typeof(AddOffsetsToTxnResponse)),
+        new(26, 0, 3, 3, typeof(EndTxnRequest), typeof(EndTxnResponse)),
+        new(28, 0, 3, 3, typeof(TxnOffsetCommitRequest), typeof(TxnOffsetCommitResponse)),
         new(29, 0, 3, 2, typeof(DescribeAclsRequest), typeof(DescribeAclsResponse)),
         new(30, 0, 3, 2, typeof(CreateAclsRequest), typeof(CreateAclsResponse)),
         new(31, 0, 3, 2, typeof(DeleteAclsRequest), typeof(DeleteAclsResponse)),
@@ -56,6 +60,9 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(50, 0, 0, 0, typeof(DescribeUserScramCredentialsRequest), typeof(DescribeUserScramCredentialsResponse)),
         new(51, 0, 0, 0, typeof(AlterUserScramCredentialsRequest), typeof(AlterUserScramCredentialsResponse)),
         new(60, 0, 2, 0, typeof(DescribeClusterRequest), typeof(DescribeClusterResponse)),
+        new(61, 0, 0, 0, typeof(DescribeProducersRequest), typeof(DescribeProducersResponse)),
+        new(65, 0, 0, 0, typeof(DescribeTransactionsRequest), typeof(DescribeTransactionsResponse)),
+        new(66, 0, 1, 0, typeof(ListTransactionsRequest), typeof(ListTransactionsResponse)),
     ];
 
     /// <summary>

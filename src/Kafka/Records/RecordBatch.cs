@@ -84,7 +84,6 @@ public readonly struct RecordBatch
         summary = batch.Bytes.Length != bytes.Length ? throw Invalid("it is more than one batch")
             : checksum != Crc32C.Compute(batch.Bytes.Span[ChecksummedFrom..]) ? throw Corrupt("its CRC does not match")
             : batch.IsControl ? throw Invalid("it is a control batch, which only a broker may write")
-            : batch.IsTransactional ? throw Invalid("it is transactional, and Baton does not support Kafka transactions")
             : batch.Count < 1 || batch.LastOffsetDelta != batch.Count - 1
                 ? throw Invalid($"it has {batch.Count} records, but its last offset delta is {batch.LastOffsetDelta}")
             : batch.Compression > Compression.Zstd ? throw new KafkaFormatException(
@@ -139,6 +138,13 @@ public readonly struct RecordBatch
     /// A batch of <paramref name="records"/>, not packed and of no producer. Their offsets rise, and may leave some out.
     /// </summary>
     public static byte[] Of(IReadOnlyList<KafkaRecord> records) => RecordBatchBuilder.Build(records);
+
+    /// <summary>
+    /// A control batch, which moves a consumer past <paramref name="offset"/> without showing it anything. It says commit, because clients
+    /// ignore that whatever transaction they are in.
+    /// </summary>
+    public static byte[] Control(long offset, long timestamp) => RecordBatchBuilder.Build(
+        [new KafkaRecord(offset, timestamp, new byte[] { 0, 0, 0, 1 }, new byte[6], [])], TransactionalBit | ControlBit);
 
     /// <summary>Its records, read while they are asked for.</summary>
     /// <param name="maxUnpackedBytes">The most that they may take, unpacked.</param>

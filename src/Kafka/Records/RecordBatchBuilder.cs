@@ -9,7 +9,7 @@ namespace Baton.Kafka.Records;
 internal static class RecordBatchBuilder
 {
     /// <summary>See <see cref="RecordBatch.Of"/>.</summary>
-    public static byte[] Build(IReadOnlyList<KafkaRecord> records)
+    public static byte[] Build(IReadOnlyList<KafkaRecord> records, short attributes = 0)
     {
         ArgumentOutOfRangeException.ThrowIfZero(records.Count, nameof(records));
         var (first, last) = (records[0], records[^1]);
@@ -29,7 +29,7 @@ internal static class RecordBatchBuilder
         wire.Int32(0);
         wire.Byte(RecordBatch.Magic);
         wire.Int32(0);
-        wire.Int16(0);
+        wire.Int16(attributes);
         wire.Int32(checked((int)(last.Offset - first.Offset)));
         wire.Int64(first.Timestamp);
         wire.Int64(latest);

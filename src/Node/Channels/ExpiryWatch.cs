@@ -39,7 +39,8 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
 
     public void OnApplied(in AppliedRecord applied)
     {
-        if (applied.Record is { Type: WalRecordType.TxnBegin, Source: null })
+        if (applied.Record is { Type: WalRecordType.TxnBegin, Source: null } or { Type: WalRecordType.KafkaBatch, TxnId: not 0 }
+            or { Type: WalRecordType.Gap })
         {
             Begun();
         }

@@ -138,7 +138,7 @@ internal sealed partial class LedChannel
 
         if (_machine.PrepareEpoch(place.Epoch) is { } gap)
         {
-            RolledBackByGap = _machine.OpenTransactionCount;
+            RolledBackByGap = _machine.OpenTransactionCount - _machine.OpenKafkaTransactions.Count;
             _ = await PutAsync(gap);
         }
 

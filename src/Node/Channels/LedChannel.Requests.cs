@@ -5,6 +5,7 @@ using Baton.Core.Channels;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Core.Time;
+using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Node.Broadcasts;
@@ -49,6 +50,9 @@ internal sealed partial class LedChannel
         return Written(written) with { StartLsn = StartLsn, AppendTimeMs = batch.UsesAppendTime ? AppendTimeOf(written) : null };
     }
 
+    /// <summary>Ends a Kafka transaction here. A repeat writes nothing.</summary>
+    public Task WriteMarkerAsync(TransactionMarker marker) => WriteAsync(now => _machine.PrepareMarker(marker, now));
+
     /// <summary>One vchannel's record of a broadcast.</summary>
     public async Task<ControlResponse> ControlAsync(ControlRequest request)
     {
@@ -84,6 +88,28 @@ internal sealed partial class LedChannel
     /// <exception cref="ApiException">As above; or the configuration is no longer of <paramref name="version"/>.</exception>
     public Task<AppendResponse> MirrorCommandsAsync(IReadOnlyList<MetadataCommand> commands, long version) =>
         CommandAsync(commands, producer: null, _ => _around.Heard.Now?.Version == version ? null : Core.Mirror.MirrorAccess.Changing);
+
+    /// <summary>
+    /// Appends the commands that <paramref name="decide"/> makes of the metadata, with nothing in between. Returns the last LSN when that
+    /// state is published, even if there were no commands.
+    /// </summary>
+    /// <exception cref="ApiException">As <see cref="CommandAsync(IReadOnlyList{MetadataCommand}, ProducerStamp?)"/>.</exception>
+    public async Task<long> DecideAsync(Func<MetadataState, IReadOnlyList<MetadataCommand>> decide)
+    {
+        var lsn = 0L;
+        await SettledAsync(await WriteLockedAsync(async () =>
+        {
+            if (decide(Metadata!.Head) is { Count: > 0 } commands)
+            {
+                _ = await PutAsync(PrepareCommands(
+                    commands, Encode(commands, producer: null), _around.Mirror.CheckCommands(commands, Metadata.Head), _around.Now));
+            }
+
+            lsn = _machine.LastLsn;
+            return Tail;
+        }));
+        return lsn;
+    }
 
     /// <summary>Records of the source cluster.</summary>
     public async Task<ReplicateResponse> ReplicateAsync(ReplicateRequest request)
@@ -140,7 +166,7 @@ internal sealed partial class LedChannel
         return SettledAsync(await PutAsync(_machine.PrepareMirrored(batch)));
     });
 
-    /// <summary>Appends a time tick if a transaction has expired. <c>Next</c> is when to check again; null if none can expire.</summary>
+    /// <summary>Ends transactions that have expired or lost their coordinator. <c>Next</c> is when to check again, if ever.</summary>
     public async Task<(Task Durable, TimeSpan? Next)> TickIfDueAsync(CancellationToken ct)
     {
         await _exclusive.WaitAsync(ct);
@@ -164,7 +190,12 @@ internal sealed partial class LedChannel
 
             var now = _around.Now;
             var durable = _machine.PrepareTimeTick(now) is { } tick ? await PutAsync(tick) : Task.CompletedTask;
-            return (durable, _machine.TimeToExpiry(now));
+            foreach (var orphan in _machine.OpenKafkaTransactions.Where(t => _around.Mirror.IsOver(Name, t.TxnId)))
+            {
+                durable = await PutAsync(_machine.PrepareMarker(new(orphan.TxnId, orphan.ProducerId, Commit: false), now));
+            }
+
+            return (durable, _machine.TimeToExpiry(now) ?? (_machine.OpenKafkaTransactions.Count > 0 ? ExpiryWatch.Backoff : null));
         }
         finally
         {
@@ -178,13 +209,17 @@ internal sealed partial class LedChannel
         var metadata = Metadata ?? throw new InvalidOperationException($"Channel {Name} is not the metadata channel.");
 
         // Encoded outside the lock, so that other requests do not wait for it.
-        var encoded = new AppendRequest([.. commands.Select(c => new MessageBody(MetadataCodec.Encode(c)))], producer);
-        return Written(await ChangeAsync(
-            Writer.Cluster,
-            now => checkRole(metadata.Head) is { } refusal
-                ? throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null }
-                : metadata.Prepare(_machine, commands, encoded, now)));
+        var encoded = Encode(commands, producer);
+        return Written(await ChangeAsync(Writer.Cluster, now => PrepareCommands(commands, encoded, checkRole(metadata.Head), now)));
     }
+
+    private static AppendRequest Encode(IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer) =>
+        new([.. commands.Select(c => new MessageBody(MetadataCodec.Encode(c)))], producer);
+
+    private Prepared<WriteAnswer> PrepareCommands(
+        IReadOnlyList<MetadataCommand> commands, AppendRequest encoded, ApiError? refusal, Moment now) => refusal is null
+        ? Metadata!.Prepare(_machine, commands, encoded, now)
+        : throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null };
 
     private AppendResponse Written(WriteAnswer answer) => new(answer.FirstLsn, answer.LastLsn, answer.TimeTick, Term);
 
@@ -194,7 +229,7 @@ internal sealed partial class LedChannel
 
     private Prepared<WriteAnswer> PrepareKafka(AppendRequest request, KafkaBatch batch, Moment now)
     {
-        var prepared = _machine.PrepareAppend(request, now);
+        var prepared = _machine.PrepareAppend(batch.TxnId == 0 ? request : request with { Kafka = Transactions.Check(batch) }, now);
         if (batch.UsesAppendTime && prepared.Records is [var record])
         {
             // In the request's own buffer, which the log has not copied yet.

@@ -11,6 +11,7 @@ using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Retention;
+using Baton.Node.Transactions;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 
@@ -68,6 +69,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         Snapshots = new ChannelSnapshots(this, machine, sizes, writer, store, around);
         _expiry = new ExpiryWatch(this, around.Time);
         Mirror = new ChannelMirror(this, machine, writer, store, around);
+        Transactions = new PartitionTransactionLog(this, machine, around);
         Secondaries = new SecondaryProgress(Name, () => LastDurableLsn, around.Mirror, around.Time);
         Copy = new CopyProgress(around.Time);
         Kafka = new KafkaLog(this, writer, Reads.RecordsAsync, around);
@@ -78,7 +80,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
                 machine.ClusterId,
                 Name,
                 Term,
-                Reads.UncompactedRecordsAsync,
+                Transactions.CommittedRecordsAsync,
                 _progress,
                 () => LastDurableLsn,
                 () => writer.History.FirstLsn,
@@ -91,7 +93,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
 
         var telemetry = new ChannelTelemetry(Name, Term, around);
         IChannelObserver[] ofMetadata = metadata is null ? [] : [metadata];
-        _applyObservers = [sizes, .. ofMetadata, Cdc, _expiry, Kafka, Index, acks, telemetry, Snapshots];
+        _applyObservers = [sizes, .. ofMetadata, Cdc, _expiry, Transactions, Kafka, Index, acks, telemetry, Snapshots];
         _durableObservers = [.. ofMetadata, telemetry, Reads, Kafka, Mirror];
     }
 
@@ -122,6 +124,9 @@ internal sealed partial class LedChannel : IAsyncDisposable
     /// <summary>Its part in mirroring.</summary>
     public ChannelMirror Mirror { get; }
 
+    /// <summary>Its part in Kafka transactions.</summary>
+    public PartitionTransactionLog Transactions { get; }
+
     /// <summary>How far the secondaries have it.</summary>
     public SecondaryProgress Secondaries { get; }
 
@@ -143,7 +148,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
     /// <summary>Completes when everything applied so far is durable. Read it under the lock.</summary>
     public Task Tail { get; private set; } = Task.CompletedTask;
 
-    /// <summary>Transactions that were open when this leader wrote its epoch's gap. Read it under the lock.</summary>
+    /// <summary>Transactions that this leader's gap rolled back. Read it under the lock.</summary>
     public int RolledBackByGap { get; private set; }
 
     /// <summary>Completes at the next change of what can be read.</summary>
@@ -250,7 +255,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         _writer.Observe(Replicas);
         _ = WatchLogAsync();
         Snapshots.Begin(recovery);
-        if (_machine.TimeToExpiry(_around.Now) is not null)
+        if (_machine.TimeToExpiry(_around.Now) is not null || _machine.OpenKafkaTransactions.Count > 0)
         {
             _expiry.Begun();
         }

@@ -27,7 +27,7 @@ internal sealed class CompactedRecords
     public void Add(WalEntry entry, WalRecord? stays)
     {
         var txnId = entry.Record.TxnId;
-        if (stays?.Type == WalRecordType.TxnCommit && !_needCommit.Remove(txnId))
+        if (stays?.Type is WalRecordType.TxnCommit or WalRecordType.TxnRollback && !_needCommit.Remove(txnId))
         {
             if (_undecided.Remove(txnId, out var begin))
             {
@@ -49,7 +49,7 @@ internal sealed class CompactedRecords
         {
             _undecided[txnId] = _held.Last!;
         }
-        else if (stays.Type == WalRecordType.TxnBody)
+        else if (stays is { Type: WalRecordType.TxnBody or WalRecordType.KafkaBatch, TxnId: not 0 })
         {
             NeedCommit(txnId);
         }

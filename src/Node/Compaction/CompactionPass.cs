@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
 using Baton.Core.Replication;
+using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Kafka;
 using Baton.Kafka.Records;
@@ -16,7 +17,11 @@ namespace Baton.Node.Compaction;
 /// <param name="ProducerLsns">The last write of each producer. A new secondary learns its sequence from it.</param>
 /// <param name="Voids">Tails that were lost in a promotion. They replace nothing, and stay to be salvaged.</param>
 internal sealed record KeptRecords(
-    (long All, long Committed) LastMessageLsns, IReadOnlySet<long> ProducerLsns, IReadOnlyList<LsnRange> Voids);
+    (long All, long Committed) LastMessageLsns, IReadOnlySet<long> ProducerLsns, IReadOnlyList<LsnRange> Voids)
+{
+    /// <summary>How far all secondaries have the log. A promotion may yet abort a Kafka transaction whose marker lies behind it.</summary>
+    public long MirroredLsn { get; init; } = long.MaxValue;
+}
 
 /// <summary>
 /// One pass of compaction: collects the keys of the dirty records, then reads the log from its start and gives what stays.
@@ -25,7 +30,7 @@ internal sealed record KeptRecords(
 /// message with a later record of its key                 goes
 /// tombstone                                              goes when its mark has expired
 /// transaction that did not commit                        goes, and replaces nothing
-/// begin and commit                                       stay while a message between them does
+/// begin, commit and marker                               stay while a message between them does
 /// batch that cannot be unpacked                          stays, and so do all tombstones behind it
 /// </code>
 /// </summary>
@@ -46,18 +51,25 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
     /// <summary>Collects keys until there are <paramref name="maxKeys"/>. Returns the LSN through which the pass can compact.</summary>
     public async Task<long> CollectAsync(long fromLsn, long throughLsn, int maxKeys, CancellationToken ct)
     {
-        var outcomes = NewOutcomes();
+        var (outcomes, mirrored) = (NewOutcomes(), new TransactionOutcomes(Effective, Math.Min(lastLsn, kept.MirroredLsn)));
         await foreach (var entry in Effective(fromLsn, throughLsn, ct))
         {
             var record = entry.Record;
-            outcomes.Pass(record);
             if (record.Type == WalRecordType.KafkaBatch)
             {
-                Collect(entry);
+                if ((record.TxnId == 0 ? true : await mirrored.IsCommittedAsync(entry, ct)) is not { } counts)
+                {
+                    return entry.FirstLsn - 1;
+                }
+
+                if (counts)
+                {
+                    Collect(entry);
+                }
             }
             else if (record.Key is { } key
                 && (record.Type == WalRecordType.Message
-                    || (record.Type == WalRecordType.TxnBody && await outcomes.IsCommittedAsync(entry, ct))))
+                    || (record.Type == WalRecordType.TxnBody && await outcomes.IsCommittedAsync(entry, ct) == true)))
             {
                 _keys.Put(record.VChannel, Encoding.UTF8.GetBytes(key), entry.Lsn);
             }
@@ -89,10 +101,9 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
             }
             else
             {
-                outcomes.Pass(record);
-                var isAborted = record.Type is WalRecordType.TxnBegin or WalRecordType.TxnBody
-                    && !await outcomes.IsCommittedAsync(entry, ct);
-                output.Add(entry, isAborted && !IsLast(entry.Lsn) ? null : Filter(entry, startLsn, expiredThroughLsn));
+                var isAborted = record.Type is WalRecordType.TxnBegin or WalRecordType.TxnBody or WalRecordType.KafkaBatch
+                    && record.TxnId != 0 && await outcomes.IsCommittedAsync(entry, ct) != true;
+                output.Add(entry, isAborted ? FilterAborted(entry) : Filter(entry, startLsn, expiredThroughLsn));
             }
 
             while (output.TryTake(isEnd: false, out var ready))
@@ -140,9 +151,28 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
         { Type: WalRecordType.KafkaBatch } => FilterBatch(entry, startLsn, expiredThroughLsn),
         { Type: WalRecordType.Message or WalRecordType.TxnBody, Key: { } key } record
             when !IsLast(entry.Lsn) && _keys.IsReplaced(record.VChannel, Encoding.UTF8.GetBytes(key), entry.Lsn) => null,
+        var marker when TransactionMarker.Of(marker) is not null => marker,
         { Type: WalRecordType.Hole or WalRecordType.TxnRollback } or { Type: WalRecordType.TimeTick, Source: null } => null,
         var record => record,
     };
+
+    private WalRecord? FilterAborted(WalEntry entry)
+    {
+        if (IsLast(entry.Lsn) || entry.Record.Type != WalRecordType.KafkaBatch || !kept.ProducerLsns.Contains(entry.Lsn))
+        {
+            return IsLast(entry.Lsn) ? entry.Record : null;
+        }
+
+        try
+        {
+            var emptied = RecordBatch.First(entry.Record.Payload).Retain(_ => false, RecordBatch.MaxUnpackedBytes);
+            return entry.Record with { Payload = emptied.Bytes };
+        }
+        catch (KafkaFormatException)
+        {
+            return entry.Record;
+        }
+    }
 
     private WalRecord? FilterBatch(WalEntry entry, long startLsn, long expiredThroughLsn)
     {

@@ -63,11 +63,16 @@ internal sealed class PartitionCompaction(
     }
 
     private async Task<bool> PassAsync(
-        WalCompaction output, long throughLsn, TopicPolicy policy, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+        WalCompaction output, long wantedLsn, TopicPolicy policy, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {
         var (startLsn, cleanLsn, nowMs) = (led.StartLsn, output.From.CompactedLsn, NowMs);
         var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, await KeptRecordsAsync(ct));
-        throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), throughLsn, around.Cleanup.MaxKeys, ct);
+        var throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), wantedLsn, around.Cleanup.MaxKeys, ct);
+        if (throughLsn < wantedLsn && throughLsn < Math.Max(cleanLsn + 1, startLsn))
+        {
+            return false;
+        }
+
         TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
         var (expiredThroughLsn, hasOutput) = (marks is [var oldest, ..] ? oldest.FirstLsn - 1 : cleanLsn, false);
         await foreach (var (lsn, _, record) in pass.RewriteAsync(startLsn, throughLsn, expiredThroughLsn, ct))
@@ -97,7 +102,7 @@ internal sealed class PartitionCompaction(
 
         // A producer's earlier batch may go only when its last is durable.
         await led.SettledAsync(durable);
-        return kept;
+        return kept with { MirroredLsn = led.Mirror.NeededFromLsn() - 1 ?? 0 };
     }
 
     private async IAsyncEnumerable<WalEntry> ReadAsync(long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)

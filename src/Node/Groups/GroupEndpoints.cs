@@ -3,11 +3,11 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
-using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
+using Baton.Node.Kafka;
 using Baton.Node.Leadership;
 using Baton.Node.Messages;
 using Baton.Node.Metadata;
@@ -33,7 +33,7 @@ internal static class GroupEndpoints
         Map<HeartbeatRequest>(routes, "heartbeat", (c, led, r, _) => Task.FromResult<object>(c.Groups.Heartbeat(led, r)));
         Map<LeaveGroupRequest>(routes, "leave", (c, led, r, _) => Task.FromResult<object>(c.Groups.Leave(led, r)));
         MapWrite<OffsetCommitRequest>(routes, "commit", async (c, led, r, stamp, ct) => await c.Offsets.CommitAsync(led, r, stamp, ct));
-        Map<OffsetFetchRequest>(routes, "offsets", (c, _, r, _) => Task.FromResult<object>(c.Offsets.Fetch(r)));
+        Map<OffsetFetchRequest>(routes, "offsets", async (c, led, r, ct) => await c.Offsets.FetchAsync(led, r, ct));
         MapWrite<OffsetDeleteRequest>(routes, "forget", async (c, led, r, stamp, ct) => await c.Offsets.DeleteAsync(led, r, stamp, ct));
         Map<DescribeGroupsRequest>(routes, "describe", (c, led, r, _) => Task.FromResult<object>(c.Groups.Describe(led, r)));
         Map<ListGroupsRequest>(routes, "list", (c, led, r, _) => Task.FromResult<object>(c.Groups.List(led, r)));
@@ -44,7 +44,7 @@ internal static class GroupEndpoints
     /// <summary>The other end of <see cref="CommitRelay"/>. It passes nothing on.</summary>
     private static async Task<IResult> CommitRelayedAsync(HttpContext context, GroupOffsets offsets, MirrorRole role, ChannelTable channels)
     {
-        var request = Read<OffsetCommitRequest>((await JsonBody.ReadAsync<RelayedCommit>(context.Request)).Kafka);
+        var request = KafkaBodies.Read<OffsetCommitRequest>((await JsonBody.ReadAsync<RelayedCommit>(context.Request)).Kafka);
         if (role.CheckGroups() is { } refusal)
         {
             throw refusal.ToException();
@@ -58,20 +58,6 @@ internal static class GroupEndpoints
         var response = await offsets.CommitAsync(channels.Led(MetadataChannel.Name), request, stamp: null, context.RequestAborted);
         var body = MessageCodec.WriteBody(KafkaApi.Of<OffsetCommitRequest>(), response);
         return Results.Json(new RelayedCommit(body.ToArray()), BatonJson.Options);
-    }
-
-    private static TRequest Read<TRequest>(ReadOnlyMemory<byte> body)
-    {
-        var api = KafkaApi.Of<TRequest>();
-        try
-        {
-            return MessageCodec.ReadBody<TRequest>(api, body);
-        }
-        catch (KafkaFormatException e)
-        {
-            throw new ApiException(
-                ApiErrorCode.InvalidArgument, $"the body is not a valid {typeof(TRequest).Name} of version {api.BodyVersion}: {e.Message}");
-        }
     }
 
     private static void Map<TRequest>(
@@ -109,7 +95,7 @@ internal static class GroupEndpoints
             HttpContext context, Func<LedChannel, TRequest, CancellationToken, Task<object>> answer)
         {
             var body = await RequestBody.ReadAsync(context.Request);
-            var (api, request) = (KafkaApi.Of<TRequest>(), Read<TRequest>(body));
+            var (api, request) = (KafkaApi.Of<TRequest>(), KafkaBodies.Read<TRequest>(body));
             return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(
                 ForwardedRequest.Of(context.Request, body),
                 async (led, _) => CheckRole(request) is { } refusal

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
+using Baton.Core.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
@@ -23,18 +24,34 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
             ? GroupError.InvalidGroupId
             : coordinator.Find(led, r.GroupId, create: false)?.Ask((g, now) => g.CheckCommit(r.MemberId, r.InstanceId, r.Generation, now))
                 ?? (r.Generation < 0 && r.MemberId.Length == 0 ? GroupError.None : GroupError.UnknownMember);
-        var groupId = KafkaNames.GroupOf(r.GroupId);
-        var state = copy.State;
-        var commands = new List<MetadataCommand>();
-        var errors = new List<PartitionErrors>();
-        foreach (var topic in r.Topics)
+        if (refused != GroupError.None)
+        {
+            var all = r.Topics.Select(t => new TopicPartitions(t.Name, [.. t.Partitions.Select(p => p.Index)]));
+            return new OffsetCommitResponse(0, TransactionResponses.Each(all, (_, _) => GroupCalls.Of(refused)));
+        }
+
+        var (groupId, state, errors) = (KafkaNames.GroupOf(r.GroupId), copy.State, new List<PartitionErrors>());
+        if (CommandsOf(state, groupId, r.Topics, errors) is { Count: > 0 } commits)
+        {
+            MetadataCommand[] commands = state.Groups.ContainsKey(groupId) ? [.. commits] : [Create(r.GroupId), .. commits];
+            await writer.WriteAsync(led, commands, stamp.For(groupId), ct);
+        }
+
+        return new OffsetCommitResponse(0, errors);
+    }
+
+    /// <summary>The commands for those offsets that are valid. Adds each partition's result to <paramref name="errors"/>.</summary>
+    public static List<CommitOffset> CommandsOf(
+        MetadataState state, string groupId, IEnumerable<OffsetCommitTopic> topics, List<PartitionErrors> errors)
+    {
+        var commands = new List<CommitOffset>();
+        foreach (var topic in topics)
         {
             var known = state.Topics.GetValueOrDefault(KafkaNames.TopicOf(topic.Name));
             var partitions = new List<PartitionError>();
             foreach (var partition in topic.Partitions)
             {
-                var error = refused != GroupError.None ? GroupCalls.Of(refused)
-                    : !Has(known, partition.Index) ? KafkaError.UnknownTopicOrPartition
+                var error = !Has(known, partition.Index) ? KafkaError.UnknownTopicOrPartition
                     : partition.Metadata?.Length > MetadataLimits.MaxNoteLength ? KafkaError.OffsetMetadataTooLarge
                     : partition.Offset >= ExactNumbers.End - 1 ? KafkaError.OffsetOutOfRange
                     : KafkaError.None;
@@ -55,20 +72,32 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
             errors.Add(new PartitionErrors(topic.Name, partitions));
         }
 
-        if (commands.Count > 0)
-        {
-            if (!state.Groups.ContainsKey(groupId))
-            {
-                commands.Insert(0, new SetGroupMembership(groupId, r.GroupId, new GroupMembership(0, null, null, null, [])));
-            }
-
-            await writer.WriteAsync(led, commands, stamp.For(groupId), ct);
-        }
-
-        return new OffsetCommitResponse(0, errors);
+        return commands;
     }
 
-    public OffsetFetchResponse Fetch(OffsetFetchRequest r) => new(0, [], KafkaError.None, [.. r.Groups.Select(Fetch)]);
+    /// <summary>Creates a group that gets offsets before it has had members.</summary>
+    public static MetadataCommand Create(string name) =>
+        new SetGroupMembership(KafkaNames.GroupOf(name), name, new GroupMembership(0, null, null, null, []));
+
+    /// <exception cref="ApiException">Unavailable while a promotion may still take offsets back; NotLeader.</exception>
+    public async Task<OffsetFetchResponse> FetchAsync(LedChannel led, OffsetFetchRequest r, CancellationToken ct)
+    {
+        if (r.RequireStable && copy.State.Transactions.LastId > 0)
+        {
+            // A replaced leader would have the consumer process again what a transaction has committed since.
+            await led.Mirror.ConfirmLeadershipAsync(ct);
+        }
+
+        var state = copy.State;
+        if (state is { Mirror.IsCopy: false, Transactions.ById.IsEmpty: false } && !state.IsRecovered())
+        {
+            throw Core.Mirror.MirrorAccess.Changing.ToException();
+        }
+
+        var open = r.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
+        var pending = open.SelectMany(t => t.Offsets).ToLookup(o => o.GroupId, o => new PartitionKey(o.Topic, o.Partition));
+        return new(0, [], KafkaError.None, [.. r.Groups.Select(g => Fetch(state, g, [.. pending[KafkaNames.GroupOf(g.GroupId)]]))]);
+    }
 
     /// <summary>Forgets offsets in topics that no member reads.</summary>
     public async Task<OffsetDeleteResponse> DeleteAsync(LedChannel led, OffsetDeleteRequest r, ProducerStamp? stamp, CancellationToken ct)
@@ -124,9 +153,8 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
         }
     }
 
-    private FetchedGroup Fetch(OffsetFetchGroup asked)
+    private static FetchedGroup Fetch(MetadataState state, OffsetFetchGroup asked, HashSet<PartitionKey> pending)
     {
-        var state = copy.State;
         var offsets = state.Groups.GetValueOrDefault(KafkaNames.GroupOf(asked.GroupId))?.Offsets;
         var all = offsets?.Select(t => new TopicPartitions(
             KafkaNames.Of(t.Key, state.Topics[t.Key].Config), [.. t.Value.Where(p => p.Value.Offset != NoOffset).Select(p => p.Key)]));
@@ -138,7 +166,9 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
                 {
                     var found = offsets?.GetValueOrDefault(KafkaNames.TopicOf(t.Name))?.GetValueOrDefault(p);
                     var (lsn, note) = (found?.Offset ?? NoOffset, OffsetNote.Decode(found?.Note));
-                    return new FetchedOffset(p, lsn - 1, note.LeaderEpoch, note.Text ?? "", KafkaError.None);
+                    return pending.Count > 0 && pending.Contains(new(KafkaNames.TopicOf(t.Name), p))
+                        ? new FetchedOffset(p, -1, -1, "", KafkaError.UnstableOffsetCommit)
+                        : new FetchedOffset(p, lsn - 1, note.LeaderEpoch, note.Text ?? "", KafkaError.None);
                 })])),
             ],
             KafkaError.None);

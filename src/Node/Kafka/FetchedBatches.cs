@@ -66,6 +66,13 @@ internal sealed class FetchedBatches(int maxBytes)
         return true;
     }
 
+    /// <summary>Ends with a control batch, which takes the consumer past an aborted batch. It always fits.</summary>
+    public void SkipThrough(WalEntry aborted)
+    {
+        EndRun();
+        _pieces.Add(RecordBatch.Control(aborted.Lsn - 1, MessageTimes.AppendMs(aborted.Record)));
+    }
+
     /// <summary>All of them, in pieces.</summary>
     public IReadOnlyList<ReadOnlyMemory<byte>> ToPieces()
     {

@@ -51,7 +51,8 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
     /// <exception cref="ApiException">RangeNotSatisfiable outside the log; CorruptMessage at damage; Unavailable.</exception>
     public Task<KafkaRead> FetchAsync(long from, int maxBytes, Isolation isolation, CancellationToken ct) => ReadAsync(from, async () =>
     {
-        var (through, confirmed, first) = (writer.LastDurableLsn, led.Reads.ConfirmedLsn, writer.FirstWantedLsn);
+        // In this order, so that the log has the end of every transaction below the confirmed LSN.
+        var (confirmed, through, first) = (led.Reads.ConfirmedLsn, writer.LastDurableLsn, writer.FirstWantedLsn);
         var all = await LastShownAsync(Isolation.All, first, through, through, ct);
         var committed = await LastShownAsync(Isolation.Committed, first, confirmed, through, ct);
         if (from < first || (from > through + 1 && !led.Mirror.WaitsAt(from)))
@@ -66,9 +67,9 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
         var batches = new FetchedBatches(maxBytes);
         var next = from > last || maxBytes <= 0
             ? from
-            : await new KafkaLogReader(records, through, isolation).ReadAsync(from, Math.Min(last, limit), batches, ct);
+            : await ReaderOf(through, isolation).ReadAsync(from, Math.Min(last, limit), batches, ct);
         var pieces = batches.ToPieces();
-        var hasMore = next <= last && (batches.IsFull || maxBytes <= 0);
+        var hasMore = next <= Math.Min(last, limit) && (pieces.Count > 0 || maxBytes <= 0);
         var found = new FetchedChannel(led.Name, null, first, all + 1, committed + 1, pieces.Sum(p => p.Length), hasMore);
         return new KafkaRead(found, next, pieces);
     });
@@ -86,7 +87,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
             var (from, end, through) = Bounds(isolation);
             while (await led.Index.FindAsync(from, end, timestamp, ct) is { } range)
             {
-                var reader = new KafkaLogReader(records, through, isolation);
+                var reader = ReaderOf(through, isolation);
                 if (await reader.FirstAtAsync(range.FirstLsn, range.LastLsn, timestamp, ct) is { } found)
                 {
                     return found;
@@ -109,7 +110,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
             // A range's maximum may be that of a message which is deleted or not shown.
             await foreach (var range in led.Index.ByMaxTimestampAsync(from, end, (lsn, max) => IsBetter((lsn, max)), ct))
             {
-                var found = await new KafkaLogReader(records, through, isolation).LatestAsync(range.FirstLsn, range.LastLsn, ct);
+                var found = await ReaderOf(through, isolation).LatestAsync(range.FirstLsn, range.LastLsn, ct);
                 best = found is { } message && IsBetter(message) ? found : best;
             }
 
@@ -177,6 +178,8 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
         }
     }
 
+    private KafkaLogReader ReaderOf(long through, Isolation isolation) => new(records, through, isolation, led.Transactions.Outcomes);
+
     private (long FromLsn, long EndLsn, long ThroughLsn) Bounds(Isolation isolation)
     {
         var (confirmed, through) = (led.Reads.ConfirmedLsn, writer.LastDurableLsn);
@@ -198,7 +201,7 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
         var found = isAll ? _foundAll : _foundCommitted;
         if (found is null || found.Limit != limit || found.Last < first - 1)
         {
-            found = new FoundEnd(limit, await new KafkaLogReader(records, through, isolation).LastShownAsync(first, limit, ct));
+            found = new FoundEnd(limit, await ReaderOf(through, isolation).LastShownAsync(first, limit, ct));
             if (isAll)
             {
                 _foundAll = found;

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Node.Messages;
+using Baton.Node.Transactions;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Kafka;
@@ -15,12 +16,16 @@ namespace Baton.Node.Kafka;
 /// <param name="log">Its durable records.</param>
 /// <param name="through">The last of them.</param>
 /// <param name="isolation">Whether messages of transactions are shown that were not committed.</param>
-internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolation)
+/// <param name="recent">Outcomes that are known without reading on.</param>
+internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolation, RecentOutcomes? recent = null)
 {
     private const int FirstLookBack = 64;
     private const int Growth = 8;
 
-    private readonly TransactionOutcomes _outcomes = new(log, through);
+    /// <summary>Aborted bytes that one fetch passes over, so that it ends in time however long the transaction was.</summary>
+    private const int MaxSkippedBytes = 16 * 1024 * 1024;
+
+    private readonly TransactionOutcomes _outcomes = new(log, through, recent);
 
     /// <summary>
     /// Fills <paramref name="batches"/> from the record that holds <paramref name="fromLsn"/> on, up to <paramref name="endLsn"/>.
@@ -28,17 +33,22 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
     /// <returns>The LSN to go on from: that of a record which cannot be read, where there are batches before it.</returns>
     public async Task<long> ReadAsync(long fromLsn, long endLsn, FetchedBatches batches, CancellationToken ct)
     {
+        var (aborted, skipped) = ((WalEntry?)null, 0L);
         try
         {
             await foreach (var entry in log(fromLsn, endLsn, ct))
             {
-                _outcomes.Pass(entry.Record);
-                if (!await IsShownAsync(entry, ct) || IsCompactedFrom(entry, fromLsn) || batches.TryAdd(entry))
+                if (!await IsShownAsync(entry, ct) || IsCompactedFrom(entry, fromLsn))
                 {
-                    fromLsn = entry.Lsn + 1;
+                    (fromLsn, aborted) = (entry.Lsn + 1, IsTransactional(entry) && isolation == Isolation.Committed ? entry : aborted);
+                    skipped += entry.Record.Payload.Length;
+                }
+                else if (batches.TryAdd(entry))
+                {
+                    (fromLsn, aborted) = (entry.Lsn + 1, null);
                 }
 
-                if (batches.IsFull)
+                if (batches.IsFull || (aborted is not null && skipped > MaxSkippedBytes))
                 {
                     break;
                 }
@@ -49,12 +59,17 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
             // The next fetch starts at the damage, and reports it.
         }
 
+        if (aborted is { } last)
+        {
+            batches.SkipThrough(last);
+        }
+
         return fromLsn;
     }
 
     /// <summary>
     /// The last message at or below <paramref name="limit"/> that is shown, or the LSN before <paramref name="firstLsn"/>: looks back from
-    /// the end, further each time.
+    /// the end, further each time. One of a Kafka transaction counts even if it is aborted: see <see cref="Core.Channels.ReadableEnds"/>.
     /// </summary>
     public async Task<long> LastShownAsync(long firstLsn, long limit, CancellationToken ct)
     {
@@ -64,8 +79,7 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
             var from = Math.Max(firstLsn, to - size + 1);
             await foreach (var entry in log(from, to, ct))
             {
-                _outcomes.Pass(entry.Record);
-                last = await IsShownAsync(entry, ct) ? entry.Lsn : last;
+                last = (IsTransactional(entry) && HasRecords(entry)) || await IsShownAsync(entry, ct) ? entry.Lsn : last;
                 from = Math.Min(from, entry.FirstLsn);
             }
 
@@ -108,7 +122,6 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
     {
         await foreach (var entry in log(fromLsn, endLsn, ct))
         {
-            _outcomes.Pass(entry.Record);
             if (MessageTimes.Max(entry.Record) >= minTimestamp() && await IsShownAsync(entry, ct))
             {
                 foreach (var message in MessageTimes.Of(entry).Where(m => m.Lsn >= fromLsn && m.Timestamp >= minTimestamp()))
@@ -119,13 +132,20 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
         }
     }
 
+    private static bool IsTransactional(WalEntry entry) => entry.Record is { Type: WalRecordType.KafkaBatch, TxnId: not 0 };
+
+    // Compaction keeps a batch without records for its producer's sequence.
+    private static bool HasRecords(WalEntry batch) => RecordBatch.First(batch.Record.Payload).Count > 0;
+
+    // Committed readers get here only below the last stable offset, where no transaction is open.
+    private async ValueTask<bool> CountsAsync(WalEntry entry, CancellationToken ct) =>
+        isolation == Isolation.All || await _outcomes.IsCommittedAsync(entry, ct) == true;
+
     private async ValueTask<bool> IsShownAsync(WalEntry entry, CancellationToken ct) => entry.Record.Type switch
     {
         WalRecordType.Message => true,
-
-        // Compaction keeps a batch without records for its producer's sequence.
-        WalRecordType.KafkaBatch => RecordBatch.First(entry.Record.Payload).Count > 0,
-        WalRecordType.TxnBody => isolation == Isolation.All || await _outcomes.IsCommittedAsync(entry, ct),
+        WalRecordType.KafkaBatch => HasRecords(entry) && (entry.Record.TxnId == 0 || await CountsAsync(entry, ct)),
+        WalRecordType.TxnBody => await CountsAsync(entry, ct),
         _ => false,
     };
 }

@@ -28,7 +28,7 @@ internal static class KafkaMessages
             var records = batch.Records(RecordBatch.MaxUnpackedBytes).ToArray();
             return batch.LastOffsetDelta + 1 == record.Positions
                 ? records.Where(r => lsn + r.Offset - batch.BaseOffset >= fromLsn)
-                    .Select(r => Of(r, (int)(r.Offset - batch.BaseOffset), lsn, tick, source))
+                    .Select(r => Of(r, (int)(r.Offset - batch.BaseOffset), lsn, tick, source, record.TxnId))
                 : [Whole(entry)];
         }
         catch (KafkaFormatException)
@@ -41,7 +41,7 @@ internal static class KafkaMessages
     public static string? TextOf(ReadOnlyMemory<byte>? key) =>
         key is { } bytes && Utf8.IsValid(bytes.Span) ? Encoding.UTF8.GetString(bytes.Span) : null;
 
-    private static ReadMessage Of(KafkaRecord r, int index, long firstLsn, long firstTick, SourcePosition? source)
+    private static ReadMessage Of(KafkaRecord r, int index, long firstLsn, long firstTick, SourcePosition? source, long txnId)
     {
         var key = TextOf(r.Key);
         return new ReadMessage(
@@ -51,6 +51,7 @@ internal static class KafkaMessages
             null,
             key,
             r.Value.GetValueOrDefault().ToArray(),
+            txnId == 0 ? null : txnId,
             Source: source is null ? null : source with { Lsn = source.Lsn + index, TimeTick = source.TimeTick + index })
         {
             Kafka = new KafkaProperties(

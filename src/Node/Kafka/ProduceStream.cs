@@ -184,7 +184,7 @@ internal sealed partial class ProduceStream(
             await Task.Yield();
         }
 
-        var request = KafkaBodies.Parse(bytes, header.Stamp, header.IsPipelined);
+        var request = KafkaBodies.Parse(bytes, header.Stamp, header.IsPipelined, header.TxnId);
         return request with { Kafka = await validator.ValidateAsync(header.Channel, request.Kafka!, stop) };
     }
 

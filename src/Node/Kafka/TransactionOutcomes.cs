@@ -1,5 +1,7 @@
+using Baton.Core.Mirror;
 using Baton.Core.Wal;
 using Baton.Node.Messages;
+using Baton.Node.Transactions;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Kafka;
@@ -10,72 +12,73 @@ namespace Baton.Node.Kafka;
 /// </summary>
 /// <param name="log">The log.</param>
 /// <param name="through">Its end.</param>
-internal sealed class TransactionOutcomes(ReadLog log, long through)
+/// <param name="recent">The outcomes that the partition's readers share; null for none.</param>
+internal sealed class TransactionOutcomes(ReadLog log, long through, RecentOutcomes? recent = null)
 {
     /// <summary>How much of the log one look keeps, by <see cref="RecentBatches.SizeOf"/>.</summary>
     private const int AheadBytes = 256 * 1024;
 
-    private readonly Dictionary<long, bool> _known = [];
+    private readonly Dictionary<long, TransactionOutcome> _known = [];
 
     /// <summary>The first records of the last look, without a gap.</summary>
     private readonly List<WalEntry> _ahead = [];
 
-    /// <summary>A record on the way, in order: an id may come again for another transaction.</summary>
-    public void Pass(WalRecord record)
+    /// <summary>Whether the transaction of <paramref name="entry"/> was committed; null if the log has no end of it.</summary>
+    /// <remarks>An HTTP transaction without an end that is not open any more has expired.</remarks>
+    public async ValueTask<bool?> IsCommittedAsync(WalEntry entry, CancellationToken ct)
     {
-        if (record.Type == WalRecordType.TxnBegin)
+        var txnId = entry.Record.TxnId;
+        if (!_known.TryGetValue(txnId, out var outcome) || !outcome.Covers(entry.Lsn))
         {
-            _known.Remove(record.TxnId);
-        }
-    }
-
-    /// <summary>Whether the transaction of <paramref name="body"/> was committed. It is not open any more.</summary>
-    public async ValueTask<bool> IsCommittedAsync(WalEntry body, CancellationToken ct)
-    {
-        var txnId = body.Record.TxnId;
-        if (!_known.TryGetValue(txnId, out var committed))
-        {
-            _known[txnId] = committed = FindAhead(txnId, body.Lsn + 1) ?? await FindAsync(txnId, body.Lsn + 1, ct);
+            _known[txnId] = outcome = recent?.Find(txnId, entry.Lsn) ?? FindAhead(entry) ?? await FindAsync(entry, ct);
         }
 
-        return committed;
+        return outcome.IsCommitted;
     }
 
-    /// <summary>Whether a record commits the transaction; null where it does not end it.</summary>
-    private static bool? Commits(WalRecord record, long txnId)
+    /// <summary>The outcome that <paramref name="later"/> gives the transaction; null where it does not end it.</summary>
+    private static TransactionOutcome? EndOf(WalEntry of, WalEntry later)
     {
-        var ends = record.Type == WalRecordType.AlterReplicateConfig
-            ? ConfigurationRecord.EndsTransaction(record)(txnId)
-            : record.Type == WalRecordType.Gap
-                || (record.TxnId == txnId && record.Type is WalRecordType.TxnCommit or WalRecordType.TxnRollback or WalRecordType.TxnBegin);
-        return ends ? record.Type == WalRecordType.TxnCommit : null;
+        var (txnId, record) = (of.Record.TxnId, later.Record);
+        var ends = record.Type switch
+        {
+            WalRecordType.AlterReplicateConfig => ConfigurationRecord.EndsTransaction(record)(txnId),
+            WalRecordType.Gap => LogGap.Of(record).Open?.Any(t => t.TxnId == txnId) != true,
+            WalRecordType.TxnCommit or WalRecordType.TxnRollback or WalRecordType.TxnBegin => record.TxnId == txnId,
+            _ => false,
+        };
+        return ends ? new TransactionOutcome(of.FirstLsn, later.Lsn, record.Type == WalRecordType.TxnCommit) : null;
     }
 
-    private bool? FindAhead(long txnId, long fromLsn) => _ahead.FindIndex(e => e.FirstLsn == fromLsn) is >= 0 and var at
-        ? _ahead.Skip(at).Select(e => Commits(e.Record, txnId)).FirstOrDefault(c => c is not null)
+    private TransactionOutcome? FindAhead(WalEntry of) => _ahead.FindIndex(e => e.FirstLsn == of.Lsn + 1) is >= 0 and var at
+        ? _ahead.Skip(at).Select(later => EndOf(of, later)).FirstOrDefault(end => end is not null)
         : null;
 
-    private async Task<bool> FindAsync(long txnId, long fromLsn, CancellationToken ct)
+    private async Task<TransactionOutcome> FindAsync(WalEntry of, CancellationToken ct)
     {
         _ahead.Clear();
-        bool? committed = null;
+        TransactionOutcome? outcome = null;
         var bytes = 0;
-        await foreach (var entry in log(fromLsn, through, ct))
+        await foreach (var entry in of.Lsn < through ? log(of.Lsn + 1, through, ct) : AsyncEnumerable.Empty<WalEntry>())
         {
-            committed ??= Commits(entry.Record, txnId);
+            outcome ??= EndOf(of, entry);
             if (bytes < AheadBytes)
             {
                 _ahead.Add(entry);
                 bytes += RecentBatches.SizeOf(entry.Record);
             }
 
-            if (bytes >= AheadBytes && committed is not null)
+            if (bytes >= AheadBytes && outcome is not null)
             {
                 break;
             }
         }
 
-        // Without an end it has expired.
-        return committed ?? false;
+        if (outcome is not null)
+        {
+            recent?.Add(of.Record.TxnId, outcome);
+        }
+
+        return outcome ?? new TransactionOutcome(of.FirstLsn, long.MaxValue, IsCommitted: null);
     }
 }

@@ -42,7 +42,9 @@ internal sealed partial class ChannelReads(
         async next =>
         {
             led.ThrowIfEnded();
-            return await ReadOnceAsync(new LogRead(next, led.LastDurableLsn, max, isolation, showTokens), salvage, ct);
+            var (stableLsn, read) = (ConfirmedLsn, new LogRead(next, led.LastDurableLsn, max, isolation, showTokens));
+            read = salvage ? read with { SkipsOpen = true } : read with { StableLsn = stableLsn, Outcomes = led.Transactions.Outcomes };
+            return await ReadOnceAsync(read, salvage, ct);
         },
         ct);
 

@@ -1,7 +1,9 @@
 using Baton.Core.Api;
+using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Node.Answers;
 using Baton.Node.Kafka;
+using Baton.Node.Transactions;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 
@@ -16,12 +18,23 @@ internal delegate IAsyncEnumerable<WalEntry> ReadLog(long fromLsn, long throughL
 /// <param name="Max">Messages at most, but for a whole transaction.</param>
 /// <param name="Isolation">What is visible.</param>
 /// <param name="ShowTokens">The caller may see the cluster tokens inside configuration records.</param>
-internal readonly record struct LogRead(long From, long Through, int Max, Isolation Isolation, bool ShowTokens);
+internal readonly record struct LogRead(long From, long Through, int Max, Isolation Isolation, bool ShowTokens)
+{
+    /// <summary>A leader's last stable LSN, which saves looking for the end of an open transaction.</summary>
+    public long? StableLsn { get; init; }
+
+    /// <summary>A leader's known outcomes.</summary>
+    public RecentOutcomes? Outcomes { get; init; }
+
+    /// <summary>A Kafka transaction without an end is passed over. In a lost tail it will never have one.</summary>
+    public bool SkipsOpen { get; init; }
+}
 
 /// <summary>
 /// Shows a log to a reader. Committed readers see a transaction's messages together, at its commit: the reader keeps the bodies of transactions
 /// that begin inside its own scan, and reads the others back from where their commit says that they began. What ends a transaction for a reader
 /// is in the log alone (rollback, forced configuration), so that readers and the writer agree without asking each other.
+/// A Kafka transaction has no size limit, so its messages are shown at their own LSNs, and a committed reader stops at an open one.
 /// </summary>
 internal static class LogReader
 {
@@ -33,6 +46,7 @@ internal static class LogReader
     {
         var answer = new Answer(read.Max);
         var open = new OpenBodies(KeptBytes);
+        var outcomes = new TransactionOutcomes(log, read.Through, read.Outcomes);
         var next = read.From;
         if (read.From > read.Through)
         {
@@ -46,8 +60,16 @@ internal static class LogReader
             {
                 if (entry.Record.Type == WalRecordType.KafkaBatch)
                 {
+                    var isShown = entry.Record.TxnId == 0 || read.Isolation == Isolation.All ? true
+                        : entry.Lsn > read.StableLsn ? null
+                        : await outcomes.IsCommittedAsync(entry, ct);
+                    if (isShown is null && !read.SkipsOpen)
+                    {
+                        break;
+                    }
+
                     // As many of its messages as there is room for: the next answer goes on within it.
-                    var left = KafkaMessages.Of(entry, read.From).FirstOrDefault(m => !answer.TryAdd(m));
+                    var left = isShown == true ? KafkaMessages.Of(entry, read.From).FirstOrDefault(m => !answer.TryAdd(m)) : null;
                     next = left?.Lsn ?? entry.Lsn + 1;
                     if (left is not null)
                     {
@@ -108,7 +130,7 @@ internal static class LogReader
             case WalRecordType.TxnBegin or WalRecordType.TxnBody or WalRecordType.TxnRollback:
                 open.Take(entry);
                 return [];
-            case WalRecordType.TxnCommit:
+            case WalRecordType.TxnCommit when TransactionMarker.Of(record) is null:
                 var bodies = open.Commit(entry) ?? await ReadBackAsync(log, entry, ct);
                 return bodies is null ? null : [.. bodies.Select(body => Show(body, entry.Lsn, showTokens))];
             default:

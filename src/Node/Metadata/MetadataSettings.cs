@@ -51,6 +51,12 @@ internal sealed class MetadataSettings
     /// </summary>
     public int GroupDelayMs { get; set; } = 3_000;
 
+    /// <summary>
+    /// The longest <c>transaction.timeout.ms</c> that a producer may ask for. A dead producer's transaction holds <c>read_committed</c>
+    /// consumers up for that long. Flink asks for an hour.
+    /// </summary>
+    public int MaxTransactionTimeoutMs { get; set; } = 900_000;
+
     /// <summary>Throws when a value makes no sense.</summary>
     /// <exception cref="InvalidOperationException">One does not; the message names it.</exception>
     public void Validate()
@@ -63,6 +69,7 @@ internal sealed class MetadataSettings
         Check(nameof(AntiEntropySeconds), AntiEntropySeconds, 1, 86_400);
         Check(nameof(HighWatermarkIntervalMs), HighWatermarkIntervalMs, 100, 3_600_000);
         Check(nameof(GroupDelayMs), GroupDelayMs, 0, 60_000);
+        Check(nameof(MaxTransactionTimeoutMs), MaxTransactionTimeoutMs, 1_000, 86_400_000);
     }
 
     private static void Check(string setting, int value, int least, int most)

@@ -21,7 +21,7 @@ internal sealed class MetadataWriter(
     ICluster cluster,
     SecondaryTopicGuard secondary,
     MirrorRole role,
-    UserSupport userSupport,
+    NodeVersions versions,
     MetadataMetrics metrics,
     IOptions<MetadataSettings> settings,
     IOptions<NodeSettings> node)
@@ -39,7 +39,8 @@ internal sealed class MetadataWriter(
             throw invalid.ToException();
         }
 
-        if (whole.Any(c => c.ChangesUsers) && await userSupport.CheckAsync(ct) is { } unsupported)
+        if (whole.Any(c => c.ChangesUsers) && copy.State.UsersLsn == 0
+            && await versions.CheckAsync("users and ACLs", ct) is { } unsupported)
         {
             throw new ApiException(unsupported) { RetryAfterSeconds = unsupported.Code == ApiErrorCode.Unavailable ? 1 : null };
         }
@@ -73,6 +74,25 @@ internal sealed class MetadataWriter(
 
         return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, led.Term, node.Value.Id, MetadataViews.Created(copy.State, whole, written.FirstLsn, written.LastLsn));
     }
+
+    /// <summary>As <see cref="LedChannel.DecideAsync"/>, and confirmed as a client's commands are.</summary>
+    public async Task DecideAsync(LedChannel led, Func<MetadataState, IReadOnlyList<MetadataCommand>> decide, CancellationToken ct)
+    {
+        var (count, mirror) = (0, role.Mirror);
+        var lsn = await led.DecideAsync(head =>
+        {
+            var commands = decide(head);
+            count = commands.Count;
+            return commands;
+        });
+        metrics.Written(count);
+        await (settings.Value.Commit == MetadataCommit.Quorum ? ConfirmAsync(led, lsn, ct) : Task.CompletedTask);
+        await (mirror is { MaxLagMs: 0 } ? led.Secondaries.ConfirmAsync(lsn, mirror) : Task.CompletedTask);
+    }
+
+    /// <summary>Under RPO 0, waits until the secondaries have the metadata through <paramref name="lsn"/>.</summary>
+    public Task ConfirmSecondariesAsync(LedChannel led, long lsn) =>
+        role.Mirror is { MaxLagMs: 0 } mirror ? led.Secondaries.ConfirmAsync(lsn, mirror) : Task.CompletedTask;
 
     // A topic whose channels cannot be would be in the log for good, and never have leaders. What the state refuses, or has done already,
     // is left to it; a channel that comes up a moment later is met by the initializer.

@@ -50,7 +50,7 @@ internal sealed class ChannelMirror(LedChannel led, ChannelMachine machine, IWal
             led.Name,
             led.Term,
             hasGap ? machine.End.Epochs[^1].PreviousLsn : machine.LastLsn,
-            hasGap ? led.RolledBackByGap : machine.OpenTransactionCount,
+            hasGap ? led.RolledBackByGap : machine.OpenTransactionCount - machine.OpenKafkaTransactions.Count,
             mirror.Source is { } primary
                 ? [led.Copy.LinkTo(primary)]
                 : [.. mirror.Peers.Select(p => led.Secondaries.LinkTo(p.ClusterId, standing.Version, start, machine.LastLsn))])

@@ -7,6 +7,7 @@ using Baton.Core.Retries;
 using Baton.Node.Channels;
 using Baton.Node.Groups;
 using Baton.Node.Metadata;
+using Baton.Node.Transactions;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -22,6 +23,7 @@ internal sealed class MetadataMirror(
     PeerClusters peers,
     TopicInitializer initializer,
     GroupCoordinator groups,
+    TransactionFinisher transactions,
     MirrorSurveyor surveyor,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
@@ -30,9 +32,6 @@ internal sealed class MetadataMirror(
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
 
     private const int WaitMs = 1_000;
-
-    /// <summary>Bytes of the commands of one append. One command has at most 1 MiB.</summary>
-    private const int MaxAppendBytes = 4 * 1024 * 1024;
 
     /// <summary>Longer than the wait, and short enough to leave a primary's node that has frozen.</summary>
     private static readonly TimeSpan ChangesTimeout = TimeSpan.FromSeconds(5);
@@ -139,9 +138,10 @@ internal sealed class MetadataMirror(
             throw MirrorAccess.Changing.ToException();
         }
 
+        await (own.Mirror is { IsCopy: true } ? Task.CompletedTask : transactions.FinishUnmirroredAsync(own, ct));
         var sync = new MetadataSync(own, news, role.ClusterId);
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
-        foreach (var batch in InBatches(commands))
+        foreach (var batch in MetadataBatches.Of(commands))
         {
             await led.MirrorCommandsAsync(batch, version);
         }
@@ -175,29 +175,9 @@ internal sealed class MetadataMirror(
     {
         var oldest = time.GetUtcNow() - TimeSpan.FromMilliseconds(settings.Value.RetainRetiredMs);
         var expired = copy.State.Retired.Values.Where(t => t.RetiredAt < oldest);
-        foreach (var batch in InBatches(expired.Select(t => new DropRetiredTopic(t.TopicId))))
+        foreach (var batch in MetadataBatches.Of(expired.Select(t => new DropRetiredTopic(t.TopicId))))
         {
             await led.CommandAsync(batch, producer: null);
-        }
-    }
-
-    private static IEnumerable<List<MetadataCommand>> InBatches(IEnumerable<MetadataCommand> commands)
-    {
-        var (batch, bytes) = (new List<MetadataCommand>(), 0);
-        foreach (var command in commands)
-        {
-            batch.Add(command);
-            bytes += MetadataCodec.Encode(command).Length;
-            if (batch.Count == MetadataLimits.MaxCommandsPerRequest || bytes >= MaxAppendBytes)
-            {
-                yield return batch;
-                (batch, bytes) = ([], 0);
-            }
-        }
-
-        if (batch.Count > 0)
-        {
-            yield return batch;
         }
     }
 }

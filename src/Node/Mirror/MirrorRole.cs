@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Transactions;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
@@ -130,6 +131,9 @@ internal sealed class MirrorRole(
 
     /// <summary>Null where consumer groups are coordinated here.</summary>
     public ApiError? CheckGroups() => Mirror is null && !IsBehind(copy.State) ? null : CheckWrite(copy.State.Mirror);
+
+    /// <summary>See <see cref="TransactionCompletion.IsOver"/>.</summary>
+    public bool IsOver(string channel, long txnId) => copy.State.IsOver(txnId, PlaceOf(channel).Kind != ChannelKind.Excluded);
 
     /// <summary>The error for clients of a retired partition.</summary>
     public static ApiError Retired(string channel) => new(

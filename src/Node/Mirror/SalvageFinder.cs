@@ -4,9 +4,11 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Node.Channels;
+using Baton.Node.Kafka;
 using Baton.Node.Metadata;
 using Baton.Storage.Wal;
 
@@ -140,13 +142,16 @@ internal sealed class SalvageFinder(
         try
         {
             var count = 0L;
-            await foreach (var (lsn, _, record) in led.Reads.AllRecordsAsync(range.FirstLsn, range.LastLsn, CancellationToken.None))
+            var outcomes = new TransactionOutcomes(led.Reads.AllRecordsAsync, range.LastLsn);
+            await foreach (var entry in led.Reads.AllRecordsAsync(range.FirstLsn, range.LastLsn, CancellationToken.None))
             {
+                var (lsn, _, record) = entry;
                 count += record.Type switch
                 {
                     WalRecordType.Message or WalRecordType.Broadcast => 1,
-                    WalRecordType.KafkaBatch => RecordBatch.First(record.Payload).Count,
-                    WalRecordType.TxnCommit =>
+                    WalRecordType.KafkaBatch when record.TxnId == 0 || await outcomes.IsCommittedAsync(entry, default) == true =>
+                        RecordBatch.First(record.Payload).Count,
+                    WalRecordType.TxnCommit when TransactionMarker.Of(record) is null =>
                         await led.Reads.AllRecordsAsync(Math.Max(record.TxnBeginLsn, led.FirstLsn), lsn, CancellationToken.None)
                         .CountAsync(e => e.Record.Type == WalRecordType.TxnBody && e.Record.TxnId == record.TxnId),
                     _ => 0,

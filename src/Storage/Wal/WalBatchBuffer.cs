@@ -96,6 +96,7 @@ internal sealed class WalBatchBuffer(long firstLsn, int likelyBytes) : IBufferWr
     private static ushort VersionFor(WalRecord record) => record switch
     {
         { Type: WalRecordType.Gap or WalRecordType.Hole } or { IsInert: true } => WalSegmentHeader.MirrorVersion,
+        { Type: WalRecordType.KafkaBatch, TxnId: not 0 } => WalSegmentHeader.MirrorVersion,
         { Type: WalRecordType.KafkaBatch } => WalSegmentHeader.KafkaVersion,
         _ => 0,
     };

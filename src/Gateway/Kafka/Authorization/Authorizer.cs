@@ -1,6 +1,7 @@
 using Baton.Core.Users;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Core.Users.AclOperation;
@@ -34,6 +35,15 @@ internal sealed partial class Authorizer(KafkaCall call, TopicDirectory topics, 
         ListOffsetsRequest r => await ListOffsetsAsync(r),
         DeleteRecordsRequest r => await DeleteRecordsAsync(r),
         InitProducerIdRequest r => await InitProducerIdAsync(r),
+
+        _ when !MayUse(TransactionRequests.TransactionalIdOf(request)) => TransactionResponses.With(request, TransactionDenied),
+        AddPartitionsToTxnRequest r => await AddPartitionsToTxnAsync(r),
+        AddOffsetsToTxnRequest r => OnGroup(Read, r.GroupId) ? await handleAsync(r) : TransactionResponses.With(r, GroupDenied),
+        TxnOffsetCommitRequest r => OnGroup(Read, r.GroupId) ? await TxnOffsetCommitAsync(r) : TransactionResponses.With(r, GroupDenied),
+        EndTxnRequest => await handleAsync(request),
+        DescribeProducersRequest r => await DescribeProducersAsync(r),
+        DescribeTransactionsRequest r => await DescribeTransactionsAsync(r),
+        ListTransactionsRequest r => await ListTransactionsAsync(r),
 
         MetadataRequest r => await MetadataAsync(r),
         CreateTopicsRequest r => await CreateTopicsAsync(r),

@@ -23,7 +23,10 @@ internal enum State
     /// <summary>Users and ACLs.</summary>
     Users = 16,
 
-    All = Topics | Records | Offsets | Members | Users,
+    /// <summary>Transactional producers and their transactions.</summary>
+    Transactions = 32,
+
+    All = Topics | Records | Offsets | Members | Users | Transactions,
 }
 
 /// <summary>
@@ -44,8 +47,8 @@ internal readonly record struct RequestFootprint(State Reads, State Writes = Sta
     /// <param name="mayBeMissing">Whether a topic may not exist when the request runs.</param>
     public static RequestFootprint Of(object request, Func<string, bool> mayBeMissing) => request switch
     {
-        ProduceRequest => new(State.Topics, Writes: State.Records, IsPipelined: true),
-        FetchRequest or ListOffsetsRequest or DescribeLogDirsRequest => new(State.Topics | State.Records),
+        ProduceRequest => new(State.Topics | State.Transactions, Writes: State.Records, IsPipelined: true),
+        FetchRequest or ListOffsetsRequest or DescribeLogDirsRequest or DescribeProducersRequest => new(State.Topics | State.Records),
         DeleteRecordsRequest => new(State.Topics, Writes: State.Records),
 
         MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when topics.Any(t => t.Name is { } n && mayBeMissing(n)) =>
@@ -66,6 +69,12 @@ internal readonly record struct RequestFootprint(State Reads, State Writes = Sta
         DescribeGroupsRequest r => new(State.Members | State.Offsets, Group: Only(r.Groups)),
         ListGroupsRequest => new(State.Members | State.Offsets),
         DeleteGroupsRequest r => new(State.None, Writes: State.Members | State.Offsets, Only(r.Groups)),
+
+        AddPartitionsToTxnRequest or AddOffsetsToTxnRequest => new(State.Topics, Writes: State.Transactions),
+        TxnOffsetCommitRequest => new(State.Topics | State.Members, Writes: State.Transactions | State.Offsets),
+        EndTxnRequest or InitProducerIdRequest { TransactionalId: not null } =>
+            new(State.None, Writes: State.Transactions | State.Records | State.Offsets),
+        DescribeTransactionsRequest or ListTransactionsRequest => new(State.Transactions),
 
         // A change may be to the connection's own rights, which every request depends on.
         CreateAclsRequest or DeleteAclsRequest or AlterUserScramCredentialsRequest => new(State.None, Writes: State.All),

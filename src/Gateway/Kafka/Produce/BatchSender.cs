@@ -35,6 +35,8 @@ internal sealed class BatchSender(
     /// <exception cref="ApiException">The batch has failed.</exception>
     public async ValueTask<AppendResponse> WriteAsync(PartitionQueue queue, QueuedBatch batch)
     {
+        await batch.TxnId;
+
         // An attempt behind other batches may have failed because of them, so only its success counts.
         if (batch.Sent is not null && await OutcomeAsync(queue, batch, LeftFor(batch)) is { Written: { } pipelined })
         {
@@ -90,6 +92,11 @@ internal sealed class BatchSender(
         if (!ReferenceEquals(outcome, BatchOutcome.NoStream))
         {
             return outcome;
+        }
+
+        if (batch.IsTransactional)
+        {
+            return new BatchOutcome(Error: new ApiError(ApiErrorCode.Unavailable, $"node {to.NodeId} does not serve the produce stream"));
         }
 
         var (stamp, isPipelined) = queue.NumberOldest();

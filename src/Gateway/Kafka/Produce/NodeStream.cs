@@ -50,11 +50,11 @@ internal sealed partial class NodeStream(RouteEntry node, Attempts attempts, Tim
     }
 
     /// <summary>Queues a batch. Its bytes must stay valid until it has its outcome or is abandoned.</summary>
-    public SentBatch Send(string channel, long term, KafkaStamp? stamp, bool isPipelined, ReadOnlyMemory<byte> bytes)
+    public SentBatch Send(string channel, long term, KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes)
     {
         lock (_lock)
         {
-            var batch = new SentBatch(new BatchHeader(unchecked(_nextId++), channel, term, stamp, isPipelined, bytes.Length), bytes);
+            var batch = new SentBatch(new BatchHeader(unchecked(_nextId++), channel, term, stamp, isPipelined, bytes.Length, txnId), bytes);
             if (_end is not null)
             {
                 batch.Complete(_end);

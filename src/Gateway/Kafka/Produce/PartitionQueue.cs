@@ -34,7 +34,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     /// <summary>The last attempt failed, so the oldest batch goes alone.</summary>
     private bool _isProbing;
-    private long _producerId = ProducerIds.ForGateway();
+    private long _producerId = NewProducerId();
     private int _sequence;
 
     /// <summary>The earliest batch of an idempotent producer that has failed since the last write.</summary>
@@ -77,6 +77,10 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         if (isOldest)
         {
             _ = RunAsync(batch);
+        }
+        else if (batch.IsTransactional)
+        {
+            _ = SendWhenKnownAsync(batch.TxnId);
         }
 
         return batch.Response.Task;
@@ -123,7 +127,19 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         lock (_lock)
         {
             _batches.ForEach(batch => batch.Stamp = null);
-            (_producerId, _sequence) = (ProducerIds.ForGateway(), 0);
+            (_producerId, _sequence) = (NewProducerId(), 0);
+        }
+    }
+
+    private static long NewProducerId() => KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId();
+
+    private async Task SendWhenKnownAsync(Task transaction)
+    {
+        // A failure is reported when the batch is the oldest.
+        await transaction.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        lock (_lock)
+        {
+            SendMore();
         }
     }
 
@@ -168,7 +184,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         {
             Rewind();
             _batches.RemoveAt(0);
-            (_producerId, _sequence) = (ProducerIds.ForGateway(), 0);
+            (_producerId, _sequence) = (NewProducerId(), 0);
             var error = (failure as ApiException)?.ToPartitionError();
             if (batch.IsIdempotent && error != KafkaError.DuplicateSequenceNumber && !FollowsGap(batch))
             {
@@ -202,10 +218,10 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     // No more than a leader remembers of the producer.
     private void SendMore()
     {
-        while (_pipeline is not null && _inFlight < _batches.Count && _batches[_inFlight] is var batch
+        while (_pipeline is not null && _inFlight < _batches.Count && _batches[_inFlight] is { TxnId.IsCompletedSuccessfully: true } batch
             && _inFlight < (_isProbing ? 1 : batch.IsIdempotent ? KafkaBatch.MostUnderWay : KafkaBatch.MaxInFlightOfGateway))
         {
-            batch.Sent = _pipeline.Send(Number(batch), _inFlight > 0 || FollowsGap(batch), batch.Records.Bytes);
+            batch.Sent = _pipeline.Send(Number(batch), _inFlight > 0 || FollowsGap(batch), batch.TxnId.Result, batch.Records.Bytes);
             _inFlight++;
         }
     }
@@ -234,9 +250,16 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 /// <param name="aborted">The client no longer wants it written.</param>
 internal sealed class QueuedBatch(RecordBatch records, long arrived, CancellationToken aborted)
 {
+    public static readonly Task<long> NoTransaction = Task.FromResult(0L);
+
     public RecordBatch Records => records;
 
     public long Arrived => arrived;
+
+    /// <summary>The transaction that it belongs to, asked for when it arrived; 0 for none. It is not sent before that is known.</summary>
+    public Task<long> TxnId { get; init; } = NoTransaction;
+
+    public bool IsTransactional => !ReferenceEquals(TxnId, NoTransaction);
 
     public CancellationToken Aborted => aborted;
 

@@ -23,8 +23,8 @@ internal sealed class Pipeline : IDisposable
 
     public Destination Destination { get; }
 
-    public SentBatch Send(KafkaStamp? stamp, bool isPipelined, ReadOnlyMemory<byte> bytes) =>
-        _stream.Send(_channel, Leader.Term, stamp, isPipelined, bytes);
+    public SentBatch Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes) =>
+        _stream.Send(_channel, Leader.Term, stamp, isPipelined, txnId, bytes);
 
     /// <summary>Waits for the outcome of <paramref name="batch"/>. The pipeline has one timer for all its batches.</summary>
     /// <param name="batch">The oldest batch in flight.</param>

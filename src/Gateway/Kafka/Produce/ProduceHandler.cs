@@ -1,5 +1,6 @@
 using Baton.Core.Channels;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
@@ -7,15 +8,16 @@ using Baton.Kafka.Records;
 namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>Produce: puts each batch into its connection's <see cref="PartitionQueue"/>, unchanged.</summary>
-internal sealed class ProduceHandler(BatchSender sender, TimeProvider time)
+internal sealed class ProduceHandler(BatchSender sender, TransactionRequests transactions, TimeProvider time)
 {
     /// <summary>What became of each batch; null where the producer does not want to know.</summary>
     /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
     public async Task<ProduceResponse?> AnswerAsync(ProduceRequest request, KafkaCall call)
     {
         // All are begun before any is waited for, so that the next request finds them in their places.
+        var lookups = request.TransactionalId is null ? null : new BatchLookups(request, transactions, call.Aborted);
         var begun = request.Topics
-            .Select(t => (t.Name, Partitions: t.Partitions.Select(p => AppendAsync(t.Name, p, request, call)).ToArray()))
+            .Select(t => (t.Name, Partitions: t.Partitions.Select(p => AppendAsync(t.Name, p, request, lookups, call)).ToArray()))
             .ToArray();
         var produced = new List<ProducedTopic>(begun.Length);
         foreach (var (name, partitions) in begun)
@@ -36,11 +38,6 @@ internal sealed class ProduceHandler(BatchSender sender, TimeProvider time)
     // The rest is for the leader to check, which knows the topic's policy.
     private static RecordBatch BatchOf(ProducePartition partition, ProduceRequest request)
     {
-        if (request.TransactionalId is not null)
-        {
-            throw new KafkaFormatException(KafkaError.TransactionalIdAuthorizationFailed, "Baton does not support Kafka transactions");
-        }
-
         if (request.Acks is not (0 or 1 or -1))
         {
             throw new KafkaFormatException(KafkaError.InvalidRequiredAcks, $"acks is {request.Acks}: set it to 0, 1 or -1 (all)");
@@ -55,12 +52,18 @@ internal sealed class ProduceHandler(BatchSender sender, TimeProvider time)
         }
 
         var batch = RecordBatch.First(records);
+        if (batch.IsTransactional && request.TransactionalId is null)
+        {
+            throw new KafkaFormatException(KafkaError.InvalidRecord, "the batch is transactional, and its request has no transactional id");
+        }
+
         return batch.Bytes.Length == records.Length
             ? batch
             : throw new KafkaFormatException(KafkaError.InvalidRecord, "more than one batch for a partition");
     }
 
-    private Task<ProducedPartition> AppendAsync(string topic, ProducePartition partition, ProduceRequest request, KafkaCall call)
+    private Task<ProducedPartition> AppendAsync(
+        string topic, ProducePartition partition, ProduceRequest request, BatchLookups? lookups, KafkaCall call)
     {
         RecordBatch batch;
         try
@@ -73,7 +76,10 @@ internal sealed class ProduceHandler(BatchSender sender, TimeProvider time)
         }
 
         // With acks=0 a client may disconnect at once, and takes the batch for sent.
-        var queued = new QueuedBatch(batch, time.GetTimestamp(), request.Acks == 0 ? default : call.Aborted);
+        var queued = new QueuedBatch(batch, time.GetTimestamp(), request.Acks == 0 ? default : call.Aborted)
+        {
+            TxnId = batch.IsTransactional ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
+        };
         return call.Client.Queues.Of(topic, partition.Index, sender, time).AddAsync(queued);
     }
 }

@@ -10,29 +10,23 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Metadata;
 
 /// <summary>
-/// Keeps the first user or ACL out of the metadata log while a node of an earlier version is running. Such a node would stop applying
-/// the log at that command. It is recognized by its 404 for <c>GET /metadata/users</c>.
+/// Keeps the first user, ACL or transaction out of the metadata log while a node of an earlier version is running. Such a node would stop
+/// applying the log at that command. It is recognized by its 404 for <c>GET /metadata/users</c>.
 /// </summary>
-internal sealed class UserSupport(MetadataCopy copy, PeerAnswers peers, IOptions<ClusterSettings> cluster, IOptions<NodeSettings> self)
+internal sealed class NodeVersions(MetadataCopy copy, PeerAnswers peers, IOptions<ClusterSettings> cluster, IOptions<NodeSettings> self)
 {
     private const int ProbesInFlight = 32;
 
     /// <summary>Less than a gateway's attempt timeout, so that the client is told the reason.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromMilliseconds(1_500);
 
-    /// <summary>Null if users and ACLs may be written. Costs nothing once the cluster has had one.</summary>
-    public async Task<ApiError?> CheckAsync(CancellationToken ct)
+    /// <summary>Null if every node supports <paramref name="feature"/>.</summary>
+    public async Task<ApiError?> CheckAsync(string feature, CancellationToken ct)
     {
-        var state = copy.State;
-        if (state.UsersLsn > 0)
-        {
-            return null;
-        }
-
-        var others = state.Nodes.Values.Where(n => n.Status != NodeStatus.Failed && n.NodeId != self.Value.Id);
+        var others = copy.State.Nodes.Values.Where(n => n.Status != NodeStatus.Failed && n.NodeId != self.Value.Id);
         foreach (var nodes in others.Chunk(ProbesInFlight))
         {
-            if (Array.Find(await Task.WhenAll(nodes.Select(n => ProbeAsync(n, ct))), e => e is not null) is { } error)
+            if (Array.Find(await Task.WhenAll(nodes.Select(n => ProbeAsync(n, feature, ct))), e => e is not null) is { } error)
             {
                 return error;
             }
@@ -41,7 +35,7 @@ internal sealed class UserSupport(MetadataCopy copy, PeerAnswers peers, IOptions
         return null;
     }
 
-    private async Task<ApiError?> ProbeAsync(MetadataNode node, CancellationToken ct)
+    private async Task<ApiError?> ProbeAsync(MetadataNode node, string feature, CancellationToken ct)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
         limit.CancelAfter(ProbeTimeout);
@@ -54,7 +48,7 @@ internal sealed class UserSupport(MetadataCopy copy, PeerAnswers peers, IOptions
             {
                 HttpStatusCode.OK or HttpStatusCode.NotModified => null,
                 HttpStatusCode.NotFound => ApiError.Conflict(
-                    $"Node {node.NodeId} runs a version without users and ACLs. Upgrade every node of this cluster first."),
+                    $"Node {node.NodeId} runs a version without {feature}. Upgrade every node of this cluster first."),
                 var status => Unchecked($"it responded {(int)status}"),
             };
         }
@@ -64,6 +58,6 @@ internal sealed class UserSupport(MetadataCopy copy, PeerAnswers peers, IOptions
         }
 
         ApiError Unchecked(string reason) => new(
-            ApiErrorCode.Unavailable, $"Could not check that node {node.NodeId} supports users and ACLs, so nothing was written: {reason}");
+            ApiErrorCode.Unavailable, $"Could not check that node {node.NodeId} supports {feature}, so nothing was written: {reason}");
     }
 }

@@ -1,0 +1,68 @@
+using Baton.Core.Metadata;
+using Baton.Core.Transactions;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>The coordinator's state in <see cref="PortableMetadata"/>: all of it, or what has changed.</summary>
+/// <param name="Producers">Producers that are new or changed.</param>
+/// <param name="Transactions">Transactions that are new or changed, without topics that are not mirrored.</param>
+/// <param name="DeletedProducers">Transactional ids that are gone.</param>
+/// <param name="DeletedTransactions">Transactions that are gone.</param>
+/// <param name="Recovery">The report of the last forced promotion.</param>
+public sealed record PortableTransactions(
+    IReadOnlyList<TransactionalProducer> Producers,
+    IReadOnlyList<KafkaTransaction> Transactions,
+    IReadOnlyList<string> DeletedProducers,
+    IReadOnlyList<long> DeletedTransactions,
+    TransactionReport Recovery)
+{
+    /// <summary>What stands for a state without anything.</summary>
+    internal static PortableTransactions None { get; } = new([], [], [], [], CoordinatorState.Empty.Recovery);
+
+    /// <summary>Null where nothing has changed.</summary>
+    internal static PortableTransactions? Between(CoordinatorState before, MetadataState state)
+    {
+        var now = state.Transactions;
+        return ReferenceEquals(before, now) ? null : new(
+            [.. now.Producers.Values.Where(p => !ReferenceEquals(p, before.Producers.GetValueOrDefault(p.TransactionalId)))],
+            [.. now.ById.Values.Where(t => !ReferenceEquals(t, before.ById.GetValueOrDefault(t.TxnId))).Select(Mirrored)],
+            [.. before.Producers.Keys.Where(id => !now.Producers.ContainsKey(id))],
+            [.. before.ById.Keys.Where(id => !now.ById.ContainsKey(id))],
+            now.Recovery);
+
+        // An ongoing transaction cannot go on at another cluster without its other topics, so there it has timed out.
+        KafkaTransaction Mirrored(KafkaTransaction whole) =>
+            whole.Only(name => state.Topics.TryGetValue(name, out var topic) && state.Mirror!.Topics.Matches(topic)) is var part
+            && ReferenceEquals(part, whole) ? whole : part with { ExpiresAt = DateTimeOffset.UnixEpoch };
+    }
+
+    /// <summary>The commands that go before the groups' offsets: a commit must be known before its offsets are.</summary>
+    internal IEnumerable<MetadataCommand> Updates(CoordinatorState own)
+    {
+        foreach (var theirs in Transactions.Where(t => t != own.ById.GetValueOrDefault(t.TxnId)))
+        {
+            var replaces = own.ById.TryGetValue(theirs.TxnId, out var known) && known.Merge(theirs) != theirs;
+            foreach (var command in replaces ? theirs.ToCommands().Prepend(new DeleteTransaction(theirs.TxnId)) : theirs.ToCommands())
+            {
+                yield return command;
+            }
+        }
+
+        foreach (var theirs in Producers.Where(p => p != own.Producers.GetValueOrDefault(p.TransactionalId)))
+        {
+            yield return new PutTransactionalProducer(theirs);
+        }
+    }
+
+    /// <summary>The commands that go behind them.</summary>
+    internal IEnumerable<MetadataCommand> Removals(CoordinatorState own, bool isComplete)
+    {
+        var transactions = isComplete ? own.ById.Keys.Except(Transactions.Select(t => t.TxnId)) : DeletedTransactions;
+        var producers = isComplete ? own.Producers.Keys.Except(Producers.Select(p => p.TransactionalId)) : DeletedProducers;
+        IEnumerable<MetadataCommand> removals =
+            [.. transactions.Select(id => new DeleteTransaction(id)), .. producers.Select(id => new DeleteTransactionalProducer(id))];
+        return (Recovery.Epoch, Recovery.IsDone) == (own.Recovery.Epoch, own.Recovery.IsDone)
+            ? removals
+            : removals.Append(new SetTransactionReport(Recovery));
+    }
+}

@@ -1,0 +1,63 @@
+using Baton.Core.Api;
+
+namespace Baton.Core.Transactions;
+
+/// <summary>A gateway asks the coordinator what a request that has just arrived belongs to.</summary>
+/// <param name="TransactionalId">The request's transactional id.</param>
+/// <param name="ProducerId">For a Produce, its producer.</param>
+/// <param name="Epoch">Its epoch.</param>
+/// <param name="Partitions">Its partitions, by Kafka's topic names; null for any other request.</param>
+public sealed record TransactionLookup(
+    string TransactionalId, long ProducerId = -1, short Epoch = -1, IReadOnlyList<PartitionKey>? Partitions = null) : IRequestBody;
+
+/// <summary>The response to a <see cref="TransactionLookup"/>.</summary>
+/// <param name="Version">See <see cref="TransactionCoordinator.VersionOf"/>.</param>
+/// <param name="Error">For a Produce, why its producer has no ongoing transaction.</param>
+/// <param name="TxnId">The ongoing transaction.</param>
+/// <param name="NotIncluded">The partitions that it does not include.</param>
+public sealed record TransactionFound(
+    long Version, TransactionError Error = TransactionError.None, long TxnId = 0, IReadOnlyList<PartitionKey>? NotIncluded = null);
+
+/// <summary>The coordinator's request to a node, about partitions that the node leads.</summary>
+/// <param name="Channels">The partitions.</param>
+/// <param name="TxnId">A transaction to report on; 0 for none.</param>
+/// <param name="ProducerId">Its producer.</param>
+/// <param name="Commit">Writes its marker first: true for a commit, false for an abort.</param>
+/// <param name="SinceTxnId">After a promotion: also lists what is open, and the commits from this id on.</param>
+public sealed record PartitionsRequest(
+    IReadOnlyList<string> Channels, long TxnId = 0, long ProducerId = -1, bool? Commit = null, long? SinceTxnId = null) : IRequestBody;
+
+/// <summary>The response, by channel. A partition that could not be served is in <paramref name="Errors"/>.</summary>
+public sealed record PartitionsResponse(
+    IReadOnlyDictionary<string, PartitionTransactions> Partitions, IReadOnlyDictionary<string, string> Errors);
+
+/// <summary>What one partition has of Kafka transactions.</summary>
+/// <param name="LastLsn">The last record of the transaction that was asked about; 0 for none.</param>
+/// <param name="MarkerLsn">Its marker; 0 for none.</param>
+/// <param name="MirroredLsn">The last LSN before the cluster's epoch.</param>
+/// <param name="AckedLsn">How far all secondaries have the partition.</param>
+public sealed record PartitionTransactions(long LastLsn, long MarkerLsn, long MirroredLsn, long AckedLsn)
+{
+    /// <summary>The transactions that are open.</summary>
+    public IReadOnlyList<OpenTransaction> Open { get; init; } = [];
+
+    /// <summary>Each producer's last commit marker.</summary>
+    public IReadOnlyList<LastCommit> LastCommits { get; init; } = [];
+}
+
+/// <summary>A Kafka transaction that is open in a partition, and where its records begin and end.</summary>
+public sealed record OpenTransaction(long TxnId, long ProducerId, long FirstLsn, long LastLsn);
+
+/// <summary>A producer's last commit marker in a partition.</summary>
+public sealed record LastCommit(long ProducerId, long TxnId);
+
+/// <summary>A Kafka producer that a partition remembers.</summary>
+/// <param name="ProducerId">The producer.</param>
+/// <param name="Epoch">The epoch of its last batch.</param>
+/// <param name="LastSequence">The sequence of its last record.</param>
+/// <param name="LastWriteMs">When that was appended, in Unix milliseconds.</param>
+/// <param name="OpenFromLsn">Where its open transaction begins; 0 if it has none.</param>
+public sealed record KnownProducer(long ProducerId, short Epoch, int LastSequence, long LastWriteMs, long OpenFromLsn);
+
+/// <summary>The Kafka producers of a partition.</summary>
+public sealed record KnownProducers(IReadOnlyList<KnownProducer> Producers);

@@ -1,0 +1,26 @@
+namespace Baton.Core.Transactions;
+
+/// <summary>Why the coordinator refuses a request. The numbers are Kafka's.</summary>
+public enum TransactionError
+{
+    /// <summary>It does not.</summary>
+    None = 0,
+
+    /// <summary>The transaction would be larger than <see cref="KafkaTransaction.MaxEntries"/>, or the cluster has too many ids.</summary>
+    PolicyViolation = 44,
+
+    /// <summary>No ongoing transaction includes that, or the transaction ended the other way.</summary>
+    InvalidTxnState = 48,
+
+    /// <summary>The transactional id has expired, or belongs to another producer id.</summary>
+    InvalidProducerIdMapping = 49,
+
+    /// <summary>The previous transaction is not complete, or the request was overtaken. Clients retry.</summary>
+    ConcurrentTransactions = 51,
+
+    /// <summary>A forced promotion lies between the producer's InitProducerId and now. Clients abort, and initialise again.</summary>
+    UnknownProducerId = 59,
+
+    /// <summary>The transactional id has a later epoch.</summary>
+    ProducerFenced = 90,
+}

@@ -1,0 +1,50 @@
+using Baton.Core.Api;
+using Baton.Core.Transactions;
+using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
+
+namespace Baton.Gateway.Kafka.Transactions;
+
+/// <summary>
+/// Binds the batches of one Produce to the transaction that is ongoing when it arrives, with one call to the coordinator. However late an
+/// attempt then reaches a partition, it cannot join a later transaction (KIP-890).
+/// </summary>
+internal sealed class BatchLookups(ProduceRequest request, TransactionRequests coordinator, CancellationToken aborted)
+{
+    private (long ProducerId, short Epoch) _producer;
+    private Task<(TransactionFound Found, HashSet<PartitionKey> NotIncluded)>? _lookup;
+
+    /// <summary>The batch's transaction.</summary>
+    /// <exception cref="ApiException">None includes its partition, or the coordinator has not responded.</exception>
+    public async Task<long> TxnIdAsync(string topic, int partition, RecordBatch batch)
+    {
+        if (_lookup is null)
+        {
+            _producer = (batch.ProducerId, batch.ProducerEpoch);
+            _lookup = LookUpAsync();
+        }
+
+        var (found, notIncluded) = _producer == (batch.ProducerId, batch.ProducerEpoch)
+            ? await _lookup
+            : throw new ApiException(ApiErrorCode.InvalidArgument, "the batches of a transactional request have different producers");
+        return found.Error switch
+        {
+            TransactionError.ProducerFenced => throw new ApiException(
+                ApiErrorCode.InvalidProducerEpoch, "the producer is fenced: its transaction timed out, or another has its id"),
+            TransactionError.UnknownProducerId => throw Invalid("a forced promotion has aborted the transaction"),
+            _ => found.TxnId == 0 ? throw Invalid("the producer has no ongoing transaction")
+                : notIncluded.Contains(new(topic, partition)) ? throw Invalid("the partition was not added to the transaction")
+                : found.TxnId,
+        };
+
+        static ApiException Invalid(string why) => new(ApiErrorCode.InvalidTransactionState, why);
+    }
+
+    private async Task<(TransactionFound, HashSet<PartitionKey>)> LookUpAsync()
+    {
+        PartitionKey[] partitions = [.. request.Topics.SelectMany(t => t.Partitions.Select(p => new PartitionKey(t.Name, p.Index)))];
+        var lookup = new TransactionLookup(request.TransactionalId!, _producer.ProducerId, _producer.Epoch, partitions);
+        var found = await coordinator.LookUpAsync(lookup, aborted);
+        return (found, [.. found.NotIncluded ?? []]);
+    }
+}

@@ -1,0 +1,50 @@
+using Baton.Core.Api;
+using Baton.Core.Transactions;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Transactions;
+
+/// <summary>DescribeProducers: asks each partition's leader.</summary>
+internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCalls leaders)
+{
+    private const int CallsInFlight = 16;
+
+    public async Task<DescribeProducersResponse> HandleAsync(DescribeProducersRequest request, CancellationToken ct)
+    {
+        var described = new List<TopicProducers>();
+        foreach (var topic in request.Topics)
+        {
+            var partitions = new List<PartitionProducers>();
+            foreach (var some in topic.Partitions.Chunk(CallsInFlight))
+            {
+                partitions.AddRange(await Task.WhenAll(some.Select(p => DescribeAsync(topic.Name, p, ct))));
+            }
+
+            described.Add(new TopicProducers(topic.Name, partitions));
+        }
+
+        return new DescribeProducersResponse(0, described);
+    }
+
+    // The coordinator has no epoch that a client could use.
+    private static ActiveProducer Of(KnownProducer p) => new(p.ProducerId, p.Epoch, p.LastSequence, p.LastWriteMs, -1, p.OpenFromLsn - 1);
+
+    private async Task<PartitionProducers> DescribeAsync(string topic, int partition, CancellationToken ct)
+    {
+        try
+        {
+            var known = await topics.FindAsync(topic, partition, ct) is { Channel: var channel }
+                ? await leaders.GetAsync<KnownProducers>(channel, $"/channels/{channel}/producers", QueryString.Empty, ct)
+                : null;
+            return known is null
+                ? new PartitionProducers(partition, KafkaError.UnknownTopicOrPartition, null, [])
+                : new PartitionProducers(partition, KafkaError.None, null, [.. known.Producers.Select(Of)]);
+        }
+        catch (ApiException e)
+        {
+            return new PartitionProducers(partition, e.ToPartitionError(), e.Message, []);
+        }
+    }
+}

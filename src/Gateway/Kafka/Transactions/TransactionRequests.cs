@@ -1,0 +1,101 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Transactions;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Connections;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Transactions;
+
+/// <summary>
+/// Passes requests on to the transaction coordinator, which is the metadata leader. The producer's version is read once, and goes with
+/// every attempt: so a retry of this gateway's can never end or join a later transaction. See <see cref="TransactionCoordinator"/>.
+/// </summary>
+internal sealed class TransactionRequests(
+    Forwarder forwarder, LeaderCalls leaders, IOptions<KafkaSettings> settings, TimeProvider time, ILogger<TransactionRequests> log)
+{
+    /// <summary>The coordinator may wait for a previous transaction, for a secondary and for markers.</summary>
+    private static readonly TimeSpan Slack = TimeSpan.FromSeconds(4);
+
+    private static readonly TimeSpan LastTry = TimeSpan.FromSeconds(1);
+
+    private TimeSpan Hold => TimeSpan.FromMilliseconds(settings.Value.HoldMs);
+
+    /// <summary>Whether <paramref name="request"/> is for the transaction coordinator.</summary>
+    public static bool Handles(object request) => RouteOf(request).Path is not null;
+
+    /// <summary>The transactional id that <paramref name="request"/> writes under; null for any other request.</summary>
+    public static string? TransactionalIdOf(object request) => RouteOf(request).TransactionalId;
+
+    /// <exception cref="ApiException">The coordinator is on another cluster, or has not responded.</exception>
+    public async Task<TransactionFound> LookUpAsync(TransactionLookup lookup, CancellationToken ct)
+    {
+        try
+        {
+            return await leaders.Within(Hold, TimeSpan.Zero).PostAsync<TransactionFound>(null, "/transactions/lookup", lookup, false, ct);
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, "the metadata leader runs a version without Kafka transactions");
+        }
+    }
+
+    public async Task<object> HandleAsync(object request, KafkaCall call)
+    {
+        var (api, (path, id, fencedSince), began) = (KafkaApi.Find(call.Header.ApiKey)!, RouteOf(request), time.GetTimestamp());
+        try
+        {
+            var version = id is null ? null : (await LookUpAsync(new(id), call.Aborted)).Version.ToString(CultureInfo.InvariantCulture);
+            var body = new RepeatableBody(MessageCodec.WriteBody(api, request), "application/octet-stream");
+            var query = version is null ? QueryString.Empty : QueryString.Create("version", version);
+            var forwarded = new ForwardedRequest(HttpMethod.Post, null, $"/transactions/{path}", query, body) { Slack = Slack };
+            var left = Hold - time.GetElapsedTime(began);
+            using var answer = await forwarder.AnswerAsync(forwarded, left > LastTry ? left : LastTry, call.Aborted);
+            answer.ThrowIfRefused();
+            var response = MessageCodec.ReadAnswer(api, (await answer.BodyAsync(call.Aborted)).ToArray());
+            return ErrorOf(response) switch
+            {
+                KafkaError.ProducerFenced when call.Header.Version < fencedSince =>
+                    TransactionResponses.With(request, KafkaError.InvalidProducerEpoch),
+                KafkaError.ConcurrentTransactions when request is TxnOffsetCommitRequest =>
+                    TransactionResponses.With(request, KafkaError.CoordinatorLoadInProgress),
+                _ => response,
+            };
+        }
+        catch (ApiException e)
+        {
+            // These responses have no room for a reason.
+            var error = e.Error.Primary is not null ? KafkaError.NotCoordinator
+                : e.Error.Code is ApiErrorCode.InvalidArgument or ApiErrorCode.PayloadTooLarge ? KafkaError.PolicyViolation
+                : KafkaError.CoordinatorLoadInProgress;
+            var level = e.Error.Primary is null ? LogLevel.Warning : LogLevel.Debug;
+            log.Log(level, "{Api} failed with {Error}: {Reason}", api.Name, error, e.Message);
+            return TransactionResponses.With(request, error);
+        }
+    }
+
+    /// <summary>Its route, its transactional id, and the first version that knows PRODUCER_FENCED.</summary>
+    private static (string? Path, string? TransactionalId, short FencedSince) RouteOf(object request) => request switch
+    {
+        InitProducerIdRequest { TransactionalId: { } id } => ("init", id, 4),
+        AddPartitionsToTxnRequest r => ("add-partitions", r.TransactionalId, 2),
+        AddOffsetsToTxnRequest r => ("add-offsets", r.TransactionalId, 2),
+        TxnOffsetCommitRequest r => ("commit-offsets", r.TransactionalId, short.MaxValue),
+        EndTxnRequest r => ("end", r.TransactionalId, 2),
+        DescribeTransactionsRequest => ("describe", null, 0),
+        ListTransactionsRequest => ("list", null, 0),
+        _ => (null, null, 0),
+    };
+
+    private static KafkaError? ErrorOf(object response) => response switch
+    {
+        InitProducerIdResponse r => r.Error,
+        AddPartitionsToTxnResponse r => r.Topics.SelectMany(t => t.Partitions).FirstOrDefault()?.Error,
+        AddOffsetsToTxnResponse r => r.Error,
+        TxnOffsetCommitResponse r => r.Topics.SelectMany(t => t.Partitions).FirstOrDefault()?.Error,
+        EndTxnResponse r => r.Error,
+        _ => null,
+    };
+}

@@ -1,0 +1,56 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Transactions;
+using Baton.Node.Channels;
+using Baton.Node.Metadata;
+using Baton.Node.Mirror;
+
+namespace Baton.Node.Transactions;
+
+/// <summary>Runs the coordinator's rules on the metadata log.</summary>
+internal sealed class CoordinatorLog(MetadataWriter writer, MetadataCopy copy, MirrorRole role, TimeProvider time)
+{
+    /// <summary>Less than a gateway's attempt timeout.</summary>
+    public static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(1_500);
+
+    /// <summary>Whether commits are kept for secondaries.</summary>
+    public bool HasSecondaries => role.Mirror is { Secondaries.Count: > 0 };
+
+    /// <summary>Returns when transactions are coordinated here.</summary>
+    /// <exception cref="ApiException">Another cluster is the primary; or Unavailable.</exception>
+    public async Task CheckAsync(CancellationToken ct)
+    {
+        if (role.CheckGroups() is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        if (!await copy.WaitAsync(state => state.IsRecovered(), LongestWait, ct))
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, "the promotion has not checked every partition's transactions yet");
+        }
+    }
+
+    /// <summary>Decides, and returns when the decision and the state that it rests on are safe.</summary>
+    /// <returns>The decision, and the state that it was made on.</returns>
+    /// <exception cref="ApiException">As a metadata write.</exception>
+    public async Task<(TransactionDecision Decision, MetadataState State)> DecideAsync(
+        LedChannel led, Func<TransactionCoordinator, MetadataState, TransactionDecision> decide, CancellationToken ct)
+    {
+        var (decision, state) = (TransactionDecision.Of(TransactionError.None), MetadataState.Empty);
+        await writer.DecideAsync(led, Decide, ct);
+        if (decision is { Commands.Count: 0, Error: not TransactionError.ConcurrentTransactions })
+        {
+            // Only a write would have told a replaced leader that its state is old.
+            await led.Mirror.ConfirmLeadershipAsync(ct);
+        }
+
+        return (decision, state);
+
+        IReadOnlyList<MetadataCommand> Decide(MetadataState head)
+        {
+            state = head.IsRecovered() ? head : throw Core.Mirror.MirrorAccess.Changing.ToException();
+            return (decision = decide(new TransactionCoordinator(head, time.GetUtcNow()), head)).Commands;
+        }
+    }
+}

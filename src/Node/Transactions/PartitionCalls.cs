@@ -1,0 +1,156 @@
+using System.Net.Http.Headers;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Transactions;
+using Baton.Edge.Connections;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Leadership;
+using Baton.Node.Metadata;
+using Baton.Node.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Transactions;
+
+/// <summary>The coordinator's calls to partitions: one to each of their leaders, in parallel, and again for those that failed.</summary>
+internal sealed class PartitionCalls(
+    ChannelTable channels,
+    MetadataCopy copy,
+    ICluster cluster,
+    PeerAnswers peers,
+    PeerReports reports,
+    IOptions<ClusterSettings> settings,
+    TimeProvider time)
+{
+    public const string Path = "transactions/partitions";
+
+    /// <summary>Channels of one call.</summary>
+    public const int MaxChannels = 1_000;
+
+    /// <summary>A marker that takes longer is still written, and the next attempt finds it.</summary>
+    private static readonly TimeSpan AttemptTimeout = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(50);
+
+    private readonly Lock _gate = new();
+    private Task<RouteView>? _reading;
+    private volatile RouteView? _route;
+
+    /// <summary>The response of each partition. Those of deleted topics are left out.</summary>
+    /// <param name="partitions">The partitions.</param>
+    /// <param name="request">The request, without channels.</param>
+    /// <param name="retryFor">No attempt begins later than this.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="ApiException">Unavailable: one has not responded.</exception>
+    public async Task<Dictionary<PartitionKey, PartitionTransactions>> CallAsync(
+        IEnumerable<PartitionKey> partitions, PartitionsRequest request, TimeSpan retryFor, CancellationToken ct)
+    {
+        var (began, left, found) = (time.GetTimestamp(), partitions.ToList(), new Dictionary<PartitionKey, PartitionTransactions>());
+        for (var attempt = 0; ; attempt++)
+        {
+            // A replaced leader would tell a promotion too little.
+            var route = attempt > 0 || request.SinceTxnId is not null ? await ReadRouteAsync() : _route;
+            var topics = copy.State.Topics;
+            var wanted = left.Where(p => p.Partition < topics.GetValueOrDefault(p.Topic)?.PartitionCount)
+                .ToDictionary(p => topics[p.Topic].ChannelOf(p.Partition), StringComparer.Ordinal);
+            var responses = await Task.WhenAll(
+                from node in wanted.Keys.Select(c => (Channel: c, Leader: RemoteLeaderOf(route, c))).GroupBy(c => c.Leader?.NodeId)
+                from some in node.Chunk(MaxChannels)
+                let call = request with { Channels = [.. some.Select(c => c.Channel)] }
+                select some[0].Leader is { } to ? SendAsync(new(to.NodeId, to.Endpoint, to.Term), call, ct) : ServeAsync(call, ct));
+            foreach (var (channel, partition) in responses.SelectMany(r => r.Partitions).Where(p => wanted.ContainsKey(p.Key)))
+            {
+                found[wanted[channel]] = partition;
+            }
+
+            left = [.. wanted.Values.Where(p => !found.ContainsKey(p))];
+            if (left.Count == 0)
+            {
+                return found;
+            }
+
+            if (time.GetElapsedTime(began) >= retryFor)
+            {
+                var (channel, why) = responses.SelectMany(r => r.Errors).FirstOrDefault();
+                throw new ApiException(ApiErrorCode.Unavailable, $"{left.Count} partitions have not responded, such as {channel}: {why}");
+            }
+
+            await Task.Delay(Backoff * Math.Min(attempt, 10), time, ct);
+        }
+    }
+
+    /// <summary>Serves a request at this node.</summary>
+    public async Task<PartitionsResponse> ServeAsync(PartitionsRequest request, CancellationToken ct)
+    {
+        // All are begun before any is awaited, so that their markers share a write.
+        var calls = request.Channels.Distinct(StringComparer.Ordinal).Select(c => (Channel: c, Call: ServeOneAsync(c))).ToList();
+        var (partitions, errors) = (new Dictionary<string, PartitionTransactions>(), new Dictionary<string, string>());
+        foreach (var (channel, call) in calls)
+        {
+            try
+            {
+                partitions[channel] = await call.WaitAsync(ct);
+            }
+            catch (ApiException e)
+            {
+                errors[channel] = e.Message;
+            }
+        }
+
+        return new PartitionsResponse(partitions, errors);
+
+        async Task<PartitionTransactions> ServeOneAsync(string channel) => await channels.Led(channel).Transactions.ServeAsync(request);
+    }
+
+    private RouteEntry? RemoteLeaderOf(RouteView? route, string channel) =>
+        route?.Channels.GetValueOrDefault(channel) is { } entry && !(channels.Find(channel)?.Term >= entry.Term) ? entry : null;
+
+    private async Task<PartitionsResponse> SendAsync(LeaderHint to, PartitionsRequest request, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(AttemptTimeout);
+        using var message = new HttpRequestMessage(HttpMethod.Post, new Uri(to.Endpoint.AsFolder(), Path));
+        message.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
+        message.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(request, BatonJson.Options));
+        message.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        try
+        {
+            using var response = await peers.SendAsync(message, to, limit.Token);
+            return response.IsSuccessStatusCode
+                ? (await response.Content.ReadFromJsonAsync<PartitionsResponse>(BatonJson.Options, limit.Token))!
+                : Failed($"it responded {(int)response.StatusCode}");
+        }
+        catch (HttpRequestException e)
+        {
+            reports.Unreachable(request.Channels[0], to, e.Message);
+            return Failed(e.Message);
+        }
+        catch (Exception e) when (e is IOException or JsonException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            return Failed(e is OperationCanceledException ? "it did not respond in time" : e.Message);
+        }
+
+        PartitionsResponse Failed(string why) => new(
+            new Dictionary<string, PartitionTransactions>(),
+            new Dictionary<string, string> { [request.Channels[0]] = $"the call to node {to.NodeId} failed: {why}" });
+    }
+
+    // Transactions that wait for the same failover share one read.
+    private async Task<RouteView> ReadRouteAsync()
+    {
+        Task<RouteView> reading;
+        lock (_gate)
+        {
+            reading = _reading = _reading is { IsCompleted: false } ? _reading : cluster.RouteAsync(CancellationToken.None);
+        }
+
+        try
+        {
+            return _route = await reading;
+        }
+        catch (ControlPlaneException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"the route cannot be read: {e.Message}");
+        }
+    }
+}

@@ -1,0 +1,182 @@
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Core.Transactions;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Node.Channels;
+using Baton.Node.Groups;
+using Baton.Node.Metadata;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Transactions;
+
+/// <summary>A transactional producer's request at the coordinator.</summary>
+/// <param name="Led">The metadata log.</param>
+/// <param name="SeenVersion">The producer's version when the request reached its gateway.</param>
+/// <param name="Aborted">The gateway has given up this attempt.</param>
+internal sealed record ProducerCall(LedChannel Led, long SeenVersion, CancellationToken Aborted);
+
+/// <summary>The Kafka requests of transactional producers. <see cref="TransactionCoordinator"/> has the rules.</summary>
+internal sealed class ProducerHandlers(
+    CoordinatorLog coordinator,
+    TransactionFinisher finisher,
+    PartitionCalls partitions,
+    GroupCoordinator groups,
+    NodeVersions versions,
+    MetadataCopy copy,
+    IOptions<MetadataSettings> settings,
+    TimeProvider time)
+{
+    /// <summary>What a request that reaches a gateway now belongs to.</summary>
+    public async Task<TransactionFound> LookUpAsync(LedChannel led, TransactionLookup lookup, CancellationToken ct)
+    {
+        var rules = new TransactionCoordinator(copy.State, time.GetUtcNow());
+        if (lookup.Partitions is null)
+        {
+            return new TransactionFound(rules.VersionOf(lookup.TransactionalId));
+        }
+
+        var error = rules.Find(new(lookup.TransactionalId, lookup.ProducerId, lookup.Epoch), out var ongoing);
+        var included = ongoing?.Partitions.Select(p => p.Key).ToHashSet() ?? [];
+        PartitionKey[] others = [.. lookup.Partitions.Where(p => !included.Contains(p with { Topic = KafkaNames.TopicOf(p.Topic) }))];
+        await (others.Length > 0 ? led.Mirror.ConfirmLeadershipAsync(ct) : Task.CompletedTask);
+        return new TransactionFound(0, error, ongoing?.TxnId ?? 0, others);
+    }
+
+    public async Task<object> InitProducerIdAsync(InitProducerIdRequest r, ProducerCall call)
+    {
+        var invalid = TransactionForms.CheckId(r.TransactionalId) is not null || r.ProducerId < 0 != r.ProducerEpoch < 0
+            ? KafkaError.InvalidRequest
+            : r.TransactionTimeoutMs < 1 || r.TransactionTimeoutMs > settings.Value.MaxTransactionTimeoutMs
+                ? KafkaError.InvalidTransactionTimeout
+                : KafkaError.None;
+        if (invalid != KafkaError.None)
+        {
+            return TransactionResponses.With(r, invalid);
+        }
+
+        if (copy.State.Transactions.LastId == 0 && await versions.CheckAsync("Kafka transactions", call.Aborted) is { } unsupported)
+        {
+            throw unsupported.ToException();
+        }
+
+        var who = new ProducerIdentity(r.TransactionalId!, r.ProducerId, r.ProducerEpoch);
+        await FinishPreviousAsync(who.TransactionalId, call);
+        var (decision, state) = await coordinator.DecideAsync(
+            call.Led, (rules, _) => rules.Init(who, r.TransactionTimeoutMs, KafkaStamp.NewProducerId(), call.SeenVersion), call.Aborted);
+        if (decision.Error != TransactionError.None)
+        {
+            return TransactionResponses.With(r, Of(decision.Error));
+        }
+
+        // Clients rely on the previous transaction being complete when they are initialised.
+        var producer = (decision.Commands is [.., PutTransactionalProducer put] ? put.Producer : null)
+            ?? state.Transactions.Producers[who.TransactionalId];
+        return await FinishPreviousAsync(who.TransactionalId, call)
+            ? new InitProducerIdResponse(0, KafkaError.None, producer.ProducerId, producer.Epoch)
+            : TransactionResponses.With(r, KafkaError.ConcurrentTransactions);
+    }
+
+    public async Task<object> AddPartitionsAsync(AddPartitionsToTxnRequest r, ProducerCall call)
+    {
+        await FinishPreviousAsync(r.TransactionalId, call);
+        var who = new ProducerIdentity(r.TransactionalId, r.ProducerId, r.ProducerEpoch);
+        var wanted = r.Topics.SelectMany(t => t.Partitions.Select(p => new PartitionKey(KafkaNames.TopicOf(t.Name), p))).ToList();
+        var (decision, state) = await coordinator.DecideAsync(
+            call.Led,
+            (rules, head) => wanted.All(p => Has(head, p))
+                ? rules.Add(who, wanted, [], call.SeenVersion)
+                : TransactionDecision.Of(TransactionError.None),
+            call.Aborted);
+        var others = wanted.All(p => Has(state, p)) ? Of(decision.Error) : KafkaError.OperationNotAttempted;
+        return new AddPartitionsToTxnResponse(0, TransactionResponses.Each(
+            r.Topics, (topic, p) => Has(state, new(KafkaNames.TopicOf(topic), p)) ? others : KafkaError.UnknownTopicOrPartition));
+    }
+
+    public async Task<object> AddOffsetsAsync(AddOffsetsToTxnRequest r, ProducerCall call)
+    {
+        await FinishPreviousAsync(r.TransactionalId, call);
+        var who = new ProducerIdentity(r.TransactionalId, r.ProducerId, r.ProducerEpoch);
+        var (decision, _) = await coordinator.DecideAsync(
+            call.Led, (rules, _) => rules.Add(who, [], [KafkaNames.GroupOf(r.GroupId)], call.SeenVersion), call.Aborted);
+        return TransactionResponses.With(r, Of(decision.Error));
+    }
+
+    public async Task<object> CommitOffsetsAsync(TxnOffsetCommitRequest r, ProducerCall call)
+    {
+        var (who, groupId) = (new ProducerIdentity(r.TransactionalId, r.ProducerId, r.ProducerEpoch), KafkaNames.GroupOf(r.GroupId));
+        var topics = r.Topics.Select(t => new OffsetCommitTopic(
+            t.Name, [.. t.Partitions.Select(p => new OffsetCommitPartition(p.Index, p.Offset, p.LeaderEpoch, p.Metadata))]));
+        var (refused, errors) = (GroupError.None, new List<PartitionErrors>());
+        var (decision, _) = await coordinator.DecideAsync(call.Led, Decide, call.Aborted);
+
+        // After a promotion this is the one error here that clients recover from, by aborting.
+        var error = decision.Error == TransactionError.UnknownProducerId ? KafkaError.IllegalGeneration
+            : decision.Error != TransactionError.None ? Of(decision.Error)
+            : GroupCalls.Of(refused);
+        return error == KafkaError.None ? new TxnOffsetCommitResponse(0, errors) : TransactionResponses.With(r, error);
+
+        // The member is checked under the log's lock. So its offsets are pending before a rebalance gives its partitions to another.
+        TransactionDecision Decide(TransactionCoordinator rules, MetadataState head)
+        {
+            var commits = GroupOffsets.CommandsOf(head, groupId, topics, errors);
+            var offsets = commits.Select(c => new TransactionOffset(groupId, c.Topic, c.Partition, c.Offset, c.Note));
+            var pending = rules.CommitOffsets(who, groupId, offsets, call.SeenVersion);
+            refused = r.GroupId.Length == 0 ? GroupError.InvalidGroupId
+                : r is { Generation: < 0, MemberId: "", InstanceId: null } ? GroupError.None
+                : groups.Find(call.Led, r.GroupId, create: false)
+                    ?.Ask((g, now) => g.CheckCommit(r.MemberId, r.InstanceId, r.Generation, now)) ?? GroupError.UnknownMember;
+
+            // As in Kafka, a member of the new generation may commit before it has its assignment.
+            refused = refused == GroupError.RebalanceInProgress ? GroupError.None : refused;
+            return refused != GroupError.None ? pending with { Commands = [] }
+                : pending.Commands.Count == 0 || head.Groups.ContainsKey(groupId) ? pending
+                : pending with { Commands = [GroupOffsets.Create(r.GroupId), .. pending.Commands] };
+        }
+    }
+
+    public async Task<object> EndAsync(EndTxnRequest r, ProducerCall call)
+    {
+        var who = new ProducerIdentity(r.TransactionalId, r.ProducerId, r.ProducerEpoch);
+        Dictionary<PartitionKey, long>? lastLsns = null;
+        if (r.Committed && coordinator.HasSecondaries)
+        {
+            // By these a promoted secondary tells whether it has all of the commit. Asking writes nothing.
+            new TransactionCoordinator(copy.State, time.GetUtcNow()).Find(who, out var ongoing);
+            var found = ongoing is null ? [] : await partitions.CallAsync(
+                ongoing.Partitions.Select(p => p.Key), new([], ongoing.TxnId, who.ProducerId), CoordinatorLog.LongestWait, call.Aborted);
+            lastLsns = found.ToDictionary(p => p.Key, p => p.Value.LastLsn);
+        }
+
+        var (decision, _) = await coordinator.DecideAsync(
+            call.Led, (rules, _) => rules.End(who, r.Committed, lastLsns, call.SeenVersion), call.Aborted);
+
+        // The decision is enough. Waiting for the markers lets the client read what it has committed, and begin again at once.
+        await FinishPreviousAsync(r.TransactionalId, call);
+        return TransactionResponses.With(r, Of(decision.Error));
+    }
+
+    private static KafkaError Of(TransactionError error) => (KafkaError)(short)error;
+
+    private static bool Has(MetadataState state, PartitionKey key) =>
+        key.Partition >= 0 && key.Partition < state.Topics.GetValueOrDefault(key.Topic)?.PartitionCount;
+
+    /// <summary>Waits a while for the producer's decided or timed-out transaction. False if that is still not complete.</summary>
+    private async Task<bool> FinishPreviousAsync(string transactionalId, ProducerCall call)
+    {
+        if (Previous() is { } previous)
+        {
+            await finisher.FinishAsync(call.Led, previous.TxnId).WaitAsync(CoordinatorLog.LongestWait, time, call.Aborted)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return Previous() is null;
+
+        KafkaTransaction? Previous() =>
+            copy.State.Transactions is var table && table.Producers.TryGetValue(transactionalId, out var producer)
+            && table.OpenOf(producer) is { } open && (open.NeedsMarkers || open.ExpiresAt <= time.GetUtcNow())
+                ? open
+                : null;
+    }
+}

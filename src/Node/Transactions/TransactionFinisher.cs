@@ -1,0 +1,214 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Transactions;
+using Baton.Node.Channels;
+using Baton.Node.Metadata;
+using Baton.Node.Mirror;
+
+namespace Baton.Node.Transactions;
+
+/// <summary>
+/// The coordinator's work that no client asks for: markers, timeouts, the recovery after a forced promotion, and forgetting. It runs on
+/// the metadata leader, and keeps nothing that the next one needs. <see cref="TransactionCoordinator"/> has the crash table.
+/// </summary>
+internal sealed partial class TransactionFinisher(
+    ChannelTable channels,
+    MetadataCopy copy,
+    MetadataWriter writer,
+    CoordinatorLog coordinator,
+    PartitionCalls partitions,
+    MirrorRole role,
+    TimeProvider time,
+    ILogger<TransactionFinisher> log) : BackgroundService
+{
+    private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RecoveryBackoff = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan ExpireIdsEvery = TimeSpan.FromHours(1);
+
+    /// <summary>How long partitions are retried before the failure is logged. The next sweep begins again.</summary>
+    private static readonly TimeSpan RetryFor = TimeSpan.FromSeconds(10);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(LedChannel Led, long TxnId), Task> _finishing = [];
+    private long? _idsExpiredAt;
+
+    /// <summary>Writes a decided transaction's markers, or aborts one that has timed out. It never fails; the sweep tries again.</summary>
+    public Task FinishAsync(LedChannel led, long txnId)
+    {
+        lock (_gate)
+        {
+            if (!_finishing.TryGetValue((led, txnId), out var finishing))
+            {
+                _finishing[(led, txnId)] = finishing = Task.Run(RunAsync);
+            }
+
+            return finishing;
+        }
+
+        async Task RunAsync()
+        {
+            await GuardAsync(led, $"finish transaction {txnId}", () => MarkAndCompleteAsync(led, txnId));
+            lock (_gate)
+            {
+                _finishing.Remove((led, txnId));
+            }
+        }
+    }
+
+    /// <summary>
+    /// Writes the commit markers that partitions of unmirrored topics still lack. A cluster does it before it becomes a secondary, whose
+    /// metadata will not have those partitions any more.
+    /// </summary>
+    public async Task FinishUnmirroredAsync(MetadataState own, CancellationToken ct)
+    {
+        foreach (var commit in own.Transactions.ById.Values.Where(t => t.Phase == TransactionPhase.Committing))
+        {
+            var unmirrored = commit.Only(topic => !IsMirrored(own, topic));
+            await partitions.CallAsync(Keys(unmirrored), new([], commit.TxnId, commit.ProducerId, Commit: true), RetryFor, ct);
+        }
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        var forgetting = Task.CompletedTask;
+        while (!stoppingToken.IsCancellationRequested)
+        {
+            var (opened, led) = (channels.Opened, channels.Find(MetadataChannel.Name));
+            if (led is null)
+            {
+                await opened.WaitAsync(stoppingToken);
+            }
+            else if (NeedsRecovery(copy.State))
+            {
+                await GuardAsync(led, "check the transactions of the promotion", () => RecoverAsync(led, stoppingToken));
+                await Task.Delay(NeedsRecovery(copy.State) ? RecoveryBackoff : TimeSpan.Zero, time, stoppingToken);
+            }
+            else
+            {
+                if (copy.State is { Transactions.LastId: > 0 } state && role.CheckGroups() is null)
+                {
+                    foreach (var due in state.Transactions.ById.Values.Where(IsDue))
+                    {
+                        _ = FinishAsync(led, due.TxnId);
+                    }
+
+                    forgetting = forgetting.IsCompleted ? GuardAsync(led, "forget transactions", () => ForgetAsync(led)) : forgetting;
+                }
+
+                await copy.WaitAsync(NeedsRecovery, SweepEvery, stoppingToken);
+            }
+        }
+    }
+
+    private static bool NeedsRecovery(MetadataState state) => state.Mirror is { IsCopy: false } && !state.IsRecovered();
+
+    private static IEnumerable<PartitionKey> Keys(KafkaTransaction transaction) => transaction.Partitions.Select(p => p.Key);
+
+    private bool IsMirrored(MetadataState state, string topic) =>
+        state.Topics.TryGetValue(topic, out var known) && role.Mirror?.Topics!.Matches(known) == true;
+
+    private bool IsDue(KafkaTransaction transaction) =>
+        transaction.NeedsMarkers || (transaction.Phase == TransactionPhase.Ongoing && transaction.ExpiresAt <= time.GetUtcNow());
+
+    private async Task MarkAndCompleteAsync(LedChannel led, long txnId)
+    {
+        if (copy.State.Transactions.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing } open && IsDue(open)
+            && (await coordinator.DecideAsync(led, (rules, _) => rules.Expire(txnId), default)).Decision.Commands.Count > 0)
+        {
+            LogTimedOut(log, txnId, Names.Shown(open.TransactionalId));
+        }
+
+        var state = copy.State;
+        if (state.Transactions.ById.GetValueOrDefault(txnId) is not { NeedsMarkers: true } decided)
+        {
+            return;
+        }
+
+        // Under RPO 0 no marker may reach a secondary before the decision does.
+        await writer.ConfirmSecondariesAsync(led, state.LastLsn);
+        var request = new PartitionsRequest([], txnId, decided.ProducerId, decided.Phase == TransactionPhase.Committing);
+        var written = await partitions.CallAsync(Keys(decided), request, RetryFor, default);
+        var marked = written.Select(p => new TransactionPartition(p.Key.Topic, p.Key.Partition, p.Value.LastLsn, p.Value.MarkerLsn));
+        await led.DecideAsync(head => TransactionCompletion.Complete(head, txnId, coordinator.HasSecondaries ? marked : null));
+    }
+
+    private async Task RecoverAsync(LedChannel led, CancellationToken ct)
+    {
+        // Nothing else changes transactions meanwhile. The role is checked first, so that a cluster which has lost it waits.
+        var state = await led.MetadataHeadAsync();
+        if (!NeedsRecovery(state) || role.CheckGroups() is not null)
+        {
+            return;
+        }
+
+        var mirrored = from topic in state.Topics.Values
+                       where state.Mirror!.Topics.Matches(topic)
+                       from partition in Enumerable.Range(0, topic.PartitionCount)
+                       select new PartitionKey(topic.Name, partition);
+        var found = await partitions.CallAsync(mirrored, new([], SinceTxnId: TransactionRecovery.SinceTxnId(state)), RetryFor, ct);
+        var recovery = new TransactionRecovery(await led.MetadataHeadAsync(), found);
+        foreach (var torn in recovery.Torn)
+        {
+            LogTorn(log, torn.TxnId, Names.Shown(torn.TransactionalId ?? "unknown"), torn.ProducerId, torn.Reason);
+        }
+
+        foreach (var batch in MetadataBatches.Of(recovery.Commands))
+        {
+            await led.DecideAsync(head => head.Mirror?.Epoch == state.Mirror!.Epoch && NeedsRecovery(head) ? batch : []);
+        }
+    }
+
+    private async Task ForgetAsync(LedChannel led)
+    {
+        if (_idsExpiredAt is not { } at || time.GetElapsedTime(at) >= ExpireIdsEvery)
+        {
+            await led.DecideAsync(
+                head => [.. TransactionCompletion.ExpireIds(head, time.GetUtcNow()).Take(MetadataLimits.MaxCommandsPerRequest)]);
+            _idsExpiredAt = TransactionCompletion.ExpireIds(copy.State, time.GetUtcNow()).Any() ? null : time.GetTimestamp();
+        }
+
+        // Only this method changes a transaction that is Committed, so the commands may be worked out beforehand.
+        var kept = copy.State.Transactions.ById.Values.Where(t => t.Phase == TransactionPhase.Committed).SelectMany(Keys).Distinct();
+        var found = new Dictionary<PartitionKey, PartitionTransactions>();
+        try
+        {
+            found = await partitions.CallAsync(kept, new([]), SweepEvery, default);
+        }
+        finally
+        {
+            // Also while a partition is away: merging is what bounds the table.
+            var commands = TransactionCompletion.Forget(copy.State, p => found.GetValueOrDefault(p)?.AckedLsn ?? 0);
+            foreach (var batch in MetadataBatches.Of(commands))
+            {
+                await led.DecideAsync(_ => batch);
+            }
+        }
+    }
+
+    private async Task GuardAsync(LedChannel led, string what, Func<Task> workAsync)
+    {
+        try
+        {
+            await workAsync();
+        }
+        catch (Exception e)
+        {
+            // The next leader, or the next sweep, begins again from the metadata.
+            var isExpected = led.Ended || e is OperationCanceledException || role.CheckGroups() is not null;
+            LogFailed(log, isExpected ? LogLevel.Debug : LogLevel.Warning, e is ApiException ? null : e, what, e.Message);
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Aborted transaction {TxnId} of {TransactionalId}, which timed out")]
+    private static partial void LogTimedOut(ILogger log, long txnId, string transactionalId);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "The promotion may have torn transaction {TxnId} of {TransactionalId} (producer {ProducerId}): {Reason}")]
+    private static partial void LogTorn(ILogger log, long txnId, string transactionalId, long producerId, string reason);
+
+    [LoggerMessage(Message = "Failed to {What}, retrying: {Reason}")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception? exception, string what, string reason);
+}
