@@ -15,7 +15,7 @@ internal static class GrantCommands
 {
     private static readonly Option<bool> Read = new("--read") { Description = "Consume topics; join groups and commit their offsets." };
 
-    private static readonly Option<bool> Write = new("--write") { Description = "Produce to topics." };
+    private static readonly Option<bool> Write = new("--write") { Description = "Produce to topics; use transactional ids." };
 
     private static readonly Option<bool> Admin =
         new("--admin") { Description = "Create, configure, grow and delete topics, and delete their records; delete groups." };
@@ -24,13 +24,20 @@ internal static class GrantCommands
     private static readonly Option<string[]> TopicPrefix = Names("--topic-prefix", "prefix", "All topics whose name starts so.");
     private static readonly Option<string[]> Group = Names("--group", "name", "A consumer group, or '*' for all.");
     private static readonly Option<string[]> GroupPrefix = Names("--group-prefix", "prefix", "All groups whose name starts so.");
+    private static readonly Option<string[]> TransactionalId = Names("--transactional-id", "name", "A transactional id, or '*' for all.");
+
+    private static readonly Option<string[]> TransactionalIdPrefix =
+        Names("--transactional-id-prefix", "prefix", "All transactional ids that start so.");
 
     private static readonly Option<bool> ClusterWide = new("--cluster-wide")
     {
         Description = "All topics, all groups and the cluster itself. With --admin the user can change users and ACLs, its own too.",
     };
 
-    private static readonly Symbol[] Inputs = [UsersCommand.Name, Read, Write, Admin, Topic, TopicPrefix, Group, GroupPrefix, ClusterWide];
+    private static readonly Symbol[] Inputs =
+    [
+        UsersCommand.Name, Read, Write, Admin, Topic, TopicPrefix, Group, GroupPrefix, TransactionalId, TransactionalIdPrefix, ClusterWide,
+    ];
 
     public static Command Grant() =>
         ClusterCommand.Create("grant", "Give a user, or '*' for all users, rights on topics and groups.", GrantAsync, Inputs);
@@ -90,9 +97,14 @@ internal static class GrantCommands
         }
 
         var namesGroup = parsed.GetValue(Group) is { Length: > 0 } || parsed.GetValue(GroupPrefix) is { Length: > 0 };
-        if (rights.Contains(Write) && namesGroup && (rights.Count == 1 || resources.TrueForAll(r => r.Kind != AclResource.Topic)))
+        if (rights.Contains(Write) && namesGroup && (rights.Count == 1 || !resources.Exists(r => OperationsOf(Write, r.Kind) is [_])))
         {
             throw new CannotLookException("--write applies only to topics.", "A consumer needs --read on its group, also to commit.");
+        }
+
+        if (!rights.Contains(Write) && resources.Exists(r => r.Kind == AclResource.TransactionalId))
+        {
+            throw new CannotLookException("Only --write applies to transactional ids.", "Add --write.");
         }
 
         var user = parsed.GetRequiredValue(UsersCommand.Name);
@@ -115,6 +127,8 @@ internal static class GrantCommands
             .Concat(Given(TopicPrefix, AclResource.Topic, AclPattern.Prefixed))
             .Concat(Given(Group, AclResource.Group, AclPattern.Literal))
             .Concat(Given(GroupPrefix, AclResource.Group, AclPattern.Prefixed))
+            .Concat(Given(TransactionalId, AclResource.TransactionalId, AclPattern.Literal))
+            .Concat(Given(TransactionalIdPrefix, AclResource.TransactionalId, AclPattern.Prefixed))
             .Concat(parsed.GetValue(ClusterWide) ? everything : []);
 
         IEnumerable<(AclResource, string, AclPattern)> Given(Option<string[]> option, AclResource kind, AclPattern pattern) =>
@@ -125,7 +139,7 @@ internal static class GrantCommands
     private static AclOperation[] OperationsOf(Option<bool> right, AclResource resource) => resource switch
     {
         AclResource.Topic when right == Read => [AclOperation.Read],
-        AclResource.Topic when right == Write => [AclOperation.Write],
+        AclResource.Topic or AclResource.TransactionalId when right == Write => [AclOperation.Write],
         AclResource.Topic => [AclOperation.Create, AclOperation.Delete, AclOperation.Alter, AclOperation.AlterConfigs],
         AclResource.Group when right == Read => [AclOperation.Read],
         AclResource.Group when right == Admin => [AclOperation.Delete],
