@@ -74,6 +74,7 @@ public sealed class UserCommandTests : IAsyncLifetime
 
     [Theory]
     [InlineData("--read --write --topic a --group-prefix g.", "Read, Write on topic a|Read on groups starting with g.", 3)]
+    [InlineData("--write --topic a --transactional-id-prefix t.", "Write on topic a|Write on transactional ids starting with t.", 2)]
     [InlineData(
         "--admin --topic-prefix a --group g", "Create, Delete, Alter, AlterConfigs on topics starting with a|Delete on group g", 5)]
     [InlineData("--read --cluster-wide", "Read on all topics|Read on all groups|Describe, DescribeConfigs on the cluster", 4)]
