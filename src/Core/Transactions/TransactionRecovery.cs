@@ -16,6 +16,7 @@ namespace Baton.Core.Transactions;
 /// </code>
 /// An aborted transaction is only deleted here: see <see cref="TransactionCompletion.IsOver"/>. The commands may be written in several
 /// batches. The report is the first of them, so the next leader keeps it, and it is also the last, which lets producers in.
+/// Transactions are deleted newest first, so the next leader still finds the one that a later one is aborted for.
 /// </summary>
 public sealed class TransactionRecovery
 {
@@ -157,7 +158,7 @@ public sealed class TransactionRecovery
             .. offsets,
             .. unmarked.SelectMany(txnId => Committing(txnId).ToCommands()),
             .. producers,
-            .. Table.ById.Keys.Except(unmarked).Select(txnId => new DeleteTransaction(txnId)),
+            .. Table.ById.Keys.Except(unmarked).Reverse().Select(txnId => new DeleteTransaction(txnId)),
             new SetTransactionReport(report with { IsDone = true }),
         ];
     }
