@@ -35,6 +35,7 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(DecideTransaction), nameof(DecideTransaction))]
 [JsonDerivedType(typeof(DeleteTransaction), nameof(DeleteTransaction))]
 [JsonDerivedType(typeof(SetTransactionReport), nameof(SetTransactionReport))]
+[JsonDerivedType(typeof(SetKnownTransactions), nameof(SetKnownTransactions))]
 public abstract record MetadataCommand
 {
     /// <summary>Only the cluster itself may send it: what it says follows from the cluster's state.</summary>
@@ -47,7 +48,7 @@ public abstract record MetadataCommand
     /// <summary>It is one of the transaction coordinator's.</summary>
     [JsonIgnore]
     public bool ChangesTransactions => this is PutTransactionalProducer or DeleteTransactionalProducer or PutTransaction
-        or DecideTransaction or DeleteTransaction or SetTransactionReport;
+        or DecideTransaction or DeleteTransaction or SetTransactionReport or SetKnownTransactions;
 
     /// <summary>It changes users or ACLs.</summary>
     [JsonIgnore]

@@ -32,7 +32,9 @@ public sealed partial record MetadataState
         CreateAcls c => this with { UserTable = UserTable.Add(lsn, c.Acls) },
         DeleteAcls c => this with { UserTable = UserTable.Remove(lsn, c.Acls) },
         DecideTransaction c => Decided(at, c),
-        _ => this with { Transactions = Coordinated(command) },
+        SetKnownTransactions c =>
+            this with { Transactions = Transactions with { KnownId = c.KnownId, LastId = Math.Max(Transactions.LastId, c.KnownId) } },
+        _ => WithTransactions(Coordinated(command)),
     };
 
     private MetadataState Created(long lsn, DateTimeOffset at, CreateTopic c)

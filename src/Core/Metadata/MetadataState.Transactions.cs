@@ -8,6 +8,9 @@ public sealed partial record MetadataState
     /// <summary>Kafka's transactional producers and their transactions.</summary>
     public CoordinatorState Transactions { get; internal init; } = CoordinatorState.Empty;
 
+    private MetadataState WithTransactions(CoordinatorState next) =>
+        this with { Transactions = Mirror?.IsCopy != true && this.IsRecovered() ? next with { KnownId = next.LastId } : next };
+
     private CoordinatorState Coordinated(MetadataCommand command) => command switch
     {
         PutTransactionalProducer c => Transactions.With(c.Producer),
@@ -15,8 +18,7 @@ public sealed partial record MetadataState
         PutTransaction { Transaction: var put } =>
             Transactions.With(Transactions.ById.GetValueOrDefault(put.TxnId, put.Header()).Merge(put)),
         DeleteTransaction c => Transactions with { ById = Transactions.ById.Remove(c.TxnId) },
-        SetTransactionReport { Report: var report } =>
-            Transactions with { Recovery = report, LastId = Math.Max(Transactions.LastId, report.IsDone ? report.LastTxnId : 0) },
+        SetTransactionReport c => Transactions with { Recovery = c.Report },
         _ => throw new UnknownMetadataCommandException(command.GetType().Name, MetadataCodec.Version),
     };
 
@@ -27,11 +29,10 @@ public sealed partial record MetadataState
         {
             // The group may have been deleted meanwhile.
             var commit = new CommitOffset(offset.GroupId, offset.Topic, offset.Partition, offset.Offset, offset.Note);
-            if (MetadataFit.Problem(next, commit) is null)
-            {
-                offsets.Add(offset with { Previous = next.Groups[offset.GroupId].OffsetOf(offset.Topic, offset.Partition)?.Offset ?? 0 });
-                next = next.Committed(at, commit);
-            }
+            var fits = MetadataFit.Problem(next, commit) is null;
+            var previous = next.Groups.GetValueOrDefault(offset.GroupId)?.OffsetOf(offset.Topic, offset.Partition)?.Offset ?? 0;
+            offsets.Add(fits ? offset with { Previous = previous, Version = c.Version } : offset);
+            next = fits ? next.Committed(at, commit) : next;
         }
 
         var decided = open with
@@ -41,10 +42,7 @@ public sealed partial record MetadataState
             Offsets = offsets,
         };
         var producer = Transactions.Producers[open.TransactionalId];
-        return next with
-        {
-            Transactions = Transactions.With(decided)
-                .With(producer with { Version = c.Version, IdleVersion = c.Version, Committed = c.Commit }),
-        };
+        return next.WithTransactions(
+            Transactions.With(decided).With(producer with { Version = c.Version, IdleVersion = c.Version, Committed = c.Commit }));
     }
 }

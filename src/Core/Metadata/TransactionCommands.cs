@@ -34,3 +34,7 @@ public sealed record DeleteTransaction([property: JsonRequired] long TxnId) : Me
 /// <summary>Replaces <see cref="CoordinatorState.Recovery"/>.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record SetTransactionReport([property: JsonRequired] TransactionReport Report) : MetadataCommand;
+
+/// <summary>Replaces <see cref="CoordinatorState.KnownId"/>.</summary>
+[JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
+public sealed record SetKnownTransactions([property: JsonRequired] long KnownId) : MetadataCommand;

@@ -8,16 +8,18 @@ namespace Baton.Core.Mirror;
 /// <param name="Transactions">Transactions that are new or changed, without topics that are not mirrored.</param>
 /// <param name="DeletedProducers">Transactional ids that are gone.</param>
 /// <param name="DeletedTransactions">Transactions that are gone.</param>
+/// <param name="KnownId">See <see cref="CoordinatorState.KnownId"/>.</param>
 /// <param name="Recovery">The report of the last forced promotion.</param>
 public sealed record PortableTransactions(
     IReadOnlyList<TransactionalProducer> Producers,
     IReadOnlyList<KafkaTransaction> Transactions,
     IReadOnlyList<string> DeletedProducers,
     IReadOnlyList<long> DeletedTransactions,
+    long KnownId,
     TransactionReport Recovery)
 {
     /// <summary>What stands for a state without anything.</summary>
-    internal static PortableTransactions None { get; } = new([], [], [], [], CoordinatorState.Empty.Recovery);
+    internal static PortableTransactions None { get; } = new([], [], [], [], 0, CoordinatorState.Empty.Recovery);
 
     /// <summary>Null where nothing has changed.</summary>
     internal static PortableTransactions? Between(CoordinatorState before, MetadataState state)
@@ -28,6 +30,7 @@ public sealed record PortableTransactions(
             [.. now.ById.Values.Where(t => !ReferenceEquals(t, before.ById.GetValueOrDefault(t.TxnId))).Select(Mirrored)],
             [.. before.Producers.Keys.Where(id => !now.Producers.ContainsKey(id))],
             [.. before.ById.Keys.Where(id => !now.ById.ContainsKey(id))],
+            now.KnownId,
             now.Recovery);
 
         // An ongoing transaction cannot go on at another cluster without its other topics, so there it has timed out.
@@ -39,13 +42,14 @@ public sealed record PortableTransactions(
     /// <summary>The commands that go before the groups' offsets: a commit must be known before its offsets are.</summary>
     internal IEnumerable<MetadataCommand> Updates(CoordinatorState own)
     {
-        foreach (var theirs in Transactions.Where(t => t != own.ById.GetValueOrDefault(t.TxnId)))
+        if (own.KnownId > KnownId)
         {
-            var replaces = own.ById.TryGetValue(theirs.TxnId, out var known) && known.Merge(theirs) != theirs;
-            foreach (var command in replaces ? theirs.ToCommands().Prepend(new DeleteTransaction(theirs.TxnId)) : theirs.ToCommands())
-            {
-                yield return command;
-            }
+            yield return new SetKnownTransactions(KnownId);
+        }
+
+        foreach (var command in Transactions.SelectMany(theirs => Updates(own.ById.GetValueOrDefault(theirs.TxnId), theirs)))
+        {
+            yield return command;
         }
 
         foreach (var theirs in Producers.Where(p => p != own.Producers.GetValueOrDefault(p.TransactionalId)))
@@ -61,8 +65,17 @@ public sealed record PortableTransactions(
         var producers = isComplete ? own.Producers.Keys.Except(Producers.Select(p => p.TransactionalId)) : DeletedProducers;
         IEnumerable<MetadataCommand> removals =
             [.. transactions.Select(id => new DeleteTransaction(id)), .. producers.Select(id => new DeleteTransactionalProducer(id))];
+        removals = KnownId > own.KnownId ? removals.Prepend(new SetKnownTransactions(KnownId)) : removals;
         return (Recovery.Epoch, Recovery.IsDone) == (own.Recovery.Epoch, own.Recovery.IsDone)
             ? removals
             : removals.Append(new SetTransactionReport(Recovery));
     }
+
+    // The commands may be cut off anywhere. So a commit counts as decided only once all its offsets are there.
+    private static IEnumerable<MetadataCommand> Updates(KafkaTransaction? known, KafkaTransaction theirs) =>
+        known == theirs ? []
+        : known is not null && known.Merge(theirs) != theirs ? [new DeleteTransaction(theirs.TxnId), .. Updates(null, theirs)]
+        : theirs is { IsCommit: true, Offsets.Count: > 0 } && known?.IsCommit != true
+            ? [.. (theirs with { Phase = TransactionPhase.Ongoing }).ToCommands(), new PutTransaction(theirs.Header())]
+        : theirs.ToCommands();
 }

@@ -23,6 +23,12 @@ public sealed record CoordinatorState(
         0,
         new TransactionReport(0, IsDone: true));
 
+    /// <summary>
+    /// Through this id or version nothing is missing, offsets included. On a primary it is <see cref="LastId"/>. A secondary takes its
+    /// primary's at the end of each sync. Its own last id may be higher: by a sync that is half written, or from its time as the primary.
+    /// </summary>
+    public long KnownId { get; init; }
+
     /// <summary>The transaction of <paramref name="producer"/> that is not complete; null if it has none.</summary>
     public KafkaTransaction? OpenOf(TransactionalProducer producer) =>
         ById.GetValueOrDefault(producer.TxnId) is { Phase: not TransactionPhase.Committed } open ? open : null;
@@ -58,9 +64,6 @@ public sealed record TransactionReport(long Epoch, bool IsDone, int Aborted = 0,
 
     /// <summary>The first <see cref="MaxListed"/> torn transactions. The metadata leader logs all.</summary>
     public IReadOnlyList<TornTransaction> Torn { get; init; } = [];
-
-    /// <summary>The highest transaction id that any partition had.</summary>
-    public long LastTxnId { get; init; }
 }
 
 /// <summary>A transaction that a forced promotion may have left incomplete.</summary>

@@ -50,6 +50,10 @@ public sealed record KafkaTransaction(long TxnId, string TransactionalId, long P
     [JsonIgnore]
     public bool NeedsMarkers => Phase is TransactionPhase.Committing or TransactionPhase.Aborting;
 
+    /// <summary>Its commit is decided.</summary>
+    [JsonIgnore]
+    public bool IsCommit => Phase is TransactionPhase.Committing or TransactionPhase.Committed;
+
     /// <summary>The first transaction that it stands for.</summary>
     [JsonIgnore]
     public long FirstTxnId => MergedFrom ?? TxnId;
@@ -132,6 +136,12 @@ public sealed record TransactionPartition(string Topic, int Partition, long Last
 /// <param name="Previous">From the decision on, the offset that it replaced. A promotion that aborts the transaction restores it.</param>
 public sealed record TransactionOffset(string GroupId, string Topic, int Partition, long Offset, string? Note = null, long Previous = 0)
 {
+    /// <summary>As <see cref="Previous"/> of merged commits, where another commit of the offset lies between them.</summary>
+    public const long NoPrevious = -1;
+
+    /// <summary>The version of the decision that applied it; 0 if none has.</summary>
+    public long Version { get; init; }
+
     /// <summary>Which offset it is.</summary>
     [JsonIgnore]
     public (string GroupId, string Topic, int Partition) Key => (GroupId, Topic, Partition);

@@ -77,9 +77,14 @@ public static class TransactionCompletion
         {
             MergedFrom = Math.Min(earlier.FirstTxnId, later.FirstTxnId),
             Partitions = [.. later.Partitions.Select(p => p with { LastLsn = Math.Max(p.LastLsn, Earlier(p).LastLsn) })],
-            Offsets = [.. later.Offsets.Select(o => o with { Previous = offsets.GetValueOrDefault(o.Key, o).Previous })],
+            Offsets = [.. later.Offsets.Select(o => o with { Previous = Previous(o) })],
         });
 
         TransactionPartition Earlier(TransactionPartition partition) => partitions.GetValueOrDefault(partition.Key, partition);
+
+        // Both have the same previous offset where a merge is repeated after a crash.
+        long Previous(TransactionOffset offset) => !offsets.TryGetValue(offset.Key, out var first) ? offset.Previous
+            : offset.Previous == first.Offset || offset.Previous == first.Previous ? first.Previous
+            : TransactionOffset.NoPrevious;
     }
 }

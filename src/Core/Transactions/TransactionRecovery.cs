@@ -53,17 +53,25 @@ public sealed class TransactionRecovery
 
     /// <summary>Partitions need not report commits before this one: the metadata is done with them.</summary>
     public static long SinceTxnId(MetadataState state) =>
-        state.Transactions.ById.Values.Select(t => t.FirstTxnId).Append(state.Transactions.LastId + 1).Min();
+        state.Transactions.ById.Values.Select(t => t.FirstTxnId).Append(state.Transactions.KnownId + 1).Min();
 
     private void JudgeDecided()
     {
         var interrupted = new HashSet<long>();
-        foreach (var commit in Table.ById.Values.Where(t => t.Phase is TransactionPhase.Committing or TransactionPhase.Committed))
+        var commitsOf = Table.ById.Values.Where(t => t.IsCommit).ToLookup(t => t.ProducerId, t => t.TxnId);
+        foreach (var commit in Table.ById.Values.Where(t => t.IsCommit))
         {
             var missing = commit.Partitions.Where(p => p.LastLsn > (_partitions.GetValueOrDefault(p.Key)?.MirroredLsn ?? 0)).ToList();
             var isWhole = missing.Count == 0 && !interrupted.Contains(commit.ProducerId);
             var commits = isWhole || commit.Partitions.Any(p => IsVisible(commit, p));
-            _outcomes[commit.FirstTxnId] = _outcomes[commit.TxnId] = (commit.ProducerId, commits);
+
+            // A merge that was interrupted has left some of its parts.
+            foreach (var txnId in commitsOf[commit.ProducerId].Where(id => id > commit.FirstTxnId && id <= commit.TxnId))
+            {
+                _outcomes[txnId] = (commit.ProducerId, commits);
+            }
+
+            _outcomes[commit.FirstTxnId] = (commit.ProducerId, commits);
 
             // Aborted transactions lie between those that were merged, and cannot be told from them.
             var unknown = _open.Where(o => o.Key > commit.FirstTxnId && o.Key < commit.TxnId).SelectMany(o => o)
@@ -84,7 +92,7 @@ public sealed class TransactionRecovery
     {
         foreach (var (producerId, txnId) in _lastCommitsByProducer.SelectMany(p => p.Select(txnId => (p.Key, txnId))))
         {
-            if (txnId > Table.LastId || Table.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing })
+            if (txnId > Table.KnownId || Table.ById.GetValueOrDefault(txnId) is { Phase: TransactionPhase.Ongoing })
             {
                 _outcomes[txnId] = (producerId, true);
                 Name(producerId, txnId, "its decision did not arrive: it and the producer's previous ones may lack records or offsets");
@@ -106,27 +114,26 @@ public sealed class TransactionRecovery
     private IEnumerable<MetadataCommand> RestoreOffsets()
     {
         var changed = new OrderedDictionary<(string, string, int), TransactionOffset>();
-        foreach (var commit in Table.ById.Values.Where(t => _outcomes[t.TxnId].Commits))
+        var offsets = Table.ById.Values.SelectMany(t => t.Offsets.Select(o => (Offset: o, Of: t))).OrderBy(o => o.Offset.Version).ToList();
+        foreach (var (offset, of) in offsets)
         {
-            foreach (var offset in commit.Offsets.Where(o => commit.Phase == TransactionPhase.Ongoing || Current(o) == o.Previous))
+            if (of.IsCommit ? offset.Version > Table.KnownId : of.Phase == TransactionPhase.Ongoing && _outcomes[of.TxnId].Commits)
             {
                 changed[offset.Key] = offset;
             }
         }
 
-        foreach (var lost in Table.ById.Values.Reverse().Where(t => !_outcomes[t.TxnId].Commits && t.Phase != TransactionPhase.Ongoing))
+        var lost = offsets.Where(o => o.Of.IsCommit && o.Offset.Version > 0 && !_outcomes[o.Of.TxnId].Commits).Reverse();
+        foreach (var (offset, of) in lost.Where(o => Current(o.Offset) != o.Offset.Previous))
         {
-            foreach (var offset in lost.Offsets.Where(o => Current(o) != o.Previous))
+            if (Current(offset) == offset.Offset && offset.Previous != TransactionOffset.NoPrevious)
             {
-                if (Current(offset) == offset.Offset)
-                {
-                    changed[offset.Key] = offset with { Offset = offset.Previous, Note = null };
-                }
-                else
-                {
-                    var group = Names.Shown(_state.Groups.GetValueOrDefault(offset.GroupId)?.Name ?? offset.GroupId);
-                    Name(lost.ProducerId, lost.FirstTxnId, $"it is aborted, but group {group} has since committed offsets behind its own");
-                }
+                changed[offset.Key] = offset with { Offset = offset.Previous, Note = null };
+            }
+            else
+            {
+                var group = Names.Shown(_state.Groups.GetValueOrDefault(offset.GroupId)?.Name ?? offset.GroupId);
+                Name(of.ProducerId, of.FirstTxnId, $"it is aborted, but group {group} has since committed offsets behind its own");
             }
         }
 
@@ -145,19 +152,20 @@ public sealed class TransactionRecovery
         var report = Table.Recovery.Epoch == epoch ? Table.Recovery : new(epoch, IsDone: false, aborted, unmarked.Count, _torn.Count)
         {
             Torn = [.. _torn.Values.Take(TransactionReport.MaxListed)],
-            LastTxnId = _outcomes.Keys.Append(0).Max(),
         };
         var latest = _outcomes.GroupBy(o => o.Value.ProducerId).Where(p => _names.ContainsKey(p.Key)).Select(p => p.Last());
         var producers = from outcome in latest
                         let producer = Table.Producers[_names[outcome.Value.ProducerId]]
                         where outcome.Key >= producer.TxnId
                         select new PutTransactionalProducer(producer with { TxnId = outcome.Key, Committed = outcome.Value.Commits });
+        var versions = Table.ById.Values.SelectMany(t => t.Offsets).Select(o => o.Version);
         return
         [
             new SetTransactionReport(report),
             .. offsets,
             .. unmarked.SelectMany(txnId => Committing(txnId).ToCommands()),
             .. producers,
+            new SetKnownTransactions(_outcomes.Keys.Concat(versions).Append(Table.LastId).Max()),
             .. Table.ById.Keys.Except(unmarked).Reverse().Select(txnId => new DeleteTransaction(txnId)),
             new SetTransactionReport(report with { IsDone = true }),
         ];
@@ -168,6 +176,7 @@ public sealed class TransactionRecovery
         var producerId = _outcomes[txnId].ProducerId;
         return new(txnId, _names.GetValueOrDefault(producerId, ""), producerId, TransactionPhase.Committing, DateTimeOffset.UnixEpoch)
         {
+            MergedFrom = Table.ById.GetValueOrDefault(txnId)?.MergedFrom,
             Partitions = [.. _open[txnId].Select(o => new TransactionPartition(o.Partition.Topic, o.Partition.Partition, o.Open.LastLsn))],
         };
     }
