@@ -49,7 +49,10 @@ public sealed partial class ChannelMachine
     {
         var marker = _markers.Find(request.ProducerId) is { } last && last.TxnId == request.TxnId ? last : null;
         var lastLsn = _transactions.TryGetOpen(request.TxnId, out var session) ? session.LastLsn : marker?.LastLsn ?? 0;
-        var found = new PartitionTransactions(lastLsn, marker?.Lsn ?? 0, MirroredLsn: 0, AckedLsn: 0);
+
+        // After a promotion a producer's markers may be written out of order. Only the latest transaction's is remembered.
+        var markerLsn = marker?.Lsn ?? (request.Commit is null ? 0 : LastLsn);
+        var found = new PartitionTransactions(lastLsn, markerLsn, MirroredLsn: 0, AckedLsn: 0);
         return request.SinceTxnId is { } since
             ? found with { Open = OpenKafkaTransactions, LastCommits = [.. _markers.CommitsSince(since)] }
             : found;
