@@ -118,7 +118,7 @@ public readonly record struct PartitionKey(string Topic, int Partition);
 /// <summary>A partition of a transaction.</summary>
 /// <param name="Topic">Its topic.</param>
 /// <param name="Partition">Its number.</param>
-/// <param name="LastLsn">The transaction's last record there; 0 for none. Known from the decision on, on a cluster with secondaries.</param>
+/// <param name="LastLsn">The transaction's last record there; 0 for none. With secondaries, it is known from the decision on.</param>
 /// <param name="MarkerLsn">Its marker there, once it is <see cref="TransactionPhase.Committed"/>.</param>
 public sealed record TransactionPartition(string Topic, int Partition, long LastLsn = 0, long MarkerLsn = 0)
 {

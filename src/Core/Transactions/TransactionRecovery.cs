@@ -117,7 +117,9 @@ public sealed class TransactionRecovery
         var offsets = Table.ById.Values.SelectMany(t => t.Offsets.Select(o => (Offset: o, Of: t))).OrderBy(o => o.Offset.Version).ToList();
         foreach (var (offset, of) in offsets)
         {
-            if (of.IsCommit ? offset.Version > Table.KnownId : of.Phase == TransactionPhase.Ongoing && _outcomes[of.TxnId].Commits)
+            // Without the decision nothing tells whether later commits have arrived, so the offset must not go back.
+            var isDue = of.IsCommit ? offset.Version > Table.KnownId : _outcomes[of.TxnId].Commits && offset.Offset > Current(offset);
+            if (isDue)
             {
                 changed[offset.Key] = offset;
             }
