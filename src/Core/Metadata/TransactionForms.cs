@@ -16,7 +16,7 @@ public static class TransactionForms
     {
         PutTransactionalProducer { Producer: var p } => CheckId(p.TransactionalId) ?? Id(p.Version),
         PutTransaction { Transaction: var t } => Id(t.TxnId)
-            ?? (t.Partitions.Contains(null) || t.Offsets.Contains(null) || t.Groups.Contains(null) ? "An entry is null." : null),
+            ?? (t.Partitions.Contains(null) || t.Offsets.Contains(null) || t.Groups.Any(g => g is null) ? "An entry is null." : null),
         DecideTransaction c => Id(c.Version),
         SetKnownTransactions { KnownId: not 0 } c => Id(c.KnownId),
         SetTransactionReport { Report.Torn: var torn } when torn.Contains(null) => "An entry is null.",

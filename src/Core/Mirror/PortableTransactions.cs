@@ -62,7 +62,9 @@ public sealed record PortableTransactions(
     internal IEnumerable<MetadataCommand> Removals(CoordinatorState own, bool isComplete)
     {
         var transactions = isComplete ? own.ById.Keys.Except(Transactions.Select(t => t.TxnId)) : DeletedTransactions;
-        var producers = isComplete ? own.Producers.Keys.Except(Producers.Select(p => p.TransactionalId)) : DeletedProducers;
+        var producers = isComplete
+            ? own.Producers.Keys.Except(Producers.Select(p => p.TransactionalId), StringComparer.Ordinal)
+            : DeletedProducers;
         IEnumerable<MetadataCommand> removals =
             [.. transactions.Select(id => new DeleteTransaction(id)), .. producers.Select(id => new DeleteTransactionalProducer(id))];
         removals = KnownId > own.KnownId ? removals.Prepend(new SetKnownTransactions(KnownId)) : removals;

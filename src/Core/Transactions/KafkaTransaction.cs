@@ -89,7 +89,8 @@ public sealed record KafkaTransaction(long TxnId, string TransactionalId, long P
     public bool Equals(KafkaTransaction? other) => other is not null
         && (TxnId, ProducerId, Phase, ExpiresAt) == (other.TxnId, other.ProducerId, other.Phase, other.ExpiresAt)
         && (TransactionalId, MergedFrom) == (other.TransactionalId, other.MergedFrom)
-        && Partitions.SequenceEqual(other.Partitions) && Groups.SequenceEqual(other.Groups) && Offsets.SequenceEqual(other.Offsets);
+        && Partitions.SequenceEqual(other.Partitions) && Offsets.SequenceEqual(other.Offsets)
+        && Groups.SequenceEqual(other.Groups, StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(TxnId, Phase);
