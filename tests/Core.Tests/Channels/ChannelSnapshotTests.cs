@@ -87,9 +87,9 @@ public sealed class ChannelSnapshotTests
     public void A_snapshot_of_another_version_gives_nothing()
     {
         var bytes = new LiveChannel().Machine.EncodeSnapshot();
-        bytes[0] = 5;
+        bytes[0] = 6;
         Assert.Null(ChannelMachine.TryRestore("c1", "ch1", bytes, out var problem));
-        Assert.Contains("version 5 is unknown", problem, StringComparison.Ordinal);
+        Assert.Contains("version 6 is unknown", problem, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Transactions;
 using Baton.Core.Users;
 
 namespace Baton.Core.Tests.Metadata;
@@ -82,6 +83,37 @@ public sealed class MetadataCodecTests
                 + """ny":false}]}""",
             new DeleteAcls([new Acl("*", AclResource.Group, "g", AclPattern.Literal, AclOperation.Read)])
         },
+        {
+            """{"v":1,"type":"PutTransactionalProducer","producer":{"transactionalId":"x","producerId":7,"epoch":2,"timeoutMs":900,"ver"""
+                + """sion":5,"idleVersion":4,"txnId":3,"committed":true,"lastProducerId":-1,"lastEpoch":-1,"clusterEpoch":8}}""",
+            new PutTransactionalProducer(
+                new("x", 7, 2, 900) { Version = 5, IdleVersion = 4, TxnId = 3, Committed = true, ClusterEpoch = 8 })
+        },
+        { """{"v":1,"type":"DeleteTransactionalProducer","transactionalId":"x"}""", new DeleteTransactionalProducer("x") },
+        {
+            """{"v":1,"type":"PutTransaction","transaction":{"txnId":3,"transactionalId":"x","producerId":7,"phase":"committed","expire"""
+                + """sAt":"1970-01-01T00:00:00+00:00","partitions":[{"topic":"o","partition":1,"lastLsn":8,"markerLsn":9}],"grou"""
+                + """ps":["g"],"offsets":[{"groupId":"g","topic":"i","partition":0,"offset":6,"note":"n","previous":2,"version":5}],"mer"""
+                + """gedFrom":1}}""",
+            new PutTransaction(new(3, "x", 7, TransactionPhase.Committed, DateTimeOffset.UnixEpoch)
+            {
+                Partitions = [new("o", 1, 8, 9)],
+                Groups = ["g"],
+                Offsets = [new("g", "i", 0, 6, "n", 2) { Version = 5 }],
+                MergedFrom = 1,
+            })
+        },
+        {
+            """{"v":1,"type":"DecideTransaction","txnId":3,"commit":true,"version":5,"lastLsns":[8]}""",
+            new DecideTransaction(3, true, 5, [8])
+        },
+        { """{"v":1,"type":"DeleteTransaction","txnId":3}""", new DeleteTransaction(3) },
+        {
+            """{"v":1,"type":"SetTransactionReport","report":{"epoch":8,"isDone":true,"aborted":2,"completed":3,"tornCount":1,"torn":[{"t"""
+                + """ransactionalId":"x","producerId":7,"txnId":3,"startedAt":"1970-01-01T00:00:00+00:00","reason":"r"}]}}""",
+            new SetTransactionReport(new(8, true, 2, 3, 1) { Torn = [new("x", 7, 3, DateTimeOffset.UnixEpoch, "r")] })
+        },
+        { """{"v":1,"type":"SetKnownTransactions","knownId":5}""", new SetKnownTransactions(5) },
     };
 
     [Theory]
@@ -170,8 +202,10 @@ public sealed class MetadataCodecTests
     [Fact]
     public void What_follows_from_the_state_of_the_cluster_is_internal() => Assert.Equal(
         [
-            "AssignPartition", "DropRetiredTopic", "MirrorTopic", "RegisterNode", "RemoveNode", "RetireTopic",
-            "SetGroupMembership", "SetHighWatermark", "SetMirrorState", "SetPartitionLeader", "UpdateIsr", "UpdateNodeStatus",
+            "AssignPartition", "DecideTransaction", "DeleteTransaction", "DeleteTransactionalProducer", "DropRetiredTopic", "MirrorTopic",
+            "PutTransaction", "PutTransactionalProducer", "RegisterNode", "RemoveNode", "RetireTopic", "SetGroupMembership",
+            "SetHighWatermark", "SetKnownTransactions", "SetMirrorState", "SetPartitionLeader", "SetTransactionReport", "UpdateIsr",
+            "UpdateNodeStatus",
         ],
         Golden.Select(g => (MetadataCommand)g[1]).Where(c => c.IsInternal).Select(c => c.GetType().Name).Distinct().Order(StringComparer.Ordinal));
 }

@@ -1,0 +1,69 @@
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Tests.Mirror.Model;
+using Baton.Core.Time;
+using Baton.Core.Transactions;
+
+namespace Baton.Core.Tests.Transactions;
+
+/// <summary>A partition's side of Kafka transactions, where the model does not reach it.</summary>
+public sealed class PartitionTransactionTests
+{
+    private static readonly Moment Now = new(DateTimeOffset.UnixEpoch.AddDays(20_000), TimeSpan.Zero);
+
+    private readonly ModelLog _log = new("a", "out");
+
+    [Fact]
+    public void A_partition_has_a_bounded_number_of_open_transactions()
+    {
+        Assert.All(Enumerable.Range(1, ChannelMachine.MaxOpenKafkaTransactions), id => Assert.Null(Produce(id, id)));
+
+        Assert.Equal(ApiErrorCode.Overloaded, Produce(5_000, 5_000)?.Code);
+        Assert.Null(Produce(1, 1, sequence: 1));
+        Mark(1, 1);
+        Assert.Null(Produce(5_000, 5_000));
+    }
+
+    [Fact]
+    public void A_producer_with_an_open_transaction_cannot_write_outside_it_and_no_other_can_join_it()
+    {
+        Produce(7, 1);
+
+        Assert.Equal(ApiErrorCode.InvalidTransactionState, Produce(0, 1, sequence: 1)?.Code);
+        Assert.Equal(ApiErrorCode.InvalidTransactionState, Produce(7, 2)?.Code);
+    }
+
+    [Fact]
+    public void A_marker_that_a_later_one_has_overtaken_is_not_reported_before_its_place()
+    {
+        Produce(7, 1);
+        Mark(8, 1);
+        Mark(7, 1);
+
+        Assert.Equal(3, _log.Machine.DescribeTransactions(new([], 7, 1, Commit: true)).MarkerLsn);
+        Assert.Empty(_log.Machine.OpenKafkaTransactions);
+    }
+
+    [Fact]
+    public void The_snapshot_keeps_its_version_until_there_is_a_transaction()
+    {
+        Produce(0, 1);
+        Assert.Equal(2, _log.Machine.EncodeSnapshot()[0]);
+        _log.Put(_log.Machine.PrepareEpoch(1)!);
+        Assert.Equal(4, _log.Machine.EncodeSnapshot()[0]);
+
+        Produce(7, 2);
+
+        Assert.Equal(5, _log.Machine.EncodeSnapshot()[0]);
+        _log.Reopen();
+    }
+
+    private ApiError? Produce(long txnId, long producerId, int sequence = 0)
+    {
+        var batch = new KafkaBatch(new byte[1], 1, new KafkaStamp(producerId, 0, sequence)) { TxnId = txnId };
+        return _log.Put(_log.Machine.PrepareAppend(new AppendRequest([]) { Kafka = batch }, Now)).Error;
+    }
+
+    private void Mark(long txnId, long producerId) =>
+        _log.Put(_log.Machine.PrepareMarker(new TransactionMarker(txnId, producerId, Commit: true), Now));
+}

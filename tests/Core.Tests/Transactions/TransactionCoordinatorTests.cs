@@ -1,0 +1,191 @@
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Tests.Metadata;
+using Baton.Core.Transactions;
+using static Baton.Core.Tests.Transactions.TestCoordinator;
+
+namespace Baton.Core.Tests.Transactions;
+
+/// <summary>What the model does not reach: limits, expiry, and topics and groups that change.</summary>
+public sealed class TransactionCoordinatorTests
+{
+    private const int Most = KafkaTransaction.MaxEntries;
+
+    private readonly TestCoordinator _a = new();
+
+    [Fact]
+    public void A_transaction_has_a_bounded_number_of_partitions_groups_and_offsets()
+    {
+        var who = _a.Init();
+        var partitions = Enumerable.Range(0, Most).Select(p => new PartitionKey("out", p));
+        var groups = Enumerable.Range(0, Most).Select(g => $"g{g}");
+        var offsets = Enumerable.Range(0, Most).Select(p => new TransactionOffset("g0", "in", p, 1));
+
+        Assert.Equal(TransactionError.None, _a.Write(_a.Rules.Add(who, partitions, groups, _a.Version)));
+        Assert.Equal(TransactionError.None, _a.Write(_a.Rules.CommitOffsets(who, "g0", offsets, _a.Version)));
+
+        Assert.Equal(TransactionError.None, _a.Rules.Add(who, [Out0], ["g0"], _a.Version).Error);
+        Assert.Equal(TransactionError.PolicyViolation, _a.Rules.Add(who, [new("in", 0)], [], _a.Version).Error);
+        Assert.Equal(TransactionError.PolicyViolation, _a.Rules.Add(who, [], ["more"], _a.Version).Error);
+        Assert.Equal(TransactionError.PolicyViolation, _a.Rules.CommitOffsets(who, "g1", [new("g1", "in", 0, 1)], _a.Version).Error);
+    }
+
+    [Fact]
+    public void The_notes_of_a_transactions_offsets_are_bounded()
+    {
+        var (who, note) = (_a.Init(), new string('n', MetadataLimits.MaxNoteLength));
+        _a.Begin(who, 1, [Out0]);
+        var offsets = Enumerable.Range(0, 33).Select(p => new TransactionOffset("g", "in", p, 2, note)).ToList();
+
+        Assert.Equal(TransactionError.None, _a.Rules.CommitOffsets(who, "g", offsets.Skip(1), _a.Version).Error);
+        Assert.Equal(TransactionError.PolicyViolation, _a.Rules.CommitOffsets(who, "g", offsets, _a.Version).Error);
+    }
+
+    [Fact]
+    public void A_full_cluster_refuses_a_new_transactional_id_and_serves_the_known_ones()
+    {
+        var producers = Enumerable.Range(0, CoordinatorState.MaxProducers)
+            .Select(i => new TransactionalProducer($"{i}", i, 0, 1) { Version = 1 });
+        _a.State = producers.Aggregate(_a.State, (s, p) => s.Apply(s.LastLsn + 1, _a.Now, new PutTransactionalProducer(p)));
+
+        Assert.Equal(TransactionError.PolicyViolation, _a.Rules.Init(new("x", -1, -1), 1, 1, 0).Error);
+        Assert.Equal(1, _a.Init("7").Epoch);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_producer_whose_epochs_are_used_up_gets_a_new_id(bool timesOut)
+    {
+        var last = _a.Init() with { Epoch = short.MaxValue - 1 };
+        _a.Write(new PutTransactionalProducer(_a.State.Transactions.Producers["x"] with { Epoch = last.Epoch }));
+        if (timesOut)
+        {
+            var txnId = _a.Begin(last, 1, [Out0]);
+            _a.Now += TimeSpan.FromSeconds(1);
+            _a.Write(_a.Rules.Expire(txnId));
+            Assert.Equal(TransactionError.ProducerFenced, _a.Rules.Find(last, out _));
+            _a.Write(TransactionCompletion.Complete(_a.State, txnId, null));
+        }
+
+        var next = _a.Init(last);
+
+        Assert.Equal(new ProducerIdentity("x", last.ProducerId + 1, 0), next);
+        Assert.Equal(next, _a.Init(last));
+        Assert.Equal(TransactionError.InvalidProducerIdMapping, _a.Rules.Add(last, [Out0], [], _a.Version).Error);
+    }
+
+    [Fact]
+    public void An_idle_id_expires_unless_the_secondary_lacks_its_commit()
+    {
+        var idle = _a.Init();
+        _a.Commit(_a.Init("kept"), 1, Out0);
+        Assert.Empty(TransactionCompletion.ExpireIds(_a.State, _a.Now + TransactionCompletion.IdsExpireAfter));
+
+        _a.Now += TransactionCompletion.IdsExpireAfter + TimeSpan.FromSeconds(1);
+        _a.Write(TransactionCompletion.ExpireIds(_a.State, _a.Now));
+
+        Assert.Equal("kept", Assert.Single(_a.State.Transactions.Producers.Keys));
+        Assert.Equal(TransactionError.InvalidProducerIdMapping, _a.Rules.Add(idle, [Out0], [], 0).Error);
+        Assert.NotEqual(idle.ProducerId, _a.Init(idle).ProducerId);
+    }
+
+    [Fact]
+    public void Commits_that_a_secondary_lacks_are_merged_and_forgotten_once_it_has_their_markers()
+    {
+        var who = _a.Init();
+        long[] ids = [.. Enumerable.Range(1, TransactionCompletion.MaxKeptCommits).Select(i => _a.Commit(who, i, i == 1 ? Out1 : Out0))];
+        Assert.Empty(TransactionCompletion.Forget(_a.State, _ => 0));
+        _a.Commit(who, 65, Out0);
+
+        _a.Write(TransactionCompletion.Forget(_a.State, _ => 0));
+
+        var merged = _a.State.Transactions.ById.Values.First();
+        Assert.Equal((33, ids[0], ids[32]), (_a.State.Transactions.ById.Count, merged.FirstTxnId, merged.TxnId));
+        Assert.Equal([new("out", 0, 33, 34), new TransactionPartition("out", 1, 1, 2)], merged.Partitions);
+        Assert.Equal((0, 33), merged.Offsets.Select(o => (o.Previous, o.Offset)).Single());
+        Assert.Empty(TransactionCompletion.Forget(_a.State, p => p == Out0 ? 66 : 1));
+        _a.Write(TransactionCompletion.Forget(_a.State, _ => 66));
+        Assert.Empty(_a.State.Transactions.ById);
+    }
+
+    [Fact]
+    public void A_deleted_topic_leaves_the_transaction_and_a_new_one_of_its_name_gets_no_offset()
+    {
+        var who = _a.Init();
+        var txnId = _a.Begin(who, 5, [Out0, new("local", 0)]);
+
+        _a.Write(new DeleteTopic("out"), new DeleteTopic("in"), new CreateTopic("in"));
+        Assert.Equal(TransactionError.None, _a.Write(_a.Rules.End(who, commit: true, null, _a.Version)));
+
+        Assert.Equal("local", Assert.Single(_a.State.Transactions.ById[txnId].Partitions).Topic);
+        Assert.Equal(0, OffsetOf(_a.State));
+    }
+
+    [Fact]
+    public void A_commit_does_not_bring_a_deleted_group_back()
+    {
+        var who = _a.Init();
+        var txnId = _a.Begin(who, 5, [Out0]);
+
+        _a.Write(new DeleteConsumerGroup("g"));
+        _a.Write(_a.Rules.End(who, commit: true, null, _a.Version));
+
+        Assert.Equal(TransactionPhase.Committing, _a.State.Transactions.ById[txnId].Phase);
+        Assert.Empty(_a.State.Groups);
+    }
+
+    [Fact]
+    public void A_transaction_with_an_unmirrored_topic_cannot_commit_after_a_switchover()
+    {
+        var who = _a.Init();
+        var txnId = _a.Begin(who, 5, [Out0, new("local", 0)]);
+        var secondary = _a.Secondary();
+        var b = new TestCoordinator { State = secondary.With(new SetMirrorState(secondary.Mirror! with { Source = null })) };
+
+        Assert.Equal(TransactionError.ConcurrentTransactions, b.Rules.End(who, commit: true, null, b.Version).Error);
+        b.Write(b.Rules.Expire(txnId));
+
+        var aborted = b.State.Transactions.ById[txnId];
+        Assert.Equal((TransactionPhase.Aborting, Out0), (aborted.Phase, Assert.Single(aborted.Partitions).Key));
+        Assert.True(secondary.IsOver(txnId, isMirrored: false));
+        Assert.False(secondary.IsOver(txnId, isMirrored: true));
+    }
+
+    [Fact]
+    public void The_largest_commands_fit_into_a_record()
+    {
+        const long Big = (1L << 53) - 1;
+        var (id, note) = (new string('\u0001', TransactionalProducer.MaxIdLength), new string('\u0001', MetadataLimits.MaxNoteLength));
+        var (topic, group) = (new string('t', TopicNames.MaxLength), new string('g', Core.Api.Names.MaxLength));
+        var offset = new TransactionOffset(group, topic, 999, Big, note, Big) { Version = Big };
+        var transaction = new KafkaTransaction(Big, id, long.MaxValue, TransactionPhase.Committing, DateTimeOffset.MaxValue)
+        {
+            MergedFrom = Big,
+            Partitions = [.. Enumerable.Repeat(new TransactionPartition(topic, 999, Big, Big), 2 * Most)],
+            Groups = [.. Enumerable.Repeat(group, Most)],
+            Offsets = [.. Enumerable.Repeat(offset, 60)],
+        };
+        var torn = new TornTransaction(id, long.MaxValue, Big, DateTimeOffset.MaxValue, new string('r', 1_000));
+        MetadataCommand[] commands =
+        [
+            .. transaction.ToCommands(),
+            new DecideTransaction(Big, true, Big, [.. Enumerable.Repeat(Big, Most)]),
+            new SetTransactionReport(new(Big, true) { Torn = [.. Enumerable.Repeat(torn, TransactionReport.MaxListed)] }),
+        ];
+
+        Assert.All(commands.Select(c => MetadataCodec.Encode(c).Length), length => Assert.InRange(length, 1, 1 << 20));
+    }
+
+    [Fact]
+    public void The_metadata_snapshot_keeps_its_version_until_there_is_a_transactional_producer()
+    {
+        Assert.Equal(MetadataSnapshot.VersionWithMirror, MetadataSnapshot.Encode(_a.State)[0]);
+        Assert.Equal(MetadataSnapshot.VersionWithMirror, MetadataSnapshot.Encode(_a.Secondary())[0]);
+        Assert.Null(PortableMetadata.Between(null, _a.State, "a").Transactions);
+
+        _a.Init();
+
+        Assert.Equal(MetadataSnapshot.VersionWithTransactions, MetadataSnapshot.Encode(_a.State)[0]);
+    }
+}
