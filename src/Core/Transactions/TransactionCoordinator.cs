@@ -218,10 +218,10 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
         }
 
         // Parts of the sender's transaction may have been lost with the old primary, without a trace here. It must not commit the rest.
-        var isSame = producer.ProducerId == who.ProducerId;
-        return isSame && who.Epoch < producer.Epoch ? TransactionError.ProducerFenced
+        // Another producer id may be one that was replaced long ago, and a promotion must not let that back in.
+        return producer.ProducerId != who.ProducerId ? TransactionError.InvalidProducerIdMapping
+            : who.Epoch < producer.Epoch ? TransactionError.ProducerFenced
             : producer.ClusterEpoch != _clusterEpoch ? TransactionError.UnknownProducerId
-            : !isSame ? TransactionError.InvalidProducerIdMapping
             : who.Epoch != producer.Epoch ? TransactionError.ProducerFenced
             : TransactionError.None;
     }

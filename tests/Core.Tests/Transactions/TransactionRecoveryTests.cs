@@ -136,6 +136,20 @@ public sealed class TransactionRecoveryTests
         }
     }
 
+    [Fact]
+    public void A_producer_id_that_was_replaced_after_one_promotion_stays_fenced_after_the_next()
+    {
+        var zombie = _a.Init();
+        _a.State = Recovered(Promoted(_a.Secondary()), Empty, Empty);
+        var current = _a.Init();
+
+        _a.State = Recovered(_a.State.With(new SetMirrorState(_a.State.Mirror! with { Epoch = 8, HighestEpoch = 8 })), Empty, Empty);
+
+        Assert.Equal(TransactionError.InvalidProducerIdMapping, _a.Rules.End(zombie, commit: false, null, _a.Version).Error);
+        Assert.Equal(TransactionError.ProducerFenced, _a.Rules.Init(zombie, 1_000, 99, _a.Version).Error);
+        Assert.Equal(TransactionError.UnknownProducerId, _a.Rules.Find(current, out _));
+    }
+
     private static PartitionTransactions Open(long txnId, ProducerIdentity who, long lsn) =>
         Empty with { MirroredLsn = lsn, Open = [new(txnId, who.ProducerId, lsn, lsn)] };
 
