@@ -50,6 +50,10 @@ public sealed record KafkaTransaction(long TxnId, string TransactionalId, long P
     [JsonIgnore]
     public bool NeedsMarkers => Phase is TransactionPhase.Committing or TransactionPhase.Aborting;
 
+    /// <summary>Its commit is decided.</summary>
+    [JsonIgnore]
+    public bool IsCommit => Phase is TransactionPhase.Committing or TransactionPhase.Committed;
+
     /// <summary>The first transaction that it stands for.</summary>
     [JsonIgnore]
     public long FirstTxnId => MergedFrom ?? TxnId;
@@ -85,7 +89,8 @@ public sealed record KafkaTransaction(long TxnId, string TransactionalId, long P
     public bool Equals(KafkaTransaction? other) => other is not null
         && (TxnId, ProducerId, Phase, ExpiresAt) == (other.TxnId, other.ProducerId, other.Phase, other.ExpiresAt)
         && (TransactionalId, MergedFrom) == (other.TransactionalId, other.MergedFrom)
-        && Partitions.SequenceEqual(other.Partitions) && Groups.SequenceEqual(other.Groups) && Offsets.SequenceEqual(other.Offsets);
+        && Partitions.SequenceEqual(other.Partitions) && Offsets.SequenceEqual(other.Offsets)
+        && Groups.SequenceEqual(other.Groups, StringComparer.Ordinal);
 
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(TxnId, Phase);
@@ -114,7 +119,7 @@ public readonly record struct PartitionKey(string Topic, int Partition);
 /// <summary>A partition of a transaction.</summary>
 /// <param name="Topic">Its topic.</param>
 /// <param name="Partition">Its number.</param>
-/// <param name="LastLsn">The transaction's last record there; 0 for none. Known from the decision on, on a cluster with secondaries.</param>
+/// <param name="LastLsn">The transaction's last record there; 0 for none. With secondaries, it is known from the decision on.</param>
 /// <param name="MarkerLsn">Its marker there, once it is <see cref="TransactionPhase.Committed"/>.</param>
 public sealed record TransactionPartition(string Topic, int Partition, long LastLsn = 0, long MarkerLsn = 0)
 {
@@ -132,6 +137,12 @@ public sealed record TransactionPartition(string Topic, int Partition, long Last
 /// <param name="Previous">From the decision on, the offset that it replaced. A promotion that aborts the transaction restores it.</param>
 public sealed record TransactionOffset(string GroupId, string Topic, int Partition, long Offset, string? Note = null, long Previous = 0)
 {
+    /// <summary>As <see cref="Previous"/> of merged commits, where another commit of the offset lies between them.</summary>
+    public const long NoPrevious = -1;
+
+    /// <summary>The version of the decision that applied it; 0 if none has.</summary>
+    public long Version { get; init; }
+
     /// <summary>Which offset it is.</summary>
     [JsonIgnore]
     public (string GroupId, string Topic, int Partition) Key => (GroupId, Topic, Partition);
