@@ -165,13 +165,14 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         {
             _batches.RemoveAt(0);
             (_inFlight, _isProbing, _gap) = (Math.Max(_inFlight - 1, 0), false, null);
-            if (_batches.Count == 0)
+            SendMore();
+            if (_inFlight == 0)
             {
+                // Also if the next batch still waits for its transaction: as the oldest, it opens its own pipeline.
                 _pipeline?.Dispose();
                 _pipeline = null;
             }
 
-            SendMore();
             batch.Response.SetResult(new ProducedPartition(
                 partition, KafkaError.None, written.FirstLsn - 1, written.AppendTimeMs ?? -1, written.StartLsn - 1 ?? -1));
             return _batches.Count > 0 ? _batches[0] : null;
