@@ -39,7 +39,7 @@ internal sealed class PartitionCalls(
     /// <summary>The response of each partition. Those of deleted topics are left out.</summary>
     /// <param name="partitions">The partitions.</param>
     /// <param name="request">The request, without channels.</param>
-    /// <param name="retryFor">No attempt begins later than this.</param>
+    /// <param name="retryFor">No attempt after the second begins later than this.</param>
     /// <param name="ct">Gives up.</param>
     /// <exception cref="ApiException">Unavailable: one has not responded.</exception>
     public async Task<Dictionary<PartitionKey, PartitionTransactions>> CallAsync(
@@ -69,7 +69,8 @@ internal sealed class PartitionCalls(
                 return found;
             }
 
-            if (time.GetElapsedTime(began) >= retryFor)
+            // The first attempt may have used up the time at a dead node of an old route.
+            if (attempt > 0 && time.GetElapsedTime(began) >= retryFor)
             {
                 var (channel, why) = responses.SelectMany(r => r.Errors).FirstOrDefault();
                 throw new ApiException(ApiErrorCode.Unavailable, $"{left.Count} partitions have not responded, such as {channel}: {why}");
