@@ -51,7 +51,10 @@ internal sealed partial class LedChannel
     }
 
     /// <summary>Ends a Kafka transaction here. A repeat writes nothing.</summary>
-    public Task WriteMarkerAsync(TransactionMarker marker) => WriteAsync(now => _machine.PrepareMarker(marker, now));
+    /// <remarks>Replication by <c>pchannels</c> may keep clients out, but not this: the transaction would never complete.</remarks>
+    public Task WriteMarkerAsync(TransactionMarker marker) => _around.Mirror.Mirror is null
+        ? ChangeAsync(Writer.Broadcast, now => _machine.PrepareMarker(marker, now))
+        : WriteAsync(now => _machine.PrepareMarker(marker, now));
 
     /// <summary>One vchannel's record of a broadcast.</summary>
     public async Task<ControlResponse> ControlAsync(ControlRequest request)
