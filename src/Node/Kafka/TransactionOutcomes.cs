@@ -30,10 +30,14 @@ internal sealed class TransactionOutcomes(ReadLog log, long through, RecentOutco
         var txnId = entry.Record.TxnId;
         if (!_known.TryGetValue(txnId, out var outcome) || !outcome.Covers(entry.Lsn))
         {
-            _known[txnId] = outcome = recent?.Find(txnId, entry.Lsn) ?? FindAhead(entry) ?? await FindAsync(entry, ct);
+            var shared = recent?.Find(txnId, entry.Lsn);
+            _known[txnId] = outcome = shared is not null && (shared.IsCommitted is not null || shared.EndLsn > through)
+                ? shared
+                : FindAhead(entry) ?? await FindAsync(entry, Math.Max(entry.Lsn + 1, shared?.EndLsn ?? 0), ct);
         }
 
-        return outcome.IsCommitted;
+        // A leader shares an outcome before it is durable.
+        return outcome.EndLsn <= through ? outcome.IsCommitted : null;
     }
 
     /// <summary>The outcome that <paramref name="later"/> gives the transaction; null where it does not end it.</summary>
@@ -54,12 +58,12 @@ internal sealed class TransactionOutcomes(ReadLog log, long through, RecentOutco
         ? _ahead.Skip(at).Select(later => EndOf(of, later)).FirstOrDefault(end => end is not null)
         : null;
 
-    private async Task<TransactionOutcome> FindAsync(WalEntry of, CancellationToken ct)
+    private async Task<TransactionOutcome> FindAsync(WalEntry of, long fromLsn, CancellationToken ct)
     {
         _ahead.Clear();
         TransactionOutcome? outcome = null;
         var bytes = 0;
-        await foreach (var entry in of.Lsn < through ? log(of.Lsn + 1, through, ct) : AsyncEnumerable.Empty<WalEntry>())
+        await foreach (var entry in fromLsn <= through ? log(fromLsn, through, ct) : AsyncEnumerable.Empty<WalEntry>())
         {
             outcome ??= EndOf(of, entry);
             if (bytes < AheadBytes)
@@ -74,11 +78,8 @@ internal sealed class TransactionOutcomes(ReadLog log, long through, RecentOutco
             }
         }
 
-        if (outcome is not null)
-        {
-            recent?.Add(of.Record.TxnId, outcome);
-        }
-
-        return outcome ?? new TransactionOutcome(of.FirstLsn, long.MaxValue, IsCommitted: null);
+        outcome ??= new TransactionOutcome(of.FirstLsn, through + 1, IsCommitted: null);
+        recent?.Add(of.Record.TxnId, outcome);
+        return outcome;
     }
 }

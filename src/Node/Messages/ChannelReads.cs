@@ -42,8 +42,8 @@ internal sealed partial class ChannelReads(
         async next =>
         {
             led.ThrowIfEnded();
-            var (stableLsn, read) = (ConfirmedLsn, new LogRead(next, led.LastDurableLsn, max, isolation, showTokens));
-            read = salvage ? read with { SkipsOpen = true } : read with { StableLsn = stableLsn, Outcomes = led.Transactions.Outcomes };
+            var read = new LogRead(next, led.LastDurableLsn, max, isolation, showTokens);
+            read = salvage ? read with { SkipsOpen = true } : read with { Outcomes = led.Transactions.Outcomes };
             return await ReadOnceAsync(read, salvage, ct);
         },
         ct);

@@ -20,10 +20,7 @@ internal delegate IAsyncEnumerable<WalEntry> ReadLog(long fromLsn, long throughL
 /// <param name="ShowTokens">The caller may see the cluster tokens inside configuration records.</param>
 internal readonly record struct LogRead(long From, long Through, int Max, Isolation Isolation, bool ShowTokens)
 {
-    /// <summary>A leader's last stable LSN, which saves looking for the end of an open transaction.</summary>
-    public long? StableLsn { get; init; }
-
-    /// <summary>A leader's known outcomes.</summary>
+    /// <summary>The outcomes that earlier reads of this log have found.</summary>
     public RecentOutcomes? Outcomes { get; init; }
 
     /// <summary>A Kafka transaction without an end is passed over. In a lost tail it will never have one.</summary>
@@ -60,8 +57,8 @@ internal static class LogReader
             {
                 if (entry.Record.Type == WalRecordType.KafkaBatch)
                 {
-                    var isShown = entry.Record.TxnId == 0 || read.Isolation == Isolation.All ? true
-                        : entry.Lsn > read.StableLsn ? null
+                    var isShown = entry.Record.TxnId == 0 || read.Isolation == Isolation.All
+                        ? true
                         : await outcomes.IsCommittedAsync(entry, ct);
                     if (isShown is null && !read.SkipsOpen)
                     {

@@ -79,6 +79,8 @@ internal sealed partial class Follower
     /// <returns>CatchingUp: it is. Diverged: it is not. NeedsRebuild: what could tell, or what comes next, is gone.</returns>
     private async Task<FollowState> CompareAsync(ReplicaLog log, ILogSource source, CancellationToken ct)
     {
+        _outcomes = new();
+
         // Read once: an eviction can empty the log at any moment.
         var last = log.Last;
         if (last.Lsn == 0)

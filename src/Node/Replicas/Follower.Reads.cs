@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Messages;
+using Baton.Node.Transactions;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
@@ -8,6 +9,9 @@ namespace Baton.Node.Replicas;
 internal sealed partial class Follower
 {
     private readonly LongPoll _readers = new(around.Time);
+
+    /// <summary>Replaced whenever the log is compared with the channel's, since it may have been truncated.</summary>
+    private volatile RecentOutcomes _outcomes = new();
 
     /// <summary>Reads that wait for the copy to grow.</summary>
     public int WaitingReaders => _readers.Waiting;
@@ -30,7 +34,7 @@ internal sealed partial class Follower
 
         try
         {
-            var (messages, next) = await LogReader.ReadAsync(log.ReadAsync, read, ct);
+            var (messages, next) = await LogReader.ReadAsync(log.ReadAsync, read with { Outcomes = _outcomes }, ct);
             return new Look(messages, next, read.Through);
         }
         catch (ReplicaTrimmedException e)

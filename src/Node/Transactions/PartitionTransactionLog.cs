@@ -25,9 +25,17 @@ internal sealed class PartitionTransactionLog(LedChannel led, ChannelMachine mac
         {
             _outcomes.Add(marker.TxnId, new TransactionOutcome(applied.Record.TxnBeginLsn, applied.Lsn, marker.Commit));
         }
-        else if (applied.Record.Type == WalRecordType.Gap)
+        else if (applied.Record is { Type: WalRecordType.KafkaBatch, TxnId: not 0 } batch)
         {
-            // Markers may have become void.
+            // Until its marker replaces this, no reader looks for one.
+            if (_outcomes.Find(batch.TxnId, applied.Lsn) is null)
+            {
+                _outcomes.Add(batch.TxnId, new TransactionOutcome(applied.Lsn - batch.Positions + 1, long.MaxValue, IsCommitted: null));
+            }
+        }
+        else if (applied.Record.Type is WalRecordType.Gap or WalRecordType.AlterReplicateConfig)
+        {
+            // Transactions may have ended without a marker, and markers may have become void.
             _outcomes = new RecentOutcomes();
         }
     }
@@ -97,7 +105,7 @@ internal sealed class PartitionTransactionLog(LedChannel led, ChannelMachine mac
             yield return entry with { Record = record with { TxnId = 0, Type = isCommitted.Value ? record.Type : WalRecordType.Hole } };
         }
 
-        TransactionOutcomes NewOutcomes() => new(led.Reads.UncompactedRecordsAsync, led.LastDurableLsn);
+        TransactionOutcomes NewOutcomes() => new(led.Reads.UncompactedRecordsAsync, led.LastDurableLsn, Outcomes);
     }
 
     private PartitionTransactions Describe(PartitionsRequest request)
