@@ -1,3 +1,5 @@
+using Baton.Core.Mirror;
+using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 
@@ -23,6 +25,9 @@ internal sealed class CompactedRecords
     private readonly HashSet<long> _needCommit = [];
     private long _heldBytes;
 
+    /// <summary>The last removed marker that had ended a Kafka transaction; 0 for none.</summary>
+    public long RemovedMarkerLsn { get; private set; }
+
     /// <summary>The next record of the log, and what stays of it: null for nothing.</summary>
     public void Add(WalEntry entry, WalRecord? stays)
     {
@@ -34,6 +39,7 @@ internal sealed class CompactedRecords
                 MakeHole(begin);
             }
 
+            RemovedMarkerLsn = stays.TxnBeginLsn > 0 && TransactionMarker.Of(stays) is not null ? entry.Lsn : RemovedMarkerLsn;
             stays = null;
         }
 
@@ -52,6 +58,11 @@ internal sealed class CompactedRecords
         else if (stays is { Type: WalRecordType.TxnBody or WalRecordType.KafkaBatch, TxnId: not 0 })
         {
             NeedCommit(txnId);
+        }
+        else if (stays.Type == WalRecordType.Gap)
+        {
+            // Whoever replays the log opens these at the gap, even if none of their batches stays.
+            _needCommit.UnionWith(LogGap.Of(stays).Open?.Select(t => t.TxnId) ?? []);
         }
     }
 

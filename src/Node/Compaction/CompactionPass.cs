@@ -30,7 +30,7 @@ internal sealed record KeptRecords(
 /// message with a later record of its key                 goes
 /// tombstone                                              goes when its mark has expired
 /// transaction that did not commit                        goes, and replaces nothing
-/// begin, commit and marker                               stay while a message between them does
+/// begin, commit and marker                               stay while a message between them does, or a gap lists the transaction
 /// batch that cannot be unpacked                          stays, and so do all tombstones behind it
 /// </code>
 /// </summary>
@@ -45,7 +45,10 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
     /// <summary>The LSN of the last tombstone that stayed; 0 where none has.</summary>
     public long LastTombstoneLsn { get; private set; }
 
-    /// <summary>The LSN of the last tombstone that expired; 0 where none has.</summary>
+    /// <summary>
+    /// The LSN of the last tombstone that expired; 0 where none has. A removed marker counts as one: a detached secondary that lacks it
+    /// would keep its transaction open for ever.
+    /// </summary>
     public long RemovedTombstoneLsn { get; private set; }
 
     /// <summary>Collects keys until there are <paramref name="maxKeys"/>. Returns the LSN through which the pass can compact.</summary>
@@ -112,6 +115,7 @@ internal sealed class CompactionPass(ReadLog log, long lastLsn, KeptRecords kept
             }
         }
 
+        RemovedTombstoneLsn = Math.Max(RemovedTombstoneLsn, output.RemovedMarkerLsn);
         while (output.TryTake(isEnd: true, out var ready))
         {
             yield return ready;
