@@ -13,6 +13,9 @@ internal sealed class PartitionCompaction(
 {
     private long _attemptedLsn;
 
+    /// <summary>How far the secondaries were when a pass stopped at a transaction whose marker they lacked.</summary>
+    private long? _stalledAtLsn;
+
     /// <summary>The last LSN that is compacted, or may be by a pass in flight.</summary>
     public long ThroughLsn => Math.Max(Volatile.Read(ref _attemptedLsn), writer.Manifest.CompactedLsn);
 
@@ -21,6 +24,11 @@ internal sealed class PartitionCompaction(
     /// <summary>What is due now. It costs no call.</summary>
     public CompactionPlan Plan(TopicPolicy policy, long neededFromLsn)
     {
+        if (neededFromLsn - 1 <= _stalledAtLsn)
+        {
+            return new CompactionPlan(Rolls: false, 0);
+        }
+
         var (open, manifest) = (writer.OpenSegment, writer.Manifest);
         var fromLsn = Math.Max(manifest.CompactedLsn + 1, led.StartLsn);
         var dirty = manifest.Segments.Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
@@ -66,10 +74,12 @@ internal sealed class PartitionCompaction(
         WalCompaction output, long wantedLsn, TopicPolicy policy, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
     {
         var (startLsn, cleanLsn, nowMs) = (led.StartLsn, output.From.CompactedLsn, NowMs);
-        var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, await KeptRecordsAsync(ct));
+        var kept = await KeptRecordsAsync(ct);
+        var pass = new CompactionPass(ReadAsync, led.LastDurableLsn, kept);
         var throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), wantedLsn, around.Cleanup.MaxKeys, ct);
         if (throughLsn < wantedLsn && throughLsn < Math.Max(cleanLsn + 1, startLsn))
         {
+            _stalledAtLsn = Math.Min(kept.MirroredLsn, led.LastDurableLsn);
             return false;
         }
 
