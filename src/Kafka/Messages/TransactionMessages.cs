@@ -27,7 +27,7 @@ public sealed record TxnOffsetCommitRequest(
     string GroupId,
     long ProducerId,
     short ProducerEpoch,
-    [Since(3), DefaultParameterValue(-1)] int Generation,
+    [Since(3), Optional, DefaultParameterValue(-1)] int Generation,
     [Since(3)] string MemberId,
     [Since(3)] string? InstanceId,
     IReadOnlyList<TxnOffsetCommitTopic> Topics);

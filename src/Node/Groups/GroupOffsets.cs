@@ -95,7 +95,8 @@ internal sealed class GroupOffsets(GroupCoordinator coordinator, MetadataWriter 
         }
 
         var open = r.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
-        var pending = open.SelectMany(t => t.Offsets).ToLookup(o => o.GroupId, o => new PartitionKey(o.Topic, o.Partition));
+        var pending = open.SelectMany(t => t.Offsets)
+            .ToLookup(o => o.GroupId, o => new PartitionKey(o.Topic, o.Partition), StringComparer.Ordinal);
         return new(0, [], KafkaError.None, [.. r.Groups.Select(g => Fetch(state, g, [.. pending[KafkaNames.GroupOf(g.GroupId)]]))]);
     }
 

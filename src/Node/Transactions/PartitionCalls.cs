@@ -54,7 +54,8 @@ internal sealed class PartitionCalls(
             var wanted = left.Where(p => p.Partition < topics.GetValueOrDefault(p.Topic)?.PartitionCount)
                 .ToDictionary(p => topics[p.Topic].ChannelOf(p.Partition), StringComparer.Ordinal);
             var responses = await Task.WhenAll(
-                from node in wanted.Keys.Select(c => (Channel: c, Leader: RemoteLeaderOf(route, c))).GroupBy(c => c.Leader?.NodeId)
+                from node in wanted.Keys.Select(c => (Channel: c, Leader: RemoteLeaderOf(route, c)))
+                    .GroupBy(c => c.Leader?.NodeId, StringComparer.Ordinal)
                 from some in node.Chunk(MaxChannels)
                 let call = request with { Channels = [.. some.Select(c => c.Channel)] }
                 select some[0].Leader is { } to ? SendAsync(new(to.NodeId, to.Endpoint, to.Term), call, ct) : ServeAsync(call, ct));
@@ -85,7 +86,8 @@ internal sealed class PartitionCalls(
     {
         // All are begun before any is awaited, so that their markers share a write.
         var calls = request.Channels.Distinct(StringComparer.Ordinal).Select(c => (Channel: c, Call: ServeOneAsync(c))).ToList();
-        var (partitions, errors) = (new Dictionary<string, PartitionTransactions>(), new Dictionary<string, string>());
+        var partitions = new Dictionary<string, PartitionTransactions>(StringComparer.Ordinal);
+        var errors = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (channel, call) in calls)
         {
             try
@@ -132,8 +134,11 @@ internal sealed class PartitionCalls(
         }
 
         PartitionsResponse Failed(string why) => new(
-            new Dictionary<string, PartitionTransactions>(),
-            new Dictionary<string, string> { [request.Channels[0]] = $"the call to node {to.NodeId} failed: {why}" });
+            new Dictionary<string, PartitionTransactions>(StringComparer.Ordinal),
+            new Dictionary<string, string>(StringComparer.Ordinal)
+            {
+                [request.Channels[0]] = $"the call to node {to.NodeId} failed: {why}",
+            });
     }
 
     // Transactions that wait for the same failover share one read.

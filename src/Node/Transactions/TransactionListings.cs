@@ -21,7 +21,8 @@ internal static class TransactionListings
 
     public static ListTransactionsResponse List(MetadataState state, ListTransactionsRequest request, DateTimeOffset now)
     {
-        var (table, states, producerIds) = (state.Transactions, request.States.ToHashSet(), request.ProducerIds.ToHashSet());
+        var table = state.Transactions;
+        var (states, producerIds) = (request.States.ToHashSet(StringComparer.Ordinal), request.ProducerIds.ToHashSet());
         var listed = from producer in table.Producers.Values
                      let name = StateOf(table, producer)
                      where (states.Count == 0 || states.Contains(name))
@@ -29,15 +30,14 @@ internal static class TransactionListings
                      where request.LongerThanMs < 0
                          || (table.OpenOf(producer) is not null && now.ToUnixTimeMilliseconds() - StartMs(producer) > request.LongerThanMs)
                      select new ListedTransaction(producer.TransactionalId, producer.ProducerId, name);
-        return new ListTransactionsResponse(0, KafkaError.None, [.. states.Except(States)], [.. listed]);
+        return new ListTransactionsResponse(0, KafkaError.None, [.. states.Except(States, StringComparer.Ordinal)], [.. listed]);
     }
 
     private static DescribedTransaction Describe(MetadataState state, TransactionalProducer producer)
     {
-        var topics = from partition in state.Transactions.OpenOf(producer)?.Partitions ?? []
-                     where state.Topics.ContainsKey(partition.Topic)
-                     group partition.Partition by partition.Topic into topic
-                     select new TopicPartitions(KafkaNames.Of(topic.Key, state.Topics[topic.Key].Config), [.. topic]);
+        var topics = (state.Transactions.OpenOf(producer)?.Partitions ?? []).Where(p => state.Topics.ContainsKey(p.Topic))
+            .GroupBy(p => p.Topic, p => p.Partition, StringComparer.Ordinal)
+            .Select(topic => new TopicPartitions(KafkaNames.Of(topic.Key, state.Topics[topic.Key].Config), [.. topic]));
         return new DescribedTransaction(
             KafkaError.None,
             producer.TransactionalId,
