@@ -1237,7 +1237,7 @@ paths:
     get:
       operationId: openProduceStream
       summary: Upgrades the connection to a stream of Kafka batches, for gateways.
-      description: Requires an HTTP/1.1 upgrade to `baton-produce/1`.
+      description: Requires an HTTP/1.1 upgrade to `baton-produce/2`.
       tags: [between nodes]
       security: [clientSecret: []]
       responses:
@@ -1787,6 +1787,182 @@ paths:
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /transactions/init:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: initTransactions
+      summary: Serves Kafka's InitProducerId for a transactional id.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producerVersion'}
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/add-partitions:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: addPartitionsToTransaction
+      summary: Serves Kafka's AddPartitionsToTxn.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producerVersion'}
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/add-offsets:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: addOffsetsToTransaction
+      summary: Serves Kafka's AddOffsetsToTxn.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producerVersion'}
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/commit-offsets:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: commitOffsetsInTransaction
+      summary: Serves Kafka's TxnOffsetCommit.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producerVersion'}
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/end:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: endKafkaTransaction
+      summary: Serves Kafka's EndTxn.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/producerVersion'}
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/describe:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: describeKafkaTransactions
+      summary: Serves Kafka's DescribeTransactions.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/list:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: listKafkaTransactions
+      summary: Serves Kafka's ListTransactions.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      requestBody:
+        description: Kafka's request, in the highest version served.
+        required: true
+        content: {application/octet-stream: {}}
+      responses:
+        '200':
+          description: Kafka's response, in the highest version served.
+          content: {application/octet-stream: {}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/lookup:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: lookUpKafkaTransaction
+      summary: Returns a transactional producer's version, or the transaction that its batches belong to.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/TransactionLookup'}}}
+      responses:
+        '200':
+          description: The coordinator's current state.
+          content: {application/json: {schema: {$ref: '#/components/schemas/TransactionFound'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /transactions/partitions:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: callTransactionPartitions
+      summary: Writes a transaction's markers to up to 1,000 partitions of this node, or reports on their transactions.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/PartitionsRequest'}}}
+      responses:
+        '200':
+          description: A result or an error for each partition.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PartitionsResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /channels/{channel}/producers:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readChannelProducers
+      summary: Returns the Kafka producers that a partition remembers.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {$ref: '#/components/parameters/channel'}
+      responses:
+        '200':
+          description: The producers.
+          content: {application/json: {schema: {$ref: '#/components/schemas/KnownProducers'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /mirror/fetch:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -2013,6 +2189,13 @@ components:
       description: The producer id and sequence, as `id;sequence`. Retries are deduplicated by it.
       schema: {type: string}
 
+    producerVersion:
+      name: version
+      in: query
+      description: >-
+        The version from `/transactions/lookup` when the request reached its gateway. An attempt that the producer has moved past
+        writes nothing.
+      schema: {type: integer, format: int64, minimum: 0, default: 0}
   requestBodies:
     Messages:
       description: Up to 8 MiB and 1,000 messages. [Frames](http-api.md#binary-frames) are the binary equivalent.
@@ -2505,6 +2688,16 @@ components:
       required: [deleted]
       properties:
         deleted: {type: integer, format: int32}
+    DecideTransaction:
+      type: object
+      required: [type, txnId, commit, version]
+      additionalProperties: false
+      properties:
+        type: {const: DecideTransaction}
+        txnId: {type: integer, format: int64}
+        commit: {type: boolean}
+        version: {type: integer, format: int64}
+        lastLsns: {type: array, items: {type: integer, format: int64}}
     DeleteAcls:
       description: Removes those of the ACLs that exist.
       type: object
@@ -2543,6 +2736,20 @@ components:
       properties:
         metadataTerm: {type: integer, format: int64}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelOfTopic'}, minItems: 1, maxItems: 1000}
+    DeleteTransaction:
+      type: object
+      required: [type, txnId]
+      additionalProperties: false
+      properties:
+        type: {const: DeleteTransaction}
+        txnId: {type: integer, format: int64}
+    DeleteTransactionalProducer:
+      type: object
+      required: [type, transactionalId]
+      additionalProperties: false
+      properties:
+        type: {const: DeleteTransactionalProducer}
+        transactionalId: {type: string}
     DeleteUser:
       description: Removes a user with its ACLs, or only its verifier of one mechanism.
       type: object
@@ -2626,8 +2833,8 @@ components:
       properties:
         channel: {type: string}
         error: {type: string, enum: [invalidArgument, unauthorized, forbidden, featureDisabled, notFound, requestTimeout, conflict,
-          replicateViolation, outOfOrderSequence, duplicateSequence, invalidProducerEpoch, corruptMessage, payloadTooLarge,
-          rangeNotSatisfiable, notLeader, overloaded, internal, unavailable]}
+          replicateViolation, outOfOrderSequence, duplicateSequence, invalidProducerEpoch, invalidTransactionState,
+          corruptMessage, payloadTooLarge, rangeNotSatisfiable, notLeader, overloaded, internal, unavailable]}
         lsn: {type: integer, format: int64}
         timestamp: {type: integer, format: int64}
         sizeBytes: {type: integer, format: int64, description: 'With timestamp -2: the bytes of its segments.'}
@@ -2799,6 +3006,19 @@ components:
         isNull: {type: boolean}
         keyBytes: {type: string, contentEncoding: base64}
         headers: {type: array, items: {$ref: '#/components/schemas/KafkaHeader'}}
+    KafkaTransaction:
+      type: object
+      required: [txnId, transactionalId, producerId, phase, expiresAt]
+      properties:
+        txnId: {type: integer, format: int64}
+        transactionalId: {type: string}
+        producerId: {type: integer, format: int64}
+        phase: {type: string, enum: [ongoing, committing, aborting, committed]}
+        expiresAt: {type: string, format: date-time}
+        partitions: {type: array, items: {$ref: '#/components/schemas/TransactionPartition'}}
+        groups: {type: array, items: {type: string}}
+        offsets: {type: array, items: {$ref: '#/components/schemas/TransactionOffset'}}
+        mergedFrom: {type: integer, format: int64}
     KeptMember:
       type: object
       required: [memberId, clientId, clientHost, sessionTimeoutMs, rebalanceTimeoutMs, protocols, assignment]
@@ -2819,6 +3039,27 @@ components:
       properties:
         name: {type: string}
         metadata: {type: string, contentEncoding: base64}
+    KnownProducer:
+      description: A Kafka producer and its last batch.
+      type: object
+      required: [producerId, epoch, lastSequence, lastWriteMs, openFromLsn]
+      properties:
+        producerId: {type: integer, format: int64}
+        epoch: {type: integer, format: int16}
+        lastSequence: {type: integer, format: int32}
+        lastWriteMs: {type: integer, format: int64}
+        openFromLsn: {type: integer, format: int64, description: 'Where its open transaction begins; 0 for none.'}
+    KnownProducers:
+      type: object
+      required: [producers]
+      properties:
+        producers: {type: array, items: {$ref: '#/components/schemas/KnownProducer'}}
+    LastCommit:
+      type: object
+      required: [producerId, txnId]
+      properties:
+        producerId: {type: integer, format: int64}
+        txnId: {type: integer, format: int64}
     LastReplicated:
       description: The last record that a channel replicated from its source.
       type: object
@@ -2905,7 +3146,11 @@ components:
         '#/components/schemas/MirrorTopic'}, {$ref: '#/components/schemas/RetireTopic'}, {$ref:
         '#/components/schemas/DropRetiredTopic'}, {$ref: '#/components/schemas/PutUser'}, {$ref:
         '#/components/schemas/DeleteUser'}, {$ref: '#/components/schemas/CreateAcls'}, {$ref:
-        '#/components/schemas/DeleteAcls'}]
+        '#/components/schemas/DeleteAcls'},
+        {$ref: '#/components/schemas/PutTransactionalProducer'}, {$ref: '#/components/schemas/DeleteTransactionalProducer'},
+        {$ref: '#/components/schemas/PutTransaction'}, {$ref: '#/components/schemas/DecideTransaction'},
+        {$ref: '#/components/schemas/DeleteTransaction'}, {$ref: '#/components/schemas/SetTransactionReport'},
+        {$ref: '#/components/schemas/SetKnownTransactions'}]
     MetadataCommandsRequest:
       type: object
       additionalProperties: false
@@ -3062,6 +3307,7 @@ components:
         supersededBy: {type: string}
         unsentChannels: {type: array, items: {type: string}, description: 'On a primary: channels without a topic that
           no leader replicates.'}
+        transactions: {$ref: '#/components/schemas/TransactionReport'}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
     MirrorTopic:
       type: object
@@ -3196,6 +3442,14 @@ components:
       properties:
         news: {type: integer, format: int32, description: 'How many channels the node opens now, because it had not seen them at these
             terms and was not about to open them.'}
+    OpenTransaction:
+      type: object
+      required: [txnId, producerId, firstLsn, lastLsn]
+      properties:
+        txnId: {type: integer, format: int64}
+        producerId: {type: integer, format: int64}
+        firstLsn: {type: integer, format: int64}
+        lastLsn: {type: integer, format: int64}
     Operation:
       type: object
       required: [id, kind, status, attempt, startedAt, steps]
@@ -3232,6 +3486,11 @@ components:
       additionalProperties: false
       properties:
         ms: {type: integer, format: int32}
+    PartitionKey:
+      type: object
+      properties:
+        topic: {type: string}
+        partition: {type: integer, format: int32}
     PartitionMirror:
       type: object
       required: [topic, partition, knownMissing, openTransactions]
@@ -3254,6 +3513,16 @@ components:
         startLsn: {type: integer, format: int64}
         compactedLsn: {type: integer, format: int64}
         removedTombstoneLsn: {type: integer, format: int64}
+    PartitionTransactions:
+      type: object
+      required: [lastLsn, markerLsn, mirroredLsn, ackedLsn]
+      properties:
+        lastLsn: {type: integer, format: int64}
+        markerLsn: {type: integer, format: int64}
+        mirroredLsn: {type: integer, format: int64}
+        ackedLsn: {type: integer, format: int64}
+        open: {type: array, items: {$ref: '#/components/schemas/OpenTransaction'}}
+        lastCommits: {type: array, items: {$ref: '#/components/schemas/LastCommit'}}
     PartitionView:
       description: A partition of a topic.
       type: object
@@ -3266,6 +3535,22 @@ components:
         replicas: {type: array, items: {type: string}, description: 'The nodes that keep a replica, including the leader.'}
         isr: {type: array, items: {type: string}}
         highWatermark: {type: integer, format: int64, description: 'Last LSN that can be read, as far as reported.'}
+    PartitionsRequest:
+      description: With `commit` it first writes the marker of `txnId`.
+      type: object
+      required: [channels]
+      properties:
+        channels: {type: array, items: {type: string}}
+        txnId: {type: integer, format: int64}
+        producerId: {type: integer, format: int64}
+        commit: {type: boolean}
+        sinceTxnId: {type: integer, format: int64}
+    PartitionsResponse:
+      type: object
+      required: [partitions, errors]
+      properties:
+        partitions: {type: object, additionalProperties: {$ref: '#/components/schemas/PartitionTransactions'}}
+        errors: {type: object, additionalProperties: {type: string}}
     PauseRequest:
       type: object
       required: [forMs]
@@ -3301,6 +3586,7 @@ components:
         groups: {type: array, items: {$ref: '#/components/schemas/PortableGroup'}}
         deletedTopics: {type: array, items: {type: string}}
         deletedGroups: {type: array, items: {type: string}}
+        transactions: {$ref: '#/components/schemas/PortableTransactions'}
         users: {$ref: '#/components/schemas/UsersView'}
     PortableOffset:
       type: object
@@ -3321,6 +3607,16 @@ components:
         partitions: {type: integer, format: int32}
         replicationFactor: {type: integer, format: int32}
         config: {type: object, additionalProperties: {type: string}}
+    PortableTransactions:
+      type: object
+      required: [producers, transactions, deletedProducers, deletedTransactions, knownId, recovery]
+      properties:
+        producers: {type: array, items: {$ref: '#/components/schemas/TransactionalProducer'}}
+        transactions: {type: array, items: {$ref: '#/components/schemas/KafkaTransaction'}}
+        deletedProducers: {type: array, items: {type: string}}
+        deletedTransactions: {type: array, items: {type: integer, format: int64}}
+        knownId: {type: integer, format: int64}
+        recovery: {$ref: '#/components/schemas/TransactionReport'}
     Precondition:
       type: object
       required: [what, passed, detail]
@@ -3342,12 +3638,12 @@ components:
           type: string
           description: >-
             400 `InvalidArgument` and `CorruptMessage`, 401 `Unauthorized`, 403 `Forbidden` and `FeatureDisabled`, 404 `NotFound`, 408
-            `RequestTimeout`, 409 `Conflict`, `ReplicateViolation`, `OutOfOrderSequence`, `DuplicateSequence` and
-            `InvalidProducerEpoch`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`, 429 `Overloaded`,
-            500 `Internal`, 503 `Unavailable`.
+            `RequestTimeout`, 409 `Conflict`, `ReplicateViolation`, `OutOfOrderSequence`, `DuplicateSequence`,
+            `InvalidProducerEpoch` and `InvalidTransactionState`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`,
+            429 `Overloaded`, 500 `Internal`, 503 `Unavailable`.
           enum: [InvalidArgument, Unauthorized, Forbidden, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
             PayloadTooLarge, RangeNotSatisfiable, NotLeader, Overloaded, Internal, Unavailable,
-            OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, CorruptMessage]
+            OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, InvalidTransactionState, CorruptMessage]
         leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: the node to retry at.'}
         records: {type: array, items: {$ref: '#/components/schemas/RejectedRecord'}, description: 'With InvalidArgument for a Kafka
             batch: the first 10,000 records that violate the topic''s policy.'}
@@ -3387,6 +3683,20 @@ components:
         steps: {type: array, items: {$ref: '#/components/schemas/OperationStep'}, description: The steps with their
           times.}
         topics: {$ref: '#/components/schemas/TopicLoss'}
+    PutTransaction:
+      type: object
+      required: [type, transaction]
+      additionalProperties: false
+      properties:
+        type: {const: PutTransaction}
+        transaction: {$ref: '#/components/schemas/KafkaTransaction'}
+    PutTransactionalProducer:
+      type: object
+      required: [type, producer]
+      additionalProperties: false
+      properties:
+        type: {const: PutTransactionalProducer}
+        producer: {$ref: '#/components/schemas/TransactionalProducer'}
     PutUser:
       description: Creates a user, or replaces its verifiers of the given mechanisms.
       type: object
@@ -3941,6 +4251,13 @@ components:
         partition: {type: integer, format: int32, description: 'The partition, from 0.'}
         highWatermark: {type: integer, format: int64, description: 'Last LSN that can be read; 0 for none.'}
         topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
+    SetKnownTransactions:
+      type: object
+      required: [type, knownId]
+      additionalProperties: false
+      properties:
+        type: {const: SetKnownTransactions}
+        knownId: {type: integer, format: int64}
     SetMirrorState:
       type: object
       required: [type, state]
@@ -3961,6 +4278,13 @@ components:
         term: {type: integer, format: int64, description: The term of that leadership. A partition that goes offline
           keeps its term.}
         topicId: {type: integer, format: int64, description: Applies only if this is the topic's id.}
+    SetTransactionReport:
+      type: object
+      required: [type, report]
+      additionalProperties: false
+      properties:
+        type: {const: SetTransactionReport}
+        report: {$ref: '#/components/schemas/TransactionReport'}
     SourcePosition:
       description: Position of a replicated record in its source channel.
       type: object
@@ -4128,6 +4452,7 @@ components:
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
         maxLagMs: {type: integer, format: int64}
         problem: {type: string}
+        transactions: {$ref: '#/components/schemas/TransactionReport'}
     TopicOrigin:
       type: object
       required: [clusterId, topicId, createdAt]
@@ -4165,6 +4490,79 @@ components:
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeView'}}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelView'}}
         pause: {$ref: '#/components/schemas/PauseView'}
+    TornTransaction:
+      description: A Kafka transaction that a forced promotion may have left incomplete.
+      type: object
+      required: [producerId, txnId, startedAt, reason]
+      properties:
+        transactionalId: {type: string, description: 'Null if it was never replicated.'}
+        producerId: {type: integer, format: int64}
+        txnId: {type: integer, format: int64}
+        startedAt: {type: string, format: date-time}
+        reason: {type: string}
+    TransactionFound:
+      type: object
+      required: [version]
+      properties:
+        version: {type: integer, format: int64}
+        error: {type: string, enum: [none, policyViolation, invalidTxnState, invalidProducerIdMapping, concurrentTransactions,
+          unknownProducerId, producerFenced]}
+        txnId: {type: integer, format: int64}
+        notIncluded: {type: array, items: {$ref: '#/components/schemas/PartitionKey'}}
+    TransactionLookup:
+      description: Without `partitions` it asks for the version. With them it asks for the ongoing transaction of that producer and epoch.
+      type: object
+      required: [transactionalId]
+      properties:
+        transactionalId: {type: string}
+        producerId: {type: integer, format: int64}
+        epoch: {type: integer, format: int16}
+        partitions: {type: array, items: {$ref: '#/components/schemas/PartitionKey'}}
+    TransactionOffset:
+      type: object
+      required: [groupId, topic, partition, offset]
+      properties:
+        groupId: {type: string}
+        topic: {type: string}
+        partition: {type: integer, format: int32}
+        offset: {type: integer, format: int64}
+        note: {type: string}
+        previous: {type: integer, format: int64}
+        version: {type: integer, format: int64}
+    TransactionPartition:
+      type: object
+      required: [topic, partition]
+      properties:
+        topic: {type: string}
+        partition: {type: integer, format: int32}
+        lastLsn: {type: integer, format: int64}
+        markerLsn: {type: integer, format: int64}
+    TransactionReport:
+      description: What a forced promotion did with Kafka transactions.
+      type: object
+      required: [epoch, isDone]
+      properties:
+        epoch: {type: integer, format: int64}
+        isDone: {type: boolean, description: 'False until every partition is checked. Transactional producers wait for that.'}
+        aborted: {type: integer, format: int32, description: 'Transactions that it aborted everywhere.'}
+        completed: {type: integer, format: int32, description: 'Commits that get their missing markers.'}
+        tornCount: {type: integer, format: int32, description: 'Transactions of which a part may be visible and another lost.'}
+        torn: {type: array, items: {$ref: '#/components/schemas/TornTransaction'}, description: 'The first 120 of those.'}
+    TransactionalProducer:
+      type: object
+      required: [transactionalId, producerId, epoch, timeoutMs]
+      properties:
+        transactionalId: {type: string}
+        producerId: {type: integer, format: int64}
+        epoch: {type: integer, format: int16}
+        timeoutMs: {type: integer, format: int32}
+        version: {type: integer, format: int64}
+        idleVersion: {type: integer, format: int64}
+        txnId: {type: integer, format: int64}
+        committed: {type: boolean}
+        lastProducerId: {type: integer, format: int64}
+        lastEpoch: {type: integer, format: int16}
+        clusterEpoch: {type: integer, format: int64}
     Unreplicated:
       type: object
       required: [what, fix]

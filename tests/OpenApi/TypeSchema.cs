@@ -77,6 +77,7 @@ internal static class TypeSchema
                 ["enum"] = new JsonArray([.. Enum.GetNames(value).Select(n => (JsonNode)JsonNamingPolicy.CamelCase.ConvertName(n))]),
             },
             _ when value == typeof(bool) => new JsonObject { ["type"] = "boolean" },
+            _ when value == typeof(short) => new JsonObject { ["type"] = "integer", ["format"] = "int16" },
             _ when value == typeof(int) => new JsonObject { ["type"] = "integer", ["format"] = "int32" },
             _ when value == typeof(long) => new JsonObject { ["type"] = "integer", ["format"] = "int64" },
             _ when value == typeof(string) => new JsonObject { ["type"] = "string" },
