@@ -76,6 +76,7 @@ public sealed class MistakenBodiesTests(NodeFixture fixture) : IClassFixture<Nod
                 "vchannel":"src-followed-3_v1","broadcastId":424242,"payload":"{{dropped}}"}]}
                 """, "followed-3"),
             new("channels/plain/messages/delete", """{"beforeLsn":1}""", Takes: false),
+            new("transactions/partitions", """{"channels":["plain"],"txnId":424242,"producerId":7,"commit":true,"sinceTxnId":1}"""),
             new("channels/plain/replicas/n2", """{"term":1,"flushedLsn":0}""", "plain"),
 
             // Nobody has assigned this one, so that the next heartbeat closes it whatever these say.

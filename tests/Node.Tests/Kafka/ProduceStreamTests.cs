@@ -134,7 +134,7 @@ public sealed class ProduceStreamTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task An_invalid_frame_closes_the_stream()
     {
-        await _stream.WriteAsync(Enumerable.Repeat((byte)0x7F, 30).ToArray());
+        await _stream.WriteAsync(Enumerable.Repeat((byte)0x7F, 38).ToArray());
 
         await Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(1));
     }
@@ -143,7 +143,7 @@ public sealed class ProduceStreamTests(NodeFixture fixture) : IClassFixture<Node
     public async Task The_route_requires_the_client_secret_and_its_protocol()
     {
         await TestNode.ProblemAsync(UpgradeAsync(_node.Anonymous, ProduceFrames.Protocol), ApiErrorCode.Unauthorized);
-        await TestNode.ProblemAsync(UpgradeAsync(_node.Client, "baton-produce/2"), ApiErrorCode.InvalidArgument);
+        await TestNode.ProblemAsync(UpgradeAsync(_node.Client, "baton-produce/1"), ApiErrorCode.InvalidArgument);
     }
 
     private static async Task<HttpResponseMessage> UpgradeAsync(HttpClient client, string protocol)

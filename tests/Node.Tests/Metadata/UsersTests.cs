@@ -66,7 +66,7 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     internal static Task<UsersView> ReadAsync(TestNode node, string query = "") =>
         TestNode.OkAsync<UsersView>(node.Client.GetAsync($"metadata/users{query}"));
 
-    private sealed class WithoutUsersRoute : IStartupFilter
+    internal sealed class WithoutUsersRoute : IStartupFilter
     {
         public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
         {

@@ -12,7 +12,8 @@ internal sealed record Message(string? Key, string? Value, long Timestamp = 1_00
 /// <summary>Record batches as producers send them.</summary>
 internal static class TestBatches
 {
-    public static byte[] Of(IEnumerable<Message> messages, bool gzip = false, long producerId = -1, int sequence = -1)
+    public static byte[] Of(
+        IEnumerable<Message> messages, bool gzip = false, long producerId = -1, int sequence = -1, bool isTransactional = false)
     {
         var batch = RecordBatch.Of([.. messages.Select((m, i) => new KafkaRecord(i, m.Timestamp, Bytes(m.Key), Bytes(m.Value), []))]);
         if (gzip)
@@ -28,6 +29,7 @@ internal static class TestBatches
             BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(8), batch.Length - 12);
         }
 
+        batch[22] |= isTransactional ? (byte)0x10 : (byte)0;
         BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(43), producerId);
         BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(51), (short)(producerId < 0 ? -1 : 0));
         BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(53), sequence);

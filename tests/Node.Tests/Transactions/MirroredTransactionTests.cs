@@ -1,0 +1,127 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Topics;
+using Baton.Core.Transactions;
+using Baton.Kafka;
+using Baton.Node.Metadata;
+using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Metadata;
+using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Node.Tests.Transactions;
+
+/// <summary>Two clusters of one node, of which b mirrors a. The test sets the roles that their control planes would.</summary>
+public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
+{
+    private const string Token = "replication-secret-of-the-test";
+
+    private readonly ShiftedTime _time = new();
+    private CatalogueScene _a = null!;
+    private CatalogueScene _b = null!;
+    private TestPartition _atA = null!;
+    private TestPartition _atB = null!;
+    private TestProducer _producer = null!;
+
+    public async Task InitializeAsync()
+    {
+        (_a, _b) = (await StartAsync("a"), await StartAsync("b"));
+        Tell(_b, 1, new(TopicFilter.All, "a", Only("a", _a)));
+        Tell(_a, 1, new(TopicFilter.All, null, Only("b", _b)));
+        await Eventually.HoldsAsync(() => Copy(_a).State.Mirror is not null, "a is the primary");
+        _atA = (await TestProducer.CreateTopicAsync(_a, partitions: 1))[0];
+        _atB = await TestProducer.PartitionAsync(_b, 0);
+        _producer = await new TestProducer(() => _a.Leader).InitAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _b.DisposeAsync();
+        await _a.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_promotion_aborts_what_is_open_although_the_old_primary_commits_it_and_the_failback_agrees()
+    {
+        await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1");
+        Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
+        var open = await _producer.BeginAsync(0);
+        await _atA.WriteAsync(open, "a=x");
+        await Eventually.HoldsAsync(
+            () => _atB.Led.LastDurableLsn == 3 && Copy(_b).State.Transactions.ById.Keys.SequenceEqual([open.Id]),
+            "b has everything, and the commit is forgotten");
+        Assert.Equal("0:a=1 |1", await _atB.ConsumeAsync());
+        var atB = _producer with { Node = () => _b.Leader };
+        var lookup = _b.Leader.PostAsync("transactions/lookup", new TransactionLookup(atB.Id));
+        Assert.Equal("a", (await TestNode.ProblemAsync(lookup, ApiErrorCode.ReplicateViolation)).Primary);
+
+        Tell(_b, 2, new(TopicFilter.All, null, []) { PrimarySince = 2 });
+        await Eventually.HoldsAsync(() => Copy(_b).State.Transactions.Recovery is { Epoch: 1, IsDone: true }, "b has recovered");
+        await _atA.WriteAsync(open, "a=lost");
+        Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
+
+        Assert.Equal((1, 0), (Copy(_b).State.Transactions.Recovery.Aborted, Copy(_b).State.Transactions.Recovery.TornCount));
+        Assert.Equal(KafkaError.UnknownProducerId, await atB.EndAsync(commit: true));
+        atB = await atB.InitAsync();
+        var offset = await _atB.WriteAsync(await atB.BeginAsync(0), "a=2");
+        Assert.Equal(KafkaError.None, await atB.EndAsync(commit: true));
+        await Eventually.HoldsAsync(async () => await _atB.OffsetAsync(-1, Isolation.Committed) == offset + 1, "b has nothing open");
+        Assert.Equal("0:a=1 2:a=x 3:a=lost |4", await _atA.ConsumeAsync());
+
+        Tell(_a, 3, new(TopicFilter.All, "b", Only("b", _b)));
+        Tell(_b, 3, new(TopicFilter.All, null, Only("a", _a)) { PrimarySince = 2 });
+        await Eventually.HoldsAsync(() => _atA.Led.LastDurableLsn == _atB.Led.LastDurableLsn, "a has caught up");
+        foreach (var log in new[] { _atB, _atA })
+        {
+            Assert.Equal(($"0:a=1 {offset}:a=2 |{offset + 1}", "1 2"), (await log.ConsumeAsync(), await log.ReadAsync()));
+        }
+
+        Assert.Equal("1 x lost 2", await _atA.ReadAsync("salvage=true"));
+    }
+
+    [Fact]
+    public async Task Compaction_waits_for_a_marker_that_the_secondary_lacks_without_trying_again_and_again()
+    {
+        var configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["segment.ms"] = "1" };
+        var (policy, cleanup) = (TopicPolicy.Of(configs, TopicDefaults.Standard), _atA.Led.Cleanup);
+        await _atA.Leader.AppendAsync(_atA.Channel, "plain");
+        await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1 a=2");
+        await CleanAsync();
+        await Eventually.HoldsAsync(() => _atA.Led.Mirror.NeededFromLsn() == 4, "b has the batch");
+        await _b.LoseAsync(_b.Leader.Id, noticed: false);
+        Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
+        await _producer.ReachesAsync("CompleteCommit");
+        Assert.Equal(3, cleanup.Compaction.Plan(policy, neededFromLsn: 4).ThroughLsn);
+
+        await CleanAsync();
+
+        Assert.Equal("0:=plain 1:a=1 2:a=2 |3", await _atA.ConsumeAsync());
+        Assert.Equal(new CompactionPlan(Rolls: false, 0), cleanup.Compaction.Plan(policy, neededFromLsn: 4));
+        Tell(_a, 2, new(TopicFilter.All, null, []));
+        await Eventually.HoldsAsync(() => _atA.Led.Mirror.NeededFromLsn() > 4, "b is detached");
+        await CleanAsync();
+        Assert.Equal("0:=plain 2:a=2 |3", await _atA.ConsumeAsync());
+
+        Task CleanAsync()
+        {
+            _time.Advance(TimeSpan.FromSeconds(1));
+            return cleanup.RunAsync(() => policy, default);
+        }
+    }
+
+    private static MetadataCopy Copy(CatalogueScene cluster) => cluster.Leader.Services.GetRequiredService<MetadataCopy>();
+
+    private static MirrorPeer[] Only(string id, CatalogueScene cluster) => [new(id, $"{cluster.Plane.Address}", Token, null)];
+
+    private static void Tell(CatalogueScene cluster, long version, MirrorStanding standing) =>
+        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
+
+    private async Task<CatalogueScene> StartAsync(string clusterId)
+    {
+        var scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
+        await scene.AddAsync("n1", _time, ("Cluster:Id", clusterId), ("Cluster:ReplicationSecret", Token));
+        await scene.KnownByAllAsync();
+        return scene;
+    }
+}

@@ -1,0 +1,130 @@
+using System.Buffers;
+using System.Buffers.Binary;
+using System.Text;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Transactions;
+using Baton.Edge.Produce;
+using Baton.Kafka.Records;
+using Baton.Node.Channels;
+using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Retention;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Node.Tests.Transactions;
+
+/// <summary>A transaction as a partition knows it.</summary>
+internal sealed record Txn(long Id, long ProducerId)
+{
+    /// <summary>The nth of a test without a coordinator. Each has a producer of its own.</summary>
+    public static Txn Of(int n) => new((1L << 52) + n, n);
+}
+
+/// <summary>Calls a partition's current leader as gateways and the coordinator do. A message is written <c>key=value</c>.</summary>
+internal sealed class TestPartition(Func<TestNode> leader, string channel)
+{
+    private readonly Dictionary<long, int> _sequences = [];
+
+    public string Channel => channel;
+
+    public TestNode Leader => leader();
+
+    public LedChannel Led => Leader.Services.GetRequiredService<ChannelTable>().Led(channel);
+
+    /// <summary>Writes one batch, and returns its first offset.</summary>
+    public async Task<long> WriteAsync(Txn txn, string messages, long timestamp = 1_000)
+    {
+        var response = await SendAsync(txn, messages, timestamp);
+        Assert.Null(response.Problem);
+        return response.Written!.FirstLsn - 1;
+    }
+
+    public async Task<BatchResponse> SendAsync(Txn txn, string messages, long timestamp = 1_000)
+    {
+        Message[] parsed = [.. messages.Split(' ').Select(m => m.Split('=')).Select(m => new Message(m[0], m[1], timestamp))];
+        var sequence = _sequences.GetValueOrDefault(txn.ProducerId);
+        var batch = TestBatches.Of(parsed, producerId: txn.ProducerId, sequence: sequence, isTransactional: true);
+        using var request = new HttpRequestMessage(HttpMethod.Get, ProduceFrames.Path);
+        request.Headers.Add("Connection", "Upgrade");
+        request.Headers.Add("Upgrade", ProduceFrames.Protocol);
+        using var upgraded = await Leader.Client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        var (stream, frame) = (await upgraded.Content.ReadAsStreamAsync(), new ArrayBufferWriter<byte>());
+        ProduceFrames.Write(frame, new BatchHeader(0, channel, 0, null, false, batch.Length, txn.Id), batch);
+        await stream.WriteAsync(frame.WrittenMemory);
+        var response = await ProduceFrames.ReadResponseAsync(stream, new byte[ProduceFrames.ScratchBytes], default);
+        _sequences[txn.ProducerId] = sequence + (response.Written is null ? 0 : parsed.Length);
+        return response;
+    }
+
+    public async Task MarkAsync(Txn txn, bool commit)
+    {
+        var request = new PartitionsRequest([channel], txn.Id, txn.ProducerId, commit);
+        var response = await TestNode.OkAsync<PartitionsResponse>(Leader.PostAsync("transactions/partitions", request, Leader.Control));
+        Assert.Empty(response.Errors);
+    }
+
+    /// <summary>A whole transaction of one batch.</summary>
+    public async Task RunAsync(int n, string messages, bool commit, long timestamp = 1_000)
+    {
+        await WriteAsync(Txn.Of(n), messages, timestamp);
+        await MarkAsync(Txn.Of(n), commit);
+    }
+
+    /// <summary>What a Kafka consumer gets, as <c>offset:key=value</c>, and behind a bar where it stops. That must be its end.</summary>
+    public async Task<string> ConsumeAsync(Isolation isolation = Isolation.Committed, long offset = 0, int maxBytes = int.MaxValue)
+    {
+        var shown = new List<string>();
+        while (true)
+        {
+            var (head, batches) = await FetchAsync(offset, isolation, maxBytes);
+            if (batches.IsEmpty)
+            {
+                Assert.Equal((isolation == Isolation.All ? head.EndLsn : head.StableLsn) - 1, offset);
+                return string.Join(' ', shown.Append($"|{offset}"));
+            }
+
+            while (!batches.IsEmpty)
+            {
+                var batch = RecordBatch.First(batches);
+                var messages = TestBatches.Read(batch.Bytes).Where(m => !batch.IsControl && m.Offset >= offset);
+                shown.AddRange(messages.Select(m => $"{m.Offset}:{m.Key}={m.Value}"));
+                Assert.True(batch.BaseOffset + batch.LastOffsetDelta >= offset, "the consumer moves on");
+                (offset, batches) = (batch.BaseOffset + batch.LastOffsetDelta + 1, batches[batch.Bytes.Length..]);
+            }
+        }
+    }
+
+    public async Task<(FetchedChannel Head, ReadOnlyMemory<byte> Batches)> FetchAsync(
+        long offset, Isolation isolation = Isolation.Committed, int maxBytes = int.MaxValue, int waitMs = 0)
+    {
+        var request = new FetchRequest([new ChannelToFetch(channel, offset + 1, MaxBytes: maxBytes)], waitMs, Isolation: isolation);
+        using var response = await Leader.PostAsync("channels/fetch", request);
+        var body = await response.EnsureSuccessStatusCode().Content.ReadAsByteArrayAsync();
+        var length = BinaryPrimitives.ReadInt32LittleEndian(body);
+        var head = JsonSerializer.Deserialize<FetchHead>(body.AsSpan(4, length), BatonJson.Options)!.Channels[0];
+        Assert.Null(head.Error);
+        return (head, body.AsMemory(4 + length));
+    }
+
+    /// <summary>The offset for a timestamp of ListOffsets; -1 for none.</summary>
+    public async Task<long> OffsetAsync(long timestamp, Isolation isolation) => (await TestNode.OkAsync<OffsetsAnswer>(
+        Leader.PostAsync("channels/offsets", new OffsetsRequest([new ChannelTime(channel, timestamp)], isolation)))).Channels[0].Lsn - 1;
+
+    /// <summary>The values that a committed HTTP reader gets, page by page.</summary>
+    public async Task<string> ReadAsync(string query = "", TestNode? at = null)
+    {
+        var values = new List<string>();
+        for (var from = 1L; ;)
+        {
+            var path = $"channels/{channel}/messages?from={from}&{query}";
+            var page = await TestNode.OkAsync<ReadResponse>((at ?? Leader).Client.GetAsync(path));
+            if (page.NextLsn == from)
+            {
+                return string.Join(' ', values);
+            }
+
+            values.AddRange(page.Messages.Select(m => Encoding.UTF8.GetString(m.Payload)));
+            from = page.NextLsn;
+        }
+    }
+}
