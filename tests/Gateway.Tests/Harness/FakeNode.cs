@@ -20,6 +20,9 @@ internal sealed record ReceivedRequest(
 {
     /// <summary>It is a batch that came on a produce stream.</summary>
     public bool IsStreamed { get; init; }
+
+    /// <summary>The transaction that such a batch is bound to; 0 for none.</summary>
+    public long TxnId { get; init; }
 }
 
 /// <summary>A node whose answers the test writes. Its address stays its own while it is down.</summary>

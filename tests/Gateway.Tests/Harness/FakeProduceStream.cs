@@ -52,6 +52,7 @@ internal sealed class FakeProduceStream(FakeNode node, HttpContext connection)
             batch)
         {
             IsStreamed = true,
+            TxnId = header.TxnId,
         };
         using var body = new MemoryStream();
         var context = new DefaultHttpContext { Request = { Path = request.Path }, Response = { Body = body } };

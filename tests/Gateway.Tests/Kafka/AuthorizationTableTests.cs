@@ -10,6 +10,7 @@ namespace Baton.Gateway.Tests.Kafka;
 /// <summary>
 /// Every API, sent by a user for each single right, by one with none, and by the superuser. A user is named after its right, which is on
 /// the cluster or on the names that start with "t". Everyone may read the topic and the group "open", and describe the topics "tm…".
+/// The rows about transactions have more: everyone may use the transactional id "open", and write the topic "writable".
 /// </summary>
 public sealed class AuthorizationTableTests
 {
@@ -22,12 +23,17 @@ public sealed class AuthorizationTableTests
     private const string DescribesTopic = "Topic.Describe Topic.Read Topic.Write Topic.Delete Topic.Alter";
     private const string DescribesGroup = "Group.Describe Group.Read Group.Write Group.Delete Group.Alter";
     private const string DescribesCluster = "Cluster.Describe Cluster.Read Cluster.Write Cluster.Delete Cluster.Alter";
+    private const string WritesId = "TransactionalId.Write";
+    private const string DescribesId =
+        "TransactionalId.Describe TransactionalId.Read TransactionalId.Write TransactionalId.Delete TransactionalId.Alter";
 
-    [Fact]
-    public async Task Every_api_is_served_with_the_rights_that_Kafka_requires_and_denied_without_effect_with_all_others()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_api_is_served_with_the_rights_that_Kafka_requires_and_denied_without_effect_with_all_others(bool transactions)
     {
         await using var scene = await KafkaScene.StartAsync(("Kafka:TakesAnyone", "false"));
-        var users = await AddUsersAsync(scene);
+        var users = await AddUsersAsync(scene, transactions);
         using var root = await scene.LogInAsync(Superuser, TestGateway.ClientSecret);
         var topics = await root.AskAsync<MetadataRequest, MetadataResponse>(new([new("t"), new("open")]));
         var served = (ApiVersionsResponse)(await root.CallAsync(new ApiVersionsRequest("test", "1")))!;
@@ -40,7 +46,7 @@ public sealed class AuthorizationTableTests
         foreach (var user in users.Append(Superuser))
         {
             using var client = await scene.LogInAsync(user, user == Superuser ? TestGateway.ClientSecret : TestUsers.Password);
-            foreach (var row in Table(user, topics.Topics[0].TopicId))
+            foreach (var row in Table(user, topics.Topics[0].TopicId).Where(row => row.IsTransactional == transactions))
             {
                 var before = Posts();
                 var response = await client.CallAsync(row.Request, row.Version);
@@ -79,9 +85,21 @@ public sealed class AuthorizationTableTests
             new(new DeleteRecordsRequest([new("t", [new(0, 0)])], 0), Topic, "Topic.Delete"),
             new(new InitProducerIdRequest(null, 0), Cluster, "Topic.Write Cluster.IdempotentWrite"),
 
-            // Nobody has transactions.
-            new(new InitProducerIdRequest("t", 0), Transaction),
-            new(new FindCoordinatorRequest("", 1, ["t"]), Transaction),
+            new(new FindCoordinatorRequest("", 1, ["t"]), Transaction, DescribesId),
+            new(new FindCoordinatorRequest("t", 1, []), Transaction, DescribesId, Version: 3),
+            new(new InitProducerIdRequest("t", 0), Transaction, WritesId),
+            new(new ProduceRequest("t", -1, 30_000, [new("writable", [new(0, batch)])]), Transaction, WritesId),
+            new(new AddPartitionsToTxnRequest("t", 1, 0, [new("writable", [0])]), Transaction, WritesId),
+            new(new AddPartitionsToTxnRequest("open", 1, 0, [new("writable", [0]), new("t", [0])]), Topic, "Topic.Write"),
+            new(new AddOffsetsToTxnRequest("t", 1, 0, "open"), Transaction, WritesId),
+            new(new AddOffsetsToTxnRequest("open", 1, 0, "t"), Group, "Group.Read"),
+            new(new TxnOffsetCommitRequest("t", "open", 1, 0, -1, "", null, [new("open", [new(0, 1)])]), Transaction, WritesId),
+            new(new TxnOffsetCommitRequest("open", "t", 1, 0, -1, "", null, [new("open", [new(0, 1)])]), Group, "Group.Read"),
+            new(new TxnOffsetCommitRequest("open", "open", 1, 0, -1, "", null, [new("t", [new(0, 1)])]), Topic, "Topic.Read"),
+            new(new EndTxnRequest("t", 1, 0, true), Transaction, WritesId),
+            new(new DescribeProducersRequest([new("t", [0])]), Topic, "Topic.Read"),
+            new(new DescribeTransactionsRequest(["t"]), Transaction, DescribesId),
+            new(new ListTransactionsRequest([], []), Anyone),
 
             new(new MetadataRequest([new("t")]), Topic, DescribesTopic),
             new(new MetadataRequest([new("t")]), Topic, DescribesTopic, Version: 0),
@@ -129,7 +147,7 @@ public sealed class AuthorizationTableTests
         ];
     }
 
-    private static async Task<string[]> AddUsersAsync(KafkaScene scene)
+    private static async Task<string[]> AddUsersAsync(KafkaScene scene, bool transactions)
     {
         Acl[] single =
         [
@@ -146,6 +164,12 @@ public sealed class AuthorizationTableTests
             TestUsers.OnGroup(Acl.Wildcard, AclOperation.All, "open"),
             new(Acl.Wildcard, AclResource.Topic, "tm", AclPattern.Prefixed, AclOperation.Describe),
         ];
+        Acl[] ofTransactions =
+        [
+            TestUsers.OnTopic(Acl.Wildcard, AclOperation.Write, "writable"),
+            new(Acl.Wildcard, AclResource.TransactionalId, "open", AclPattern.Literal, AclOperation.Write),
+        ];
+        common = transactions ? [.. common, .. ofTransactions] : common;
         string[] users = ["nobody", .. single.Select(a => a.User)];
         await scene.ChangeUsersAsync([.. users.Select(u => new PutUser(u, TestUsers.Verifiers)), new CreateAcls([.. single, .. common])]);
         return users;
@@ -154,6 +178,8 @@ public sealed class AuthorizationTableTests
     /// <summary>A request, its error, and the rights of which any one allows it. All on a resource stands for each right on it.</summary>
     private sealed record Row(object Request, KafkaError Denial, string Rights = "", short? Version = null, bool OnlyReads = false)
     {
+        public bool IsTransactional => Denial == Transaction || Request.GetType().Name.Contains("Txn", StringComparison.Ordinal);
+
         public bool Allows(string user) => Denial == Anyone || Rights.Split(' ', StringSplitOptions.RemoveEmptyEntries)
             .Any(right => user == Superuser || user == right || user == $"{right.Split('.')[0]}.All");
     }

@@ -67,6 +67,21 @@ public sealed class SecondaryTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_transactional_producer_is_sent_to_the_primary_as_its_coordinator_and_its_leader()
+    {
+        var found = await _client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new("", 1, ["app"]));
+
+        Assert.Equal(PrimaryId, found.Coordinators.Single().NodeId);
+        foreach (var request in TransactionTests.Writes)
+        {
+            Assert.Equal([KafkaError.NotCoordinator], TestUsers.ErrorsOf(await _client.CallAsync(request)));
+        }
+
+        Assert.Equal([KafkaError.NotLeaderOrFollower], TestUsers.ErrorsOf(await _client.CallAsync(TransactionTests.Produce(0))));
+        Assert.Equal(PrimaryId, await LeaderAsync(_client));
+    }
+
+    [Fact]
     public async Task A_member_is_told_to_find_its_coordinator_and_to_read_from_the_primary()
     {
         var joined = await _client.AskAsync<JoinGroupRequest, JoinGroupResponse>(new("g", 30_000, 30_000, "", null, "consumer", []));
@@ -150,7 +165,7 @@ public sealed class SecondaryTests : IAsyncLifetime
                 _forwarded++;
                 await context.Response.WriteAsJsonAsync(new WantedTopicRequest("other"), BatonJson.Options);
                 return true;
-            case ["metadata", "commands"] or ["groups", _] or ["channels", _, "messages"]:
+            case ["metadata", "commands"] or ["groups" or "transactions", _] or ["channels", _, "messages"]:
                 var error = MirrorAccess.ToPrimary("a", "is the primary");
                 context.Response.StatusCode = error.Code.Status();
                 await context.Response.WriteAsJsonAsync(Problem.From(error, null), BatonJson.Options, Problem.MediaType);
