@@ -79,6 +79,22 @@ public sealed class MessageCodecTests
         }
     }
 
+    [Theory]
+    [InlineData(0, "", -1)]
+    [InlineData(1, "", -1)]
+    [InlineData(2, "00000007", 7)]
+    public void A_TxnOffsetCommit_from_before_members_were_checked_has_no_generation(short version, string epochBytes, int leaderEpoch)
+    {
+        var body = Convert.FromHexString(
+            $"000161 000167 0000000000000005 0002 00000001 000174 00000001 00000003 0000000000000029 {epochBytes} FFFF"
+                .Replace(" ", "", StringComparison.Ordinal));
+
+        var read = MessageCodec.ReadRequest(KafkaApi.Of<TxnOffsetCommitRequest>(), version, body);
+
+        Assert.Equivalent(
+            new TxnOffsetCommitRequest("a", "g", 5, 2, -1, "", null, [new("t", [new(3, 41, leaderEpoch)])]), read, strict: true);
+    }
+
     [Fact]
     public void Long_records_are_not_copied_into_an_answer()
     {

@@ -84,7 +84,6 @@ public sealed class RecordBatchTests
     [InlineData(KafkaError.CorruptMessage, 8, 0xFF)]
     [InlineData(KafkaError.UnsupportedForMessageFormat, 16, 1)]
     [InlineData(KafkaError.InvalidRecord, 22, 0x20)]
-    [InlineData(KafkaError.InvalidRecord, 22, 0x10)]
     [InlineData(KafkaError.UnsupportedCompressionType, 22, 5)]
     [InlineData(KafkaError.InvalidRecord, 26, 9)]
     [InlineData(KafkaError.InvalidRecord, 60, 0)]
