@@ -91,6 +91,69 @@ public class JavaChecks {
         expect("deleted", null, committed);
     }
 
+    static void transactions() throws Exception {
+        var partition = create("transacted", Map.of());
+        var config = Map.<String, Object>of("transactional.id", "java", "transaction.timeout.ms", 600_000);
+        Callable<TransactionDescription> described = () -> admin.describeTransactions(List.of("java")).description("java").get();
+        Callable<ProducerState> active =
+            () -> admin.describeProducers(List.of(partition)).partitionResult(partition).get().activeProducers().get(0);
+        try (var producer = producer(config)) {
+            producer.initTransactions();
+            begin(producer, partition, "committed", 1);
+            expect("state", TransactionState.ONGOING, () -> described.call().state());
+            expect("partitions", Set.of(partition), () -> described.call().topicPartitions());
+            expect("producer id", described.call().producerId(), () -> active.call().producerId());
+            expect("first offset", OptionalLong.of(0), () -> active.call().currentTransactionStartOffset());
+            var ongoing = new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING));
+            expect("listed", List.of("java"), () ->
+                admin.listTransactions(ongoing).all().get().stream().map(TransactionListing::transactionalId).toList());
+            producer.commitTransaction();
+            until("the commit is complete", () -> described.call().state() == TransactionState.COMPLETE_COMMIT);
+            expect("first offset after the commit", OptionalLong.empty(), () -> active.call().currentTransactionStartOffset());
+
+            begin(producer, partition, "aborted", 2);
+            producer.abortTransaction();
+            begin(producer, partition, "fenced", 3);
+            admin.fenceProducers(List.of("java")).all().get();
+            expect("commit of a fenced producer", "ProducerFencedException", () -> errorOf(producer::commitTransaction));
+        }
+
+        expectError("unknown id", "TransactionalIdNotFoundException", admin.describeTransactions(List.of("nobody")).all());
+        expect("uncommitted", List.of("committed", "aborted", "fenced"), () ->
+            readAll(partition).stream().map(ConsumerRecord::value).toList());
+
+        // Kafka Streams restores a store until this position has reached the admin client's read_uncommitted end offset.
+        try (var consumer = consumer(Map.of("group.id", "transacted", "isolation.level", "read_committed"))) {
+            var end = offset(partition, OffsetSpec.latest());
+            var values = new ArrayList<String>();
+            consumer.assign(List.of(partition));
+            consumer.seekToBeginning(List.of(partition));
+            until("the aborted tail is passed", () -> {
+                consumer.poll(Duration.ofMillis(100)).forEach(r -> values.add(r.value()));
+                return consumer.position(partition) >= end;
+            });
+            expect("committed", List.of("committed"), () -> values);
+            expect("end offset", consumer.position(partition), () -> consumer.endOffsets(List.of(partition)).get(partition));
+            expect("group's offset", 1L, () -> consumer.committed(Set.of(partition)).get(partition).offset());
+        }
+    }
+
+    static void transactionTimeout() throws Exception {
+        var partition = create("expired", Map.of());
+        try (var producer = producer(Map.of("transactional.id", "slow", "transaction.timeout.ms", 3_000))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            producer.send(new ProducerRecord<>("expired", "too slow"));
+            until("the transaction is aborted", () ->
+                admin.describeTransactions(List.of("slow")).description("slow").get().state() == TransactionState.COMPLETE_ABORT);
+            expect("commit fails", true, () -> errorOf(producer::commitTransaction) != null);
+        }
+
+        var committed = new ListOffsetsOptions(IsolationLevel.READ_COMMITTED);
+        expect("last stable offset", true, () -> offset(partition, OffsetSpec.latest())
+            <= admin.listOffsets(Map.of(partition, OffsetSpec.latest()), committed).partitionResult(partition).get().offset());
+    }
+
     static void topics() throws Exception {
         var created = admin.createTopics(List.of(new NewTopic("managed", 2, (short) 3).configs(Map.of("retention.ms", "60000"))));
         created.all().get();
@@ -189,6 +252,21 @@ public class JavaChecks {
     private static TopicPartition create(String topic, Map<String, String> config) throws Exception {
         admin.createTopics(List.of(new NewTopic(topic, Optional.of(1), Optional.empty()).configs(config))).all().get();
         return new TopicPartition(topic, 0);
+    }
+
+    private static void begin(Producer<String, String> producer, TopicPartition partition, String value, long offset) throws Exception {
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(partition.topic(), value)).get();
+        producer.sendOffsetsToTransaction(Map.of(partition, new OffsetAndMetadata(offset)), new ConsumerGroupMetadata(partition.topic()));
+    }
+
+    private static String errorOf(Runnable call) {
+        try {
+            call.run();
+            return null;
+        } catch (KafkaException e) {
+            return e.getClass().getSimpleName();
+        }
     }
 
     private static ConfigEntry config(ConfigResource resource, String name) throws Exception {

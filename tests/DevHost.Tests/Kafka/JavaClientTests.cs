@@ -28,6 +28,12 @@ public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaClu
     public Task A_group_reads_commits_and_is_described_reset_and_deleted() => CheckAsync("groups");
 
     [JavaFact]
+    public Task Transactions_commit_abort_and_are_described_listed_and_fenced() => CheckAsync("transactions");
+
+    [JavaFact]
+    public Task A_transaction_that_times_out_is_aborted() => CheckAsync("transactionTimeout");
+
+    [JavaFact]
     public Task Topics_are_created_described_altered_and_deleted() => CheckAsync("topics");
 
     [JavaFact]
