@@ -139,6 +139,19 @@ public sealed class TransactionCoordinator(MetadataState state, DateTimeOffset n
             : Write([.. changed.ToCommands().Skip(1), new PutTransactionalProducer(producer with { Version = _nextId })]);
     }
 
+    /// <summary>
+    /// Accepts and drops the offsets of a producer that is unknown since a forced promotion; its commit then fails. librdkafka gets a new
+    /// producer id only after an error from AddPartitionsToTxn or EndTxn. After one for offsets it would abort and fail again, for ever.
+    /// </summary>
+    public TransactionDecision DropOffsets(ProducerIdentity who)
+    {
+        // That commit must not pass for the retry of one that the promotion has completed.
+        var producer = _table.Producers[who.TransactionalId];
+        return producer.Committed == true && (producer.ProducerId, producer.Epoch) == (who.ProducerId, who.Epoch)
+            ? Write(new PutTransactionalProducer(producer with { Committed = false }))
+            : Done;
+    }
+
     /// <summary>EndTxn: the decision.</summary>
     /// <param name="who">The sender.</param>
     /// <param name="commit">Commit or abort.</param>

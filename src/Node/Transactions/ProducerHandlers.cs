@@ -99,7 +99,10 @@ internal sealed class ProducerHandlers(
         await FinishPreviousAsync(r.TransactionalId, call);
         var who = new ProducerIdentity(r.TransactionalId, r.ProducerId, r.ProducerEpoch);
         var (decision, _) = await coordinator.DecideAsync(
-            call.Led, (rules, _) => rules.Add(who, [], [KafkaNames.GroupOf(r.GroupId)], call.SeenVersion), call.Aborted);
+            call.Led,
+            (rules, _) => rules.Add(who, [], [KafkaNames.GroupOf(r.GroupId)], call.SeenVersion) is var added
+                && added.Error == TransactionError.UnknownProducerId ? rules.DropOffsets(who) : added,
+            call.Aborted);
         return TransactionResponses.With(r, Of(decision.Error));
     }
 
@@ -110,11 +113,7 @@ internal sealed class ProducerHandlers(
             t.Name, [.. t.Partitions.Select(p => new OffsetCommitPartition(p.Index, p.Offset, p.LeaderEpoch, p.Metadata))]));
         var (refused, errors) = (GroupError.None, new List<PartitionErrors>());
         var (decision, _) = await coordinator.DecideAsync(call.Led, Decide, call.Aborted);
-
-        // After a promotion this is the one error here that clients recover from, by aborting.
-        var error = decision.Error == TransactionError.UnknownProducerId ? KafkaError.IllegalGeneration
-            : decision.Error != TransactionError.None ? Of(decision.Error)
-            : GroupCalls.Of(refused);
+        var error = decision.Error != TransactionError.None ? Of(decision.Error) : GroupCalls.Of(refused);
         return error == KafkaError.None ? new TxnOffsetCommitResponse(0, errors) : TransactionResponses.With(r, error);
 
         // The member is checked under the log's lock. So its offsets are pending before a rebalance gives its partitions to another.
@@ -123,6 +122,11 @@ internal sealed class ProducerHandlers(
             var commits = GroupOffsets.CommandsOf(head, groupId, topics, errors);
             var offsets = commits.Select(c => new TransactionOffset(groupId, c.Topic, c.Partition, c.Offset, c.Note));
             var pending = rules.CommitOffsets(who, groupId, offsets, call.SeenVersion);
+            if (pending.Error == TransactionError.UnknownProducerId)
+            {
+                return rules.DropOffsets(who);
+            }
+
             refused = r.GroupId.Length == 0 ? GroupError.InvalidGroupId
                 : r is { Generation: < 0, MemberId: "", InstanceId: null } ? GroupError.None
                 : groups.Find(call.Led, r.GroupId, create: false)
