@@ -8,6 +8,7 @@ using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
 using Baton.Node.Settings;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Transactions;
@@ -17,6 +18,7 @@ internal sealed class PartitionCalls(
     ChannelTable channels,
     MetadataCopy copy,
     ICluster cluster,
+    NodeJournal journal,
     PeerAnswers peers,
     PeerReports reports,
     IOptions<ClusterSettings> settings,
@@ -80,7 +82,10 @@ internal sealed class PartitionCalls(
     }
 
     /// <summary>Serves a request at this node.</summary>
-    public async Task<PartitionsResponse> ServeAsync(PartitionsRequest request, CancellationToken ct)
+    public Task<PartitionsResponse> ServeAsync(PartitionsRequest request, CancellationToken ct) =>
+        request.Commit is null ? ServeAllAsync(request, ct) : journal.Together(() => ServeAllAsync(request, ct));
+
+    private async Task<PartitionsResponse> ServeAllAsync(PartitionsRequest request, CancellationToken ct)
     {
         // All are begun before any is awaited, so that their markers share a write.
         var calls = request.Channels.Distinct(StringComparer.Ordinal).Select(c => (Channel: c, Call: ServeOneAsync(c))).ToList();

@@ -30,6 +30,7 @@ internal sealed class Journal : IAsyncDisposable
     private long? _lastBlockAt;
     private long _queuedBytes;
     private long _unflushedBytes;
+    private int _holds;
 
     public Journal(long id, WalStore store)
     {
@@ -114,6 +115,29 @@ internal sealed class Journal : IAsyncDisposable
         return settled.Task;
     }
 
+    /// <summary>See <see cref="NodeJournal.Together"/>.</summary>
+    public T Together<T>(Func<T> append)
+    {
+        lock (_gate)
+        {
+            _holds++;
+        }
+
+        try
+        {
+            return append();
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                // Other holds are ignored, so that overlapping ones cannot starve the journal.
+                _holds--;
+                StartWriting(ignoresHolds: true);
+            }
+        }
+    }
+
     /// <summary>A writer keeps more batches in memory, or fewer.</summary>
     public void UnflushedChanged(long bytes) => Interlocked.Add(ref _unflushedBytes, bytes);
 
@@ -149,9 +173,9 @@ internal sealed class Journal : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private void StartWriting()
+    private void StartWriting(bool ignoresHolds = false)
     {
-        if (!_isWriting && _fault is null)
+        if (!_isWriting && _fault is null && (_holds == 0 || ignoresHolds))
         {
             _isWriting = true;
             using (ExecutionContext.SuppressFlow())

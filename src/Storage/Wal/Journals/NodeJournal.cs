@@ -77,6 +77,10 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
         return request.Opened.Task;
     }
 
+    /// <summary>Keeps an idle journal from writing until <paramref name="append"/> returns, so that its appends share a block.</summary>
+    /// <param name="append">Begins appends, and waits for none.</param>
+    public T Together<T>(Func<T> append) => Current is { } journal ? journal.Together(append) : append();
+
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
