@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.Transactions;
 
 namespace Baton.Cli.Tests;
 
@@ -51,6 +52,41 @@ public sealed class PartitionLossTests
             summary, Assert.Single(result, r => r.StartsWith("Data loss", StringComparison.Ordinal)), StringComparison.Ordinal);
         Assert.Contains(result, r => r.Contains(problem ?? "orders 0 42", StringComparison.Ordinal));
         Assert.Contains("The exact loss is unknown until a is back and `baton salvage` lists it there.", result, StringComparer.Ordinal);
+    }
+
+    [Fact]
+    public async Task Kafka_transactions_are_counted_and_those_that_may_be_torn_are_named()
+    {
+        var report = new TransactionReport(1, IsDone: true, Aborted: 2, Completed: 3, TornCount: 200)
+        {
+            Torn = [.. Enumerable.Range(0, 120).Select(i => new TornTransaction(i == 0 ? null : "[pay]", 7, i, Then, "a part is missing"))],
+        };
+
+        var rows = await PromoteAsync(report);
+
+        Assert.Contains(rows, r => r.Contains("; 2 transactions rolled back;", StringComparison.Ordinal));
+        rows = [.. rows.SkipWhile(r => r != "Kafka transactions: 2 aborted, 3 completed, 200 possibly torn.")];
+        Assert.Matches("^Possibly torn: transaction 0 of producer 7, begun at .+: a part is missing.$", rows[1]);
+        Assert.StartsWith("Possibly torn: transaction 1 of [pay], begun at ", rows[2], StringComparison.Ordinal);
+        Assert.Equal("and 188 more; --json lists 120, and the metadata leader's log all", rows[13]);
+    }
+
+    [Theory]
+    [InlineData(true, null)]
+    [InlineData(false, "Kafka transactions are not checked yet: a partition has not responded. GET /api/mirror will have the result.")]
+    public async Task Without_Kafka_transactions_to_report_only_an_unfinished_check_is_mentioned(bool isDone, string? line)
+    {
+        var rows = await PromoteAsync(new TransactionReport(1, isDone));
+
+        Assert.Equal(line, rows.SingleOrDefault(r => r.StartsWith("Kafka transactions", StringComparison.Ordinal)));
+    }
+
+    private static async Task<List<string>> PromoteAsync(TransactionReport transactions)
+    {
+        await using var pair = await StartAsync(new TopicLoss([new("orders", 0, 42, Then, 0, 0)], null) { Transactions = transactions });
+        var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--yes");
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+        return [.. run.Rows.SkipWhile(r => r != "b accepts writes.")];
     }
 
     private static async Task<ScriptedPair> StartAsync(TopicLoss loss)

@@ -92,6 +92,17 @@ public sealed partial class RequestBodyTests
         ["GroupMembership.protocol"] = "the group has no members",
         ["GroupMembership.leader"] = "the group has no members",
         ["KeptMember.instanceId"] = "no static member",
+        ["TransactionLookup.producerId"] = "the request is no Produce",
+        ["TransactionLookup.epoch"] = "the request is no Produce",
+        ["TransactionLookup.partitions"] = "the request is no Produce",
+        ["PartitionsRequest.txnId"] = "no transaction is reported on",
+        ["PartitionsRequest.producerId"] = "no transaction is reported on",
+        ["PartitionsRequest.commit"] = "no marker is written",
+        ["PartitionsRequest.sinceTxnId"] = "open transactions and commits are not listed",
+        ["DecideTransaction.lastLsns"] = "the cluster has no secondary",
+        ["TransactionReport.aborted"] = "none",
+        ["TransactionReport.completed"] = "none",
+        ["TransactionReport.tornCount"] = "none",
         ["ReplicaConnectRequest.leaderEndpoint"] = "the replica knows it by its assignment",
         ["ReplicaCatchUpRequest.waitMs"] = "answered at once",
         ["ReplicaRebuildRequest.waitMs"] = "answered at once",
@@ -245,7 +256,7 @@ public sealed partial class RequestBodyTests
         : type == typeof(DateTimeOffset) ? "2026-01-01T00:00:00Z"
         : type == typeof(byte[]) || type == typeof(ReadOnlyMemory<byte>) ? "AA=="
         : type.IsEnum ? JsonSerializer.SerializeToNode(Enum.GetValues(type).GetValue(0), type, BatonJson.RequestOptions)!
-        : type == typeof(int) || type == typeof(long) ? 1
+        : type == typeof(short) || type == typeof(int) || type == typeof(long) ? 1
         : throw new NotSupportedException($"Give {type} a value here.");
 
     /// <summary>Each member, by its type and by its place in the body.</summary>
