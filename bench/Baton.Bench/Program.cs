@@ -37,4 +37,5 @@ root.Subcommands.Add(CostBench.Command());
 root.Subcommands.Add(ScaleBench.Command());
 root.Subcommands.Add(KafkaBench.Command());
 root.Subcommands.Add(CompactionBench.Command());
+root.Subcommands.Add(TransactionsBench.Command());
 return await root.Parse(args).InvokeAsync(new InvocationConfiguration { ProcessTerminationTimeout = TimeSpan.FromSeconds(30) });
