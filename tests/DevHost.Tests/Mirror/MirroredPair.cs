@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
@@ -47,10 +48,11 @@ public sealed class MirroredPair : IAsyncLifetime
     }
 
     /// <summary>Promotes the secondary by force. <see cref="Secondary"/> is then the old primary.</summary>
-    public async Task PromoteAsync()
+    public async Task<PromotionReport> PromoteAsync()
     {
-        await TwoClusters.AppliedAsync(Secondary, TwoClusters.ForceUpdate(Secondary), CancellationToken.None);
+        var applied = await TwoClusters.AppliedAsync(Secondary, TwoClusters.ForceUpdate(Secondary), CancellationToken.None);
         (Primary, Secondary) = (Secondary, Primary);
+        return applied.Promotion!;
     }
 
     /// <summary>Starts the killed old primary, and attaches it as the secondary.</summary>

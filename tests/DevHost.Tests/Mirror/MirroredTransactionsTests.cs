@@ -1,0 +1,158 @@
+using System.Text;
+using System.Text.Json;
+using Baton.Cli.Tests;
+using Baton.Core.Api;
+using Baton.Core.Transactions;
+using Baton.DevHost.Chaos;
+using Baton.DevHost.Mirror;
+using Baton.DevHost.Tests.Kafka;
+using Baton.Gateway.Tests.Kafka;
+using Baton.Testing;
+using Confluent.Kafka;
+using Xunit.Abstractions;
+
+namespace Baton.DevHost.Tests.Mirror;
+
+/// <summary>Transactional applications of all clients while their clusters change roles. The output has what each one saw.</summary>
+[Collection(nameof(RunsAlone))]
+public sealed class MirroredTransactionsTests(MirroredPair pair, ITestOutputHelper output) : IClassFixture<MirroredPair>, IDisposable
+{
+    private static readonly TimeSpan Patience = TwoClusters.Patience;
+    private readonly string _folder = Directory.CreateTempSubdirectory("baton-operator-").FullName;
+    private readonly Clients _clients = new($"{pair.Secondary.Kafka},{pair.Primary.Kafka}");
+
+    [LongFact]
+    public async Task Each_transfer_is_booked_once_through_a_switchover_a_forced_promotion_under_RPO_0_and_a_failback()
+    {
+        await using (var bank = await StartBankAsync("lossless"))
+        {
+            using var held = await HoldAsync("held", "switched over");
+            await pair.SwitchOverAsync();
+            await bank.ProgressAsync("the switchover");
+            held.CommitTransaction(Patience);
+
+            await pair.SetMaxLagAsync(0);
+            await bank.ProgressAsync("setting RPO 0");
+            held.BeginTransaction();
+            await held.ProduceAsync("held", Clients.Message("aborted by the promotion"));
+            using var idle = await HoldAsync("idle", "committed");
+            idle.CommitTransaction(Patience);
+            var report = await PromoteAsync(bank);
+            Assert.Empty(report.Torn);
+            Assert.NotEqual(0, report.Aborted);
+            Assert.Throws<KafkaTxnRequiresAbortException>(() => held.CommitTransaction(Patience));
+            held.AbortTransaction(Patience);
+            held.BeginTransaction();
+            await held.ProduceAsync("held", Clients.Message("promoted"));
+            held.CommitTransaction(Patience);
+            AssertOffsetsCommitAfterOneAbort(idle, new("idle", 0, 1));
+
+            await pair.ReattachAsync();
+            await pair.SwitchOverAsync();
+            await bank.ProgressAsync("the failback");
+            await bank.AuditAsync(excused: [], isLossless: true);
+        }
+
+        Assert.Equal(["switched over", "promoted"], Read("held"));
+        await AssertEqualAsync();
+    }
+
+    [LongFact]
+    public async Task After_an_asynchronous_promotion_each_transaction_is_whole_absent_or_named_and_none_stays_open()
+    {
+        await using (var bank = await StartBankAsync("lossy"))
+        {
+            using var abandoned = await HoldAsync("abandoned", "open");
+            const string All = "channels/abandoned-0/messages?isolation=all";
+            await MirrorClient.UntilAsync("the open transaction is mirrored", async () =>
+                (await pair.Secondary.SendAsync<ReadResponse>(All, null)).Value.Messages.Count > 0);
+
+            var named = (await PromoteAsync(bank)).Torn.Select(t => t.TransactionalId ?? "").ToList();
+
+            var excused = bank.Applications.Where(a => named.Exists(id => id.Contains(a, StringComparison.Ordinal)));
+            await bank.AuditAsync(excused, isLossless: false);
+        }
+
+        using var producer = _clients.Producer(c => LogIn(c));
+        await producer.ProduceAsync("abandoned", Clients.Message("behind"));
+        Assert.Equal(["behind"], Read("abandoned"));
+        await pair.ReattachAsync();
+        await AssertEqualAsync();
+    }
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    private T LogIn<T>(T config)
+        where T : ClientConfig => Clients.LogIn(config, SaslMechanism.ScramSha256, "confluent", pair.Primary.Secrets.ClientSecret);
+
+    private async Task<Bank> StartBankAsync(string name)
+    {
+        var connection = LogIn(new ClientConfig { BootstrapServers = $"{pair.Secondary.Kafka},{pair.Primary.Kafka}" });
+        var bank = await Bank.StartAsync(name, connection, output);
+        await bank.ProgressAsync("the start");
+        return bank;
+    }
+
+    /// <summary>A producer with an open transaction, which does not time out during the test.</summary>
+    private async Task<IProducer<byte[]?, byte[]?>> HoldAsync(string topic, string text)
+    {
+        var producer = _clients.Producer(c => (LogIn(c).TransactionalId, c.TransactionTimeoutMs) = (topic, 900_000));
+        producer.InitTransactions(Patience);
+        producer.BeginTransaction();
+        await producer.ProduceAsync(topic, Clients.Message(text));
+        return producer;
+    }
+
+    private void AssertOffsetsCommitAfterOneAbort(IProducer<byte[]?, byte[]?> producer, TopicPartitionOffset offset)
+    {
+        using var consumer = _clients.Consumer(c => LogIn(c).GroupId = offset.Topic);
+        Assert.Throws<KafkaTxnRequiresAbortException>(Commit);
+        producer.AbortTransaction(Patience);
+        Assert.Equal(Offset.Unset, consumer.Committed([offset.TopicPartition], Patience).Single().Offset);
+        Commit();
+        Assert.Equal(offset.Offset, consumer.Committed([offset.TopicPartition], Patience).Single().Offset);
+
+        void Commit()
+        {
+            producer.BeginTransaction();
+            producer.SendOffsetsToTransaction([offset], consumer.ConsumerGroupMetadata, Patience);
+            producer.CommitTransaction(Patience);
+        }
+    }
+
+    private IEnumerable<string> Read(string topic) =>
+        _clients.ReadAll(topic, 0, c => LogIn(c)).Select(r => Encoding.UTF8.GetString(r.Message.Value!));
+
+    private async Task<TransactionReport> PromoteAsync(Bank bank)
+    {
+        bank.Log("killing the primary");
+        await pair.Primary.KillEverythingAsync();
+        var report = (await pair.PromoteAsync()).Topics!.Transactions!;
+        bank.Log($"promoted: {report.Aborted} aborted, {report.Completed} completed, torn: {string.Join("; ", report.Torn)}");
+        Assert.True(report.IsDone);
+        await bank.ProgressAsync("the promotion");
+        return report;
+    }
+
+    private async Task AssertEqualAsync()
+    {
+        await Mirroring.EqualAsync(pair.Primary, CancellationToken.None);
+        var someone = new Operator(_folder, pair.Primary.Secrets.ClientSecret);
+        foreach (var cluster in new[] { pair.Primary, pair.Secondary })
+        {
+            var secrets = Path.Combine(_folder, $"{cluster.ClusterId}.json");
+            await File.WriteAllTextAsync(secrets, JsonSerializer.Serialize(cluster.Secrets, BatonJson.Options));
+            if (!OperatingSystem.IsWindows())
+            {
+                File.SetUnixFileMode(secrets, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            }
+
+            var connected = await someone.RunAsync(
+                "connect", secrets, "--url", $"{cluster.ControlPlane}", "--gateway", $"{cluster.Gateway}");
+            Assert.True(connected.ExitCode == 0, connected.Error);
+        }
+
+        var verified = await someone.RunAsync("verify", "a", "b", "--wait", "60");
+        Assert.True(verified.ExitCode == 0, verified.Output + verified.Error);
+    }
+}
