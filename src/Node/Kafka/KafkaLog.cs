@@ -70,6 +70,12 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
             : await ReaderOf(through, isolation).ReadAsync(from, Math.Min(last, limit), batches, ct);
         var pieces = batches.ToPieces();
         var hasMore = next <= Math.Min(last, limit) && (pieces.Count > 0 || maxBytes <= 0);
+        if (isolation == Isolation.Committed && next == committed + 2)
+        {
+            // It has passed the marker of an aborted tail. Clients find the end only where it equals their position.
+            (all, committed) = (Math.Max(all, next - 1), next - 1);
+        }
+
         var found = new FetchedChannel(led.Name, null, first, all + 1, committed + 1, pieces.Sum(p => p.Length), hasMore);
         return new KafkaRead(found, next, pieces);
     });

@@ -61,7 +61,9 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
 
         if (aborted is { } last)
         {
+            last = (last.Lsn == endLsn ? await MarkerBehindAsync(last, ct) : null) ?? last;
             batches.SkipThrough(last);
+            fromLsn = Math.Max(fromLsn, last.Lsn + 1);
         }
 
         return fromLsn;
@@ -130,6 +132,20 @@ internal sealed class KafkaLogReader(ReadLog log, long through, Isolation isolat
                 }
             }
         }
+    }
+
+    // librdkafka commits the offset behind a control batch, and its tests expect the one that Kafka gives: behind the marker.
+    private async Task<WalEntry?> MarkerBehindAsync(WalEntry batch, CancellationToken ct)
+    {
+        if (batch.Lsn < through)
+        {
+            await foreach (var next in log(batch.Lsn + 1, batch.Lsn + 1, ct))
+            {
+                return next.Record.Type == WalRecordType.TxnRollback && next.Record.TxnId == batch.Record.TxnId ? next : null;
+            }
+        }
+
+        return null;
     }
 
     private static bool IsTransactional(WalEntry entry) => entry.Record is { Type: WalRecordType.KafkaBatch, TxnId: not 0 };

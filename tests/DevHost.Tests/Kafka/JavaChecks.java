@@ -133,7 +133,7 @@ public class JavaChecks {
                 return consumer.position(partition) >= end;
             });
             expect("committed", List.of("committed"), () -> values);
-            expect("end offset", consumer.position(partition), () -> consumer.endOffsets(List.of(partition)).get(partition));
+            expect("end offset", end, () -> consumer.endOffsets(List.of(partition)).get(partition));
             expect("group's offset", 1L, () -> consumer.committed(Set.of(partition)).get(partition).offset());
         }
     }

@@ -63,8 +63,8 @@ public sealed partial class KafkaClusterTests
         var end = consumer.Consume(Patience);
 
         Assert.True(end.IsPartitionEOF);
-        Assert.Equal(EndOffset(IsolationLevel.ReadCommitted), end.Offset.Value);
-        Assert.Equal(end.Offset, consumer.Commit().Single().Offset);
+        Assert.Equal((201, 201), (end.Offset.Value, consumer.Commit().Single().Offset.Value));
+        Assert.Equal((200, 200), (EndOffset(IsolationLevel.ReadCommitted), EndOffset(IsolationLevel.ReadUncommitted)));
         Assert.Equal(200, Read(isolation: IsolationLevel.ReadUncommitted).Length);
         Assert.Empty(_clients.Errors);
     }
