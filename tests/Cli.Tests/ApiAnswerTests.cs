@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Testing;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;
@@ -31,6 +32,10 @@ public sealed class ApiAnswerTests(TwoClusters clusters)
         using var node = new ApiAnswers(
             document, ApiDocument.Node, topology.Nodes.Single(n => n.NodeId == leader).Endpoint, clusters.A.Secrets);
 
+        var metadataLeader = topology.Channels.Single(c => c.Name == MetadataChannel.Name).Leader;
+        using var metadata = new ApiAnswers(
+            document, ApiDocument.Node, topology.Nodes.Single(n => n.NodeId == metadataLeader).Endpoint, clusters.A.Secrets);
+
         var note = new CreateBroadcastRequest("note", [.. clusters.A.Channels.Select(c => $"{c}_v1")], [1]);
         var broadcast = await plane.AskAsync(202, HttpMethod.Post, "/api/broadcasts", note);
         var messages = new AppendRequest([new MessageBody([1], Key: "k")], new ProducerStamp("p", 1));
@@ -54,7 +59,8 @@ public sealed class ApiAnswerTests(TwoClusters clusters)
         {
             foreach (var path in program.Reads)
             {
-                await program.AskAsync(200, HttpMethod.Get, string.Join('/', path.Split('/').Select(part => ValueOf(path, part))));
+                var asked = path == "/mirror/status" ? metadata : program;
+                await asked.AskAsync(200, HttpMethod.Get, string.Join('/', path.Split('/').Select(part => ValueOf(path, part))));
             }
         }
 

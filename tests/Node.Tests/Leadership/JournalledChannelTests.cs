@@ -46,11 +46,12 @@ public sealed class JournalledChannelTests(NodeFixture fixture) : IClassFixture<
         await joinArrived.Task;
         var channels = node.Services.GetRequiredService<ChannelTable>();
 
-        var opening = channels.OpenAsync(_channel, 1);
-        await Eventually.HoldsAsync(() => channels.OpeningsUnderWay > 0 || opening.IsCompleted, "the opening has begun");
+        channels.Order([new ChannelAtTerm(_channel, 1)]);
+        await Eventually.HoldsAsync(() => channels.OpeningsUnderWay > 0 || channels.HasLed, "the opening has begun");
         respond.Release();
+        await node.LeadsAsync(_channel, 1);
 
-        Assert.True((await opening).IsJournalled);
+        Assert.True(channels.Led(_channel).IsJournalled);
     }
 
     [Fact]
