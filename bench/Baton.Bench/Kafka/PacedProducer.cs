@@ -89,7 +89,11 @@ internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int 
 
     public void Dispose() => _producer.Dispose();
 
-    private static TopicPartition Partition(int index) => new(ReplicatedTopic.Name, index);
+    private static TopicPartition Partition(int index)
+    {
+        var (name, partition) = ReplicatedTopic.Locate(index);
+        return new TopicPartition(name, partition);
+    }
 
     private Message<Null, byte[]> Message() => new() { Value = _value };
 

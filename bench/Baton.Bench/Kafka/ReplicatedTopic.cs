@@ -7,6 +7,7 @@ using Baton.DevHost.Clusters;
 namespace Baton.Bench.Kafka;
 
 /// <summary>The default case: a topic with three replicas, on a cluster of three nodes with default settings.</summary>
+/// <remarks>More partitions than a topic may have are spread over several topics.</remarks>
 internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partitions)
 {
     public const string Name = "bench";
@@ -36,10 +37,24 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
 
     public static async Task<ReplicatedTopic> CreateAsync(LocalCluster cluster, int partitions, CancellationToken ct)
     {
-        var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Name, partitions, Nodes)]));
-        var created = await cluster.Client.NodeAsync<MetadataCommandsResponse>(
-            cluster.Gateway, HttpMethod.Post, "metadata/commands", create, asControlPlane: false, ct);
-        return new ReplicatedTopic(cluster, created.Value.Topics![0].TopicId, partitions);
+        long? firstId = null;
+        foreach (var some in Enumerable.Range(0, partitions).Chunk(MetadataLimits.MaxPartitionsPerTopic))
+        {
+            var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Locate(some[0]).Topic, some.Length, Nodes)]));
+            var created = await cluster.Client.NodeAsync<MetadataCommandsResponse>(
+                cluster.Gateway, HttpMethod.Post, "metadata/commands", create, asControlPlane: false, ct);
+            var id = created.Value.Topics![0].TopicId;
+            firstId ??= id;
+        }
+
+        return new ReplicatedTopic(cluster, firstId!.Value, partitions);
+    }
+
+    /// <summary>The topic that has partition <paramref name="index"/> of all, and its number there.</summary>
+    public static (string Topic, int Partition) Locate(int index)
+    {
+        var (topic, partition) = Math.DivRem(index, MetadataLimits.MaxPartitionsPerTopic);
+        return (topic == 0 ? Name : string.Create(CultureInfo.InvariantCulture, $"{Name}{topic}"), partition);
     }
 
     /// <summary>Waits until every node is alive and every partition has a leader and two replicas in sync.</summary>
@@ -54,7 +69,7 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
             {
                 // The topology of thousands of partitions is megabytes of JSON, on the cores that are being measured.
                 await Task.Delay(Partitions / 2, ct);
-                partitions = [.. (await Cluster.Client.TopologyAsync(ct)).Channels.Where(c => c.TopicId == Id)];
+                partitions = [.. (await Cluster.Client.TopologyAsync(ct)).Channels.Where(c => c.TopicId >= Id)];
                 return partitions.Count == Partitions && partitions.TrueForAll(
                     p => p.Leader is not null && p.Replicas.Count(r => r.State == ReplicaProgress.InSync) == Nodes - 1);
             },

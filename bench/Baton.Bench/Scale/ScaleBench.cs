@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Baton.Bench.Idle;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
@@ -10,7 +11,7 @@ using Baton.DevHost.Clusters;
 namespace Baton.Bench.Scale;
 
 /// <summary>The counts that must not grow with the number of partitions, on three nodes with three replicas.</summary>
-internal static class ScaleBench
+internal static partial class ScaleBench
 {
     private const int MessagesPerSecond = 1_000;
 
@@ -103,6 +104,8 @@ internal static class ScaleBench
         var calls = await counter.CountAsync(
             async () => outageMs = await producer.OutageAsync(() => cluster.KillNodeAsync(cluster.NodeIndex(leader)), ct), ct);
         Add($"storage calls from the kill of the leader of {led} partitions until all have accepted a write", calls.Storage.Count, 60);
+        var kinds = calls.Storage.CountBy(KindOf, StringComparer.Ordinal).OrderByDescending(k => k.Value);
+        Console.WriteLine($"Those calls: {string.Join(", ", kinds.Select(k => $"{k.Value} {k.Key}"))}.");
         Add("milliseconds until then", outageMs, null);
         clock.Restart();
         while (!await SessionLog.AreReadyAsync(cluster.Client, node => node != leader, replicasOfEach: 0, ct))
@@ -130,6 +133,14 @@ internal static class ScaleBench
     private static async Task<int> RecoveriesAsync(LocalCluster cluster, CancellationToken ct) =>
         (await File.ReadAllLinesAsync(cluster.LogOf($"{cluster.ClusterId}-control-plane"), ct))
             .Count(line => line.Contains(" of Recovery", StringComparison.Ordinal) && line.Contains(" started", StringComparison.Ordinal));
+
+    // The method, the container or table, and a blob's operation.
+    private static string KindOf(string call) => KindPattern().Match(call) is { Success: true, Groups: var parts }
+        ? $"{parts[1]} {parts[2]} {parts[3]}".TrimEnd()
+        : call;
+
+    [GeneratedRegex(@"^(\w+) /\w+/([\w$-]+)(?:.*comp=(\w+))?")]
+    private static partial Regex KindPattern();
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
 }

@@ -116,6 +116,9 @@ public sealed partial class ChannelMachine
     /// <summary>The LSN of each known producer's last write.</summary>
     public IReadOnlySet<long> ProducerLsns() => _producers.LastLsns();
 
+    /// <summary>How many of a Kafka producer's batches lie behind <paramref name="lsn"/>.</summary>
+    public int BatchesAfter(KafkaStamp producer, long lsn) => _producers.CountAfter(producer, lsn);
+
     /// <summary>Takes in the next record of the log, just appended or read back.</summary>
     /// <param name="lsn">Its LSN.</param>
     /// <param name="record">The record.</param>

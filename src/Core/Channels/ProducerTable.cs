@@ -141,6 +141,10 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
     }
 
+    /// <summary>How many of a producer's remembered batches lie behind <paramref name="lsn"/>.</summary>
+    public int CountAfter(KafkaStamp stamp, long lsn) =>
+        _byId.TryGetValue(IdOf(stamp), out var node) ? node.Value.Writes.Count(w => w.Answer.LastLsn > lsn) : 0;
+
     /// <summary>The LSN of each producer's last write.</summary>
     public HashSet<long> LastLsns() => [.. _oldestFirst.Select(p => p.Writes[^1].Answer.LastLsn)];
 

@@ -8,6 +8,7 @@ using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Node.Broadcasts;
+using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Channels;
 
@@ -201,6 +202,20 @@ internal sealed partial class LedChannel
             RecordBatch.SetMaxTimestamp(MemoryMarshal.AsMemory(record.Payload).Span, AppendTimeOf(prepared.Answer!), isAppendTime: true);
         }
 
+        if (_writer is JournalledWriter journalled && FillsWindow(batch))
+        {
+            journalled.Hurry();
+        }
+
         return prepared;
+    }
+
+    // An idempotent client has five batches in flight, and Java's have 16 KB at most: at a pace of 100 ms that is under 800 KB/s. Small
+    // batches are no reason to hurry, since the client's next ones grow while it waits.
+    private bool FillsWindow(KafkaBatch batch)
+    {
+        const int Window = 5, WorthBytes = 40 * 1024;
+        return batch.Stamp is { ProducerId: < KafkaStamp.FirstGatewayId } producer && QueuedBytes + batch.Bytes.Length >= WorthBytes
+            && _machine.BatchesAfter(producer, LastDurableLsn) >= Window - 1;
     }
 }

@@ -27,6 +27,7 @@ internal sealed class Journal : IAsyncDisposable
     private JournalDirectory? _checked;
     private volatile WalFaultedException? _fault;
     private bool _isWriting;
+    private bool _isHurried;
     private long? _lastBlockAt;
     private long _queuedBytes;
     private long _unflushedBytes;
@@ -92,6 +93,16 @@ internal sealed class Journal : IAsyncDisposable
                 _ready.Enqueue(ready);
                 StartWriting();
             }
+        }
+    }
+
+    /// <summary>The next block waits for half an interval only.</summary>
+    public void Hurry()
+    {
+        lock (_gate)
+        {
+            _isHurried = true;
+            _full?.TrySetResult();
         }
     }
 
@@ -172,6 +183,10 @@ internal sealed class Journal : IAsyncDisposable
                 if (pause > TimeSpan.Zero)
                 {
                     await full.WaitAsync(pause, _store.Time, Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    if (full.IsCompleted)
+                    {
+                        continue;
+                    }
                 }
 
                 Compose(block);
@@ -202,7 +217,7 @@ internal sealed class Journal : IAsyncDisposable
         lock (_gate)
         {
             _isWriting = _fault is null && _ready.Count + _states.Count > 0;
-            var interval = TimeSpan.FromMilliseconds(Math.Max(_store.Options.PaceMs, _store.Options.LingerMs));
+            var interval = TimeSpan.FromMilliseconds(Math.Max(_store.Options.PaceMs / (_isHurried ? 2 : 1), _store.Options.LingerMs));
             var pause = _lastBlockAt is { } at && _queuedBytes < _store.Options.MaxBatchBytes
                 ? interval - _store.Time.GetElapsedTime(at)
                 : TimeSpan.Zero;
@@ -224,6 +239,7 @@ internal sealed class Journal : IAsyncDisposable
 
         lock (_gate)
         {
+            _isHurried = false;
             while (_states.TryPeek(out var next)
                 && (block.Bytes == 0 || block.Bytes + next.Entry.Body.Length <= _store.Options.MaxBatchBytes))
             {

@@ -66,6 +66,9 @@ public sealed partial class JournalledWriter : IWalWriter
         return WriteStateAsync();
     }
 
+    /// <summary>Halves the wait of the journal's next block, for a producer that can send no more until that is written.</summary>
+    public void Hurry() => _journal.Hurry();
+
     /// <inheritdoc/>
     public WalAppend Append(IReadOnlyList<WalRecord> records)
     {

@@ -30,6 +30,25 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task A_hurried_block_waits_half_an_interval_and_the_next_a_whole_one()
+    {
+        var storage = new WatchedStorage(_model.Direct());
+        await using var node = new JournalNode(storage, new WalOptions { PaceMs = 100 });
+        var log = await node.OpenAsync("ch", 1, writesState: false);
+        await log.Append("first").Durable.WaitAsync(Patience);
+
+        var hurried = log.Append("hurried").Durable;
+        node.Time.Advance(TimeSpan.FromMilliseconds(50));
+        ((JournalledWriter)log.Writer).Hurry();
+        await hurried.WaitAsync(Patience);
+
+        var next = log.Append("next").Durable;
+        node.Time.Advance(TimeSpan.FromMilliseconds(99));
+        Assert.Equal(2, storage.Blocks.Count);
+        await AdvanceUntilAsync(node, TimeSpan.FromMilliseconds(1), () => next.IsCompleted);
+    }
+
+    [Fact]
     public async Task A_full_block_does_not_wait_for_the_interval()
     {
         await using var node = new JournalNode(_model.Direct(), new WalOptions { PaceMs = 1_000, MaxBatchBytes = 1_000 });
