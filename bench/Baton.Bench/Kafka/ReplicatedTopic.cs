@@ -7,7 +7,7 @@ using Baton.DevHost.Clusters;
 namespace Baton.Bench.Kafka;
 
 /// <summary>The default case: a topic with three replicas, on a cluster of three nodes with default settings.</summary>
-/// <remarks>More partitions than a topic may have are spread over several topics.</remarks>
+/// <remarks>More partitions than a topic may have are spread over several topics, created one after the other.</remarks>
 internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partitions)
 {
     public const string Name = "bench";
@@ -40,6 +40,8 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
         long? firstId = null;
         foreach (var some in Enumerable.Range(0, partitions).Chunk(MetadataLimits.MaxPartitionsPerTopic))
         {
+            // Azurite cannot take the manifests of several such topics at once without dropping heartbeats.
+            await (firstId is { } first ? new ReplicatedTopic(cluster, first, some[0]).InSyncAsync(ct) : Task.CompletedTask);
             var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Locate(some[0]).Topic, some.Length, Nodes)]));
             var created = await cluster.Client.NodeAsync<MetadataCommandsResponse>(
                 cluster.Gateway, HttpMethod.Post, "metadata/commands", create, asControlPlane: false, ct);
