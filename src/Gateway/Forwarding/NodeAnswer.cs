@@ -139,7 +139,12 @@ internal sealed class NodeAnswer : IDisposable
         // nothing.
         for (var sent = 0; sent < _length; sent += PieceBytes)
         {
-            await response.Body.WriteAsync(_buffer.AsMemory(sent, Math.Min(PieceBytes, _length - sent)), ct);
+            if ((await response.BodyWriter.WriteAsync(_buffer.AsMemory(sent, Math.Min(PieceBytes, _length - sent)), ct)).IsCompleted)
+            {
+                // Kestrel discards writes before it signals an abort, and never signals one after the last write.
+                response.HttpContext.Abort();
+                return;
+            }
         }
 
         if (_rest is null)

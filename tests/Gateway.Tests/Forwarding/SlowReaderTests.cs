@@ -36,9 +36,10 @@ public sealed class SlowReaderTests
 
         const string Ended = "baton_gateway_requests_total{code=\"abandoned\"} 1";
         using var other = new HttpClient { BaseAddress = address };
+        var (page, metrics) = (new Uri("metrics", UriKind.Relative), "");
         await Eventually.HoldsAsync(
-            async () => (await other.GetStringAsync(new Uri("metrics", UriKind.Relative))).Contains(Ended, StringComparison.Ordinal),
-            "the request has ended without its client");
+            async () => (metrics = await other.GetStringAsync(page)).Contains(Ended, StringComparison.Ordinal),
+            () => $"the request has ended without its client:\n{metrics}");
         await gateway.StopAsync();
     }
 }
