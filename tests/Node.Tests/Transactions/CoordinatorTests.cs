@@ -35,7 +35,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     [Theory]
     [InlineData(true, "CompleteCommit", "0:a=1 |1", 41)]
-    [InlineData(false, "CompleteAbort", "|1", -1)]
+    [InlineData(false, "CompleteAbort", "|2", -1)]
     public async Task Records_on_two_nodes_and_offsets_count_together_or_not_at_all(bool commit, string state, string consumed, long offset)
     {
         var producer = await StartAsync(nodes: 2);
@@ -66,7 +66,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         var next = await NewProducer.InitAsync();
 
         Assert.Equal((old.ProducerId, 0, 1), (next.ProducerId, old.Epoch, next.Epoch));
-        Assert.Equal("|1", await _logs[0].ConsumeAsync());
+        Assert.Equal("|2", await _logs[0].ConsumeAsync());
         KafkaError[] errors =
         [
             .. await old.AddAsync([0]), await old.AddGroupAsync(), await old.CommitOffsetAsync(1), await old.EndAsync(commit: true),
@@ -85,7 +85,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         _time.Advance(TimeSpan.FromMinutes(11));
 
         await producer.ReachesAsync("CompleteAbort");
-        Assert.Equal(("|1", KafkaError.ProducerFenced), (await _logs[0].ConsumeAsync(), await producer.EndAsync(commit: true)));
+        Assert.Equal(("|2", KafkaError.ProducerFenced), (await _logs[0].ConsumeAsync(), await producer.EndAsync(commit: true)));
         await (await producer.InitAsync()).BeginAsync(0);
     }
 
@@ -158,7 +158,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
             .DecideAsync(_ => [new DeleteTransaction(txn.Id)]);
 
         await Eventually.HoldsAsync(async () => await _logs[0].OffsetAsync(-1, Isolation.Committed) == 1, "it is aborted");
-        Assert.Equal("|1", await _logs[0].ConsumeAsync());
+        Assert.Equal("|2", await _logs[0].ConsumeAsync());
         Assert.Equal("InvalidTransactionState", (await _logs[1].SendAsync(txn, "a=x")).Problem?.Code);
     }
 

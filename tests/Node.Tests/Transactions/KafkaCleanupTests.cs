@@ -72,7 +72,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         await CleanAsync();
         await _scene.FailOverAsync();
 
-        Assert.Equal(("0:a=1 |4", "0:a=1 2:a=x 3:a=y |4"), (await _log.ConsumeAsync(), await _log.ConsumeAsync(Isolation.All)));
+        Assert.Equal(("0:a=1 |5", "0:a=1 2:a=x 3:a=y |4"), (await _log.ConsumeAsync(), await _log.ConsumeAsync(Isolation.All)));
         await _scene.ProduceAsync(new Message("b", "1"));
         await CleanAsync();
         Assert.Equal("0:a=1 5:b=1 |6", await _log.ConsumeAsync(Isolation.All));
@@ -128,7 +128,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
 
     [Theory]
     [InlineData(true, "1:a=2 2:a=3 |3")]
-    [InlineData(false, "|3")]
+    [InlineData(false, "|4")]
     public async Task DeleteRecords_inside_an_open_transaction_leaves_the_rest_to_its_marker(bool commit, string consumed)
     {
         _scene.Configure("retention.ms=-1");

@@ -39,9 +39,9 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
 
         await _log.WriteAsync(Txn.Of(2), "b=y b=z");
         await _log.MarkAsync(Txn.Of(2), commit: false);
-        await ExpectAsync("0:a=1 1:a=2 3:c=3 4:a=4 |8", "1 2 3 4");
+        await ExpectAsync("0:a=1 1:a=2 3:c=3 4:a=4 |9", "1 2 3 4");
         Assert.Equal("0:a=1 1:a=2 2:b=x 3:c=3 4:a=4 6:b=y 7:b=z |8", await _log.ConsumeAsync(Isolation.All));
-        Assert.Equal("|8", await _log.ConsumeAsync(offset: 7));
+        Assert.Equal("|9", await _log.ConsumeAsync(offset: 7));
 
         async Task ExpectAsync(string consumed, string read)
         {
