@@ -136,10 +136,10 @@ internal static partial class ScaleBench
 
     // The method, the container or table, and a blob's operation.
     private static string KindOf(string call) => KindPattern().Match(call) is { Success: true, Groups: var parts }
-        ? $"{parts[1]} {parts[2]} {parts[3]}".TrimEnd()
+        ? $"{parts["verb"]} {parts["place"]} {parts["comp"]}".TrimEnd()
         : call;
 
-    [GeneratedRegex(@"^(\w+) /\w+/([\w$-]+)(?:.*comp=(\w+))?")]
+    [GeneratedRegex(@"^(?<verb>\w+) /\w+/(?<place>[\w$-]+)(?:.*comp=(?<comp>\w+))?", RegexOptions.NonBacktracking)]
     private static partial Regex KindPattern();
 
     private static string Text(FormattableString text) => text.ToString(CultureInfo.InvariantCulture);
