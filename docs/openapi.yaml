@@ -1232,6 +1232,23 @@ paths:
         '304': {description: The wait expired without a version above `since`.}
         default: {$ref: '#/components/responses/Problem'}
 
+  /probe:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: probeNode
+      summary: Pings another node, as a gateway's witness.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      parameters:
+        - {name: node, in: query, required: true, description: The node to ping., schema: {type: string}}
+        - {name: incarnation, in: query, description: The incarnation that is meant., schema: {type: integer, format: int64, minimum: 1}}
+        - {name: timeoutMs, in: query, description: The least time to wait., schema: {type: integer, minimum: 0, maximum: 3000}}
+      responses:
+        '200':
+          description: What the witness found.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ProbeResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /produce:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -4664,6 +4681,11 @@ components:
         partitions: {type: integer, format: int32}
         replicationFactor: {type: integer, format: int32}
         config: {type: object, additionalProperties: {type: string}}
+    ProbeResponse:
+      type: object
+      required: [result]
+      properties:
+        result: {type: string, enum: [unknown, reachable, unreachable]}
     WatchRules:
       description: The control plane's settings with which a node monitors other nodes.
       type: object
@@ -4671,6 +4693,7 @@ components:
       properties:
         heartbeatTimeoutMs: {type: integer, format: int32, description: 'Time without a heartbeat after which a node is reported:
             Failover:HeartbeatTimeoutMs.'}
+        pingTimeoutMs: {type: integer, format: int32, description: 'Failover:PingTimeoutMs; 0 for off.'}
         readyLag: {type: integer, format: int64, description: 'Records that a replica may be behind its leader and still
           count as in sync: Recovery:ReadyLag.'}
         leaderPolicy: {type: string, enum: [preferCoordinator, spread], description: 'Placement:LeaderPolicy.'}

@@ -118,6 +118,8 @@ internal static partial class GatewayApplication
         services.AddHostedService(s => s.GetRequiredService<UserCache>());
         services.AddSingleton<FailureReports>();
         services.AddHostedService(s => s.GetRequiredService<FailureReports>());
+        services.AddSingleton<NodeMonitor>();
+        services.AddHostedService(s => s.GetRequiredService<NodeMonitor>());
     }
 
     private static GatewaySettings Settings(IServiceProvider services) => services.GetRequiredService<IOptions<GatewaySettings>>().Value;

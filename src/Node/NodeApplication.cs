@@ -100,6 +100,7 @@ internal static class NodeApplication
         app.MapLeadership();
         app.MapOutage();
         app.MapRoute();
+        app.MapProbe();
         app.MapClusterStatus();
         app.MapMessages();
         app.MapProduce();

@@ -210,6 +210,9 @@ public sealed record WatchRules(int HeartbeatTimeoutMs, long ReadyLag, LeaderPol
 {
     /// <summary>The defaults of these settings.</summary>
     public static WatchRules Default { get; } = new(3_000, 10_000);
+
+    /// <summary><c>Failover:PingTimeoutMs</c>. It is 0, for off, from a control plane that does not have the setting.</summary>
+    public int PingTimeoutMs { get; init; }
 }
 
 /// <summary><c>POST /api/nodes/{nodeId}/heartbeat</c>.</summary>

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Settings;
 
 namespace Baton.Functions.Failover;
@@ -25,12 +26,27 @@ internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan Suspi
     /// </summary>
     public TimeSpan LateReport => HeartbeatTimeout / 2;
 
+    /// <summary>The least time that a witness gives a silent node: <c>Failover:PingTimeoutMs</c>. Zero turns witnesses off.</summary>
+    public TimeSpan PingTimeout { get; init; } = FailureDetector.MinTimeout;
+
     /// <summary>The suspicions that count at <paramref name="now"/>.</summary>
     public Suspicions SuspicionsAt(DateTimeOffset now) => new(SuspicionCooldown, now);
 
     /// <summary>Reads and checks the settings.</summary>
     /// <exception cref="InvalidSettingException">One is unfit.</exception>
-    public static FailoverOptions From(IConfiguration configuration) => new(
+    public static FailoverOptions From(IConfiguration configuration)
+    {
+        const string Name = "Failover:PingTimeoutMs";
+        var (min, max) = ((int)FailureDetector.MinTimeout.TotalMilliseconds, (int)FailureDetector.MaxTimeout.TotalMilliseconds);
+        var options = WithoutPings(configuration);
+
+        // Whoever has raised the heartbeat timeout wants pauses tolerated.
+        var ping = configuration[Name] == "0" ? TimeSpan.Zero
+            : configuration.Milliseconds(Name, byDefault: options.HeartbeatTimeout > Default.HeartbeatTimeout ? 0 : min, min, max);
+        return options with { PingTimeout = ping };
+    }
+
+    private static FailoverOptions WithoutPings(IConfiguration configuration) => new(
         configuration.Milliseconds("Failover:HeartbeatTimeoutMs", byDefault: (int)Default.HeartbeatTimeout.TotalMilliseconds, min: 200, max: 600_000),
         configuration.Milliseconds("Failover:SuspicionCooldownMs", byDefault: (int)Default.SuspicionCooldown.TotalMilliseconds, min: 0, max: 3_600_000),
         configuration.Milliseconds("Failover:OpenTimeoutMs", byDefault: (int)Default.OpenTimeout.TotalMilliseconds, min: 10, max: 10_000));

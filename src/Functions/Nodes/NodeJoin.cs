@@ -92,7 +92,10 @@ internal sealed class NodeJoin(
         {
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
-            Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy),
+            Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy)
+            {
+                PingTimeoutMs = (int)failover.PingTimeout.TotalMilliseconds,
+            },
         };
         return Results.Json(answer, BatonJson.Options);
     }

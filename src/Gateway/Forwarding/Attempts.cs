@@ -23,6 +23,7 @@ internal sealed class Attempts : IDisposable
     private readonly RouteTable _routes;
     private readonly Stopping _stopping;
     private readonly FailureReports _reports;
+    private readonly NodeMonitor _monitor;
     private readonly GatewayMetrics _metrics;
     private readonly AnswerMemory _memory;
     private readonly string _authorization;
@@ -32,12 +33,13 @@ internal sealed class Attempts : IDisposable
         RouteTable routes,
         Stopping stopping,
         FailureReports reports,
+        NodeMonitor monitor,
         GatewayMetrics metrics,
         TlsTrust trust,
         IOptions<GatewaySettings> settings,
         IOptions<ClusterSettings> cluster)
     {
-        (_routes, _stopping, _reports, _metrics) = (routes, stopping, reports, metrics);
+        (_routes, _stopping, _reports, _monitor, _metrics) = (routes, stopping, reports, monitor, metrics);
         _memory = new AnswerMemory(settings.Value.MaxAnswerBytesInFlight);
         _authorization = $"Bearer {cluster.Value.ClientSecret}";
         _timeout = TimeSpan.FromMilliseconds(settings.Value.AttemptTimeoutMs);
@@ -96,7 +98,9 @@ internal sealed class Attempts : IDisposable
 
             // The node of a hint may have started anew since, elsewhere: without the number of its start the report would be against
             // whichever runs now. The route names it in a moment.
-            if (setback.Reason.IsUnreachable() && (leader.Incarnation is not null || leader == destination.Leader))
+            if (setback.Reason.IsUnreachable()
+                && (leader.Incarnation is not null || leader == destination.Leader)
+                && !(setback.Reason == RetryReason.ConnectTimeout && _monitor.IsSlow))
             {
                 _reports.Unreachable(leader.NodeId, leader.Incarnation, setback.Detail);
             }
@@ -148,7 +152,9 @@ internal sealed class Attempts : IDisposable
         try
         {
             using var message = Message(request, stamp, leader, waitLeft, isFirst);
+            using var tracked = _monitor.Track(leader.NodeId);
             response = await _http.SendAsync(message, attempt.Token);
+            tracked.Responded();
             if (await StrangerAsync(response, leader, attempt.Token) is { } stranger)
             {
                 return new AttemptResult(null, stranger);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Detection;
 using Baton.Edge.Access;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
@@ -107,6 +108,31 @@ internal sealed class RouteClient : IDisposable
         return stranger is null
             ? await response.Content.ReadFromJsonAsync<UsersView>(BatonJson.Options, limit.Token)
             : throw new RouteException($"the address of node {node.NodeId} is served by {stranger}");
+    }
+
+    /// <inheritdoc cref="NodePing.SendAsync"/>
+    public Task<ProbeResult> PingAsync(RouteEntry node, CancellationToken ct) => NodePing.SendAsync(_nodes, node.Endpoint, ct);
+
+    /// <summary>Asks a witness to ping a silent node. One that does not respond, or is of an earlier release, gives no result.</summary>
+    public async Task<ProbeResult> ProbeAsync(RouteEntry witness, RouteEntry silent, TimeSpan timeout, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(FailureDetector.MaxTimeout + CallTimeout);
+        var query = string.Create(
+            CultureInfo.InvariantCulture,
+            $"probe?node={silent.NodeId}&incarnation={silent.Incarnation}&timeoutMs={(long)timeout.TotalMilliseconds}");
+        try
+        {
+            using var response = await _nodes.GetAsync(new Uri(witness.Endpoint.AsFolder(), query), limit.Token);
+            return response.StatusCode == HttpStatusCode.OK
+                && await response.Content.ReadFromJsonAsync<ProbeResponse>(BatonJson.Options, limit.Token) is { } found
+                ? found.Result
+                : ProbeResult.Unknown;
+        }
+        catch (Exception e) when (e is HttpRequestException or OperationCanceledException or JsonException or NotSupportedException)
+        {
+            return ProbeResult.Unknown;
+        }
     }
 
     public void Dispose()

@@ -22,6 +22,9 @@ internal sealed class RouteTable(TimeProvider time)
     /// <summary>How many live nodes there are.</summary>
     public int Nodes => _known.Nodes.Length;
 
+    /// <summary>The live nodes. Each is left when it fails or restarts.</summary>
+    public IReadOnlyList<Destination> LiveNodes => _known.Nodes;
+
     /// <summary>Is cancelled when there is a newer route than now.</summary>
     public CancellationToken Superseded => _known.Newer.Token;
 

@@ -24,6 +24,7 @@ public sealed class SettingTests
     [InlineData("Placement:RebalanceDelayMs", "-1")]
     [InlineData("Failover:OpenTimeoutMs", "-1")]
     [InlineData("Failover:SuspicionCooldownMs", "99999999999")]
+    [InlineData("Failover:PingTimeoutMs", "199")]
     [InlineData("Route:LookMs", "0")]
     public void A_setting_that_does_not_fit_is_named_with_its_value_and_what_to_do(string name, string? value)
     {
@@ -68,6 +69,20 @@ public sealed class SettingTests
         Assert.Equal(new ReplicationOptions(true), ReplicationOptions.From(Settings()));
         Assert.Equal(LongPollOptions.Default, LongPollOptions.From(Settings()));
         Assert.Equal(new PlacementOptions(LeaderPolicy.PreferCoordinator, true, TimeSpan.FromMinutes(1)), PlacementOptions.From(Settings()));
+    }
+
+    [Theory]
+    [InlineData(null, null, 200)]
+    [InlineData("1000", null, 200)]
+    [InlineData("3001", null, 0)]
+    [InlineData("60000", "500", 500)]
+    [InlineData(null, "0", 0)]
+    public void A_raised_heartbeat_timeout_turns_pings_off_unless_they_are_set(string? heartbeat, string? ping, int expected)
+    {
+        var settings = Settings();
+        (settings["Failover:HeartbeatTimeoutMs"], settings["Failover:PingTimeoutMs"]) = (heartbeat, ping);
+
+        Assert.Equal(expected, FailoverOptions.From(settings).PingTimeout.TotalMilliseconds);
     }
 
     private static void Read(string name, string? value)

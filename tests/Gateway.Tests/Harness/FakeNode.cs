@@ -56,6 +56,12 @@ internal sealed class FakeNode : IAsyncDisposable
     /// <summary>Serves <c>GET /metadata/users</c>, which does not count as received. By default 404, as an old node does.</summary>
     public Func<HttpContext, Task> Users { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
 
+    /// <summary>Serves pings, which do not count as received.</summary>
+    public Func<HttpContext, Task> Ping { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>Serves <c>GET /probe</c>, which does not count as received. By default 404, as an old node does.</summary>
+    public Func<HttpContext, Task> Probe { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
+
     /// <summary>Whether it serves the produce stream. Otherwise 404, as an old node does.</summary>
     public bool ServesStream { get; set; } = true;
 
@@ -147,6 +153,12 @@ internal sealed class FakeNode : IAsyncDisposable
             if (context.Request.Path == "/metadata/users")
             {
                 await Users(context);
+                return;
+            }
+
+            if (context.Request.Path.Value is "/ready" or "/probe")
+            {
+                await (context.Request.Path == "/ready" ? Ping : Probe)(context);
                 return;
             }
 

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Microsoft.Extensions.Options;
@@ -18,6 +19,7 @@ internal sealed class BatchSender(
     Forwarder forwarder,
     Attempts attempts,
     NodeStreams streams,
+    NodeMonitor monitor,
     IOptions<KafkaSettings> settings,
     TimeProvider time)
 {
@@ -124,14 +126,17 @@ internal sealed class BatchSender(
     private async ValueTask<BatchOutcome> OutcomeAsync(PartitionQueue queue, QueuedBatch batch, TimeSpan holdLeft)
     {
         var pipeline = queue.Pipeline!;
+        using var tracked = monitor.Track(pipeline.Leader.NodeId);
         var outcome = await pipeline.OutcomeAsync(batch.Sent!, attempts.Timeout, holdLeft);
-        if (outcome.Written is null)
+        if (outcome.Written is not null)
         {
-            batch.Aborted.ThrowIfCancellationRequested();
-            attempts.Record(outcome.Setback, pipeline.Leader, pipeline.Destination);
-            queue.Rewind();
+            tracked.Responded();
+            return outcome;
         }
 
+        batch.Aborted.ThrowIfCancellationRequested();
+        attempts.Record(outcome.Setback, pipeline.Leader, pipeline.Destination);
+        queue.Rewind();
         return outcome;
     }
 

@@ -1,0 +1,185 @@
+using System.Collections.Concurrent;
+using System.Globalization;
+using System.Threading.Channels;
+using Baton.Core.Detection;
+using Baton.Gateway.Routing;
+
+namespace Baton.Gateway.Reports;
+
+/// <summary>Runs the <see cref="FailureDetector"/> for the nodes that have requests in flight. Without any, it sleeps.</summary>
+internal sealed class NodeMonitor(RouteTable routes, RouteClient client, FailureReports reports, TimeProvider time) : BackgroundService
+{
+    private const int Witnesses = 2;
+
+    /// <summary>A gateway that was held up for this long may have missed a response.</summary>
+    private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock _lock = new();
+    private readonly FailureDetector _detector = new();
+    private readonly ConcurrentDictionary<string, NodeTraffic> _traffic = new(StringComparer.Ordinal);
+    private readonly Channel<bool> _wake =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+
+    private long? _tickDueFrom;
+
+    /// <summary>Whether this gateway is or has just been too slow to trust its own timeouts.</summary>
+    public bool IsSlow
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return (_tickDueFrom is { } from && time.GetElapsedTime(from) > Stall)
+                    || _detector.TimeoutAt(Now) > FailureDetector.MaxTimeout / 2;
+            }
+        }
+    }
+
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    /// <summary>A request to the node is in flight until the result is disposed of.</summary>
+    public TrackedRequest Track(string nodeId)
+    {
+        var traffic = _traffic.GetOrAdd(nodeId, static _ => new NodeTraffic());
+        if (traffic.Begin())
+        {
+            _wake.Writer.TryWrite(true);
+        }
+
+        return new TrackedRequest(traffic);
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        try
+        {
+            while (await _wake.Reader.ReadAsync(stoppingToken))
+            {
+                while (await TickAsync(stoppingToken))
+                {
+                    // The next tick sees the requests that this signal stands for.
+                    _wake.Reader.TryRead(out _);
+                }
+            }
+        }
+        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+        {
+            // The gateway stops.
+        }
+    }
+
+    /// <returns>Whether another tick must follow.</returns>
+    private async Task<bool> TickAsync(CancellationToken ct)
+    {
+        var began = time.GetTimestamp();
+        lock (_lock)
+        {
+            _tickDueFrom = began;
+        }
+
+        await Task.Delay(FailureDetector.Interval, time, ct);
+        var (nodes, awaited, isBusy) = (routes.LiveNodes, new List<string>(), false);
+        DetectorActions actions;
+        lock (_lock)
+        {
+            foreach (var (nodeId, traffic) in _traffic)
+            {
+                TakeResponses(nodeId);
+                isBusy |= traffic.IsAwaited;
+                if (Find(nodes, nodeId) is not null)
+                {
+                    awaited.AddRange(traffic.IsAwaited ? [nodeId] : []);
+                    continue;
+                }
+
+                _detector.Forget(nodeId);
+                if (!traffic.IsAwaited)
+                {
+                    _traffic.TryRemove(nodeId, out _);
+                }
+            }
+
+            actions = _detector.Tick(Now, time.GetElapsedTime(began), awaited);
+            (_tickDueFrom, isBusy) = (null, isBusy || _detector.IsBusy);
+        }
+
+        // The detector has only live nodes left. It bounds these calls to one of each kind per node.
+        foreach (var nodeId in actions.Pings)
+        {
+            _ = PingAsync(Find(nodes, nodeId)!, ct);
+        }
+
+        foreach (var probe in actions.Probes)
+        {
+            _ = ProbeAsync(probe, Find(nodes, probe.NodeId)!, nodes, ct);
+        }
+
+        return isBusy;
+    }
+
+    private static Destination? Find(IReadOnlyList<Destination> nodes, string nodeId) =>
+        nodes.FirstOrDefault(n => n.Leader!.NodeId == nodeId);
+
+    private void TakeResponses(string nodeId)
+    {
+        if (_traffic.TryGetValue(nodeId, out var traffic) && traffic.TakeResponded())
+        {
+            _detector.Heard(nodeId);
+        }
+    }
+
+    private async Task PingAsync(Destination node, CancellationToken ct)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Left);
+        end.CancelAfter(FailureDetector.MaxTimeout);
+        var result = await client.PingAsync(node.Leader!, end.Token);
+        lock (_lock)
+        {
+            if (node.Left.IsCancellationRequested)
+            {
+                _detector.Forget(node.Leader!.NodeId);
+            }
+
+            _detector.PingEnded(node.Leader!.NodeId, Now, hasResponded: result == ProbeResult.Reachable);
+        }
+    }
+
+    // The first result counts: a witness that reaches the node says so before another times out.
+    private async Task ProbeAsync(Probe probe, Destination node, IReadOnlyList<Destination> nodes, CancellationToken ct)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Left);
+        var (silent, result) = (node.Leader!, ProbeResult.Unknown);
+        var witnesses = nodes.Where(n => n != node).Shuffle().Take(Witnesses)
+            .ToDictionary(n => client.ProbeAsync(n.Leader!, silent, probe.Timeout, end.Token), n => n.Leader!.NodeId);
+        string? witness = null;
+        await foreach (var asked in Task.WhenEach(witnesses.Keys))
+        {
+            if (result == ProbeResult.Unknown && await asked is not ProbeResult.Unknown and var found)
+            {
+                (result, witness) = (found, witnesses[asked]);
+                Conclude();
+            }
+        }
+
+        if (witness is null)
+        {
+            Conclude();
+        }
+
+        void Conclude()
+        {
+            TimeSpan? silence;
+            lock (_lock)
+            {
+                TakeResponses(silent.NodeId);
+                silence = _detector.Confirms(probe, result, Now);
+            }
+
+            if (silence is { TotalMilliseconds: var ms })
+            {
+                var reason = string.Create(CultureInfo.InvariantCulture, $"no response for {ms:0} ms, and node {witness} cannot reach it");
+                reports.Unreachable(silent.NodeId, silent.Incarnation, reason);
+            }
+        }
+    }
+}
