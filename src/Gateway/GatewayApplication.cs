@@ -116,7 +116,8 @@ internal static partial class GatewayApplication
         services.AddHostedService<RouteFollower>();
         services.AddSingleton<UserCache>();
         services.AddHostedService(s => s.GetRequiredService<UserCache>());
-        services.AddSingleton<FailureReports>();
+        services.AddSingleton(s => ActivatorUtilities.CreateInstance<FailureReports>(
+            s, (Action<string>)s.GetRequiredService<GatewayMetrics>().Reported));
         services.AddHostedService(s => s.GetRequiredService<FailureReports>());
         services.AddSingleton<NodeMonitor>();
         services.AddHostedService(s => s.GetRequiredService<NodeMonitor>());

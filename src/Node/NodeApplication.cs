@@ -213,6 +213,8 @@ internal static class NodeApplication
         services.AddSingleton<Drain>();
         services.AddSingleton<Membership>();
         services.AddHostedService(s => s.GetRequiredService<Membership>());
+        services.AddSingleton<FailureReports>();
+        services.AddHostedService(s => s.GetRequiredService<FailureReports>());
         services.AddHostedService<PeerWatch>();
         AddMetadata(services);
         services.AddSingleton<TargetHttp>();

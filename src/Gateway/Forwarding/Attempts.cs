@@ -22,7 +22,6 @@ internal sealed class Attempts : IDisposable
     private readonly HttpMessageInvoker _http;
     private readonly RouteTable _routes;
     private readonly Stopping _stopping;
-    private readonly FailureReports _reports;
     private readonly NodeMonitor _monitor;
     private readonly GatewayMetrics _metrics;
     private readonly AnswerMemory _memory;
@@ -32,14 +31,13 @@ internal sealed class Attempts : IDisposable
     public Attempts(
         RouteTable routes,
         Stopping stopping,
-        FailureReports reports,
         NodeMonitor monitor,
         GatewayMetrics metrics,
         TlsTrust trust,
         IOptions<GatewaySettings> settings,
         IOptions<ClusterSettings> cluster)
     {
-        (_routes, _stopping, _reports, _monitor, _metrics) = (routes, stopping, reports, monitor, metrics);
+        (_routes, _stopping, _monitor, _metrics) = (routes, stopping, monitor, metrics);
         _memory = new AnswerMemory(settings.Value.MaxAnswerBytesInFlight);
         _authorization = $"Bearer {cluster.Value.ClientSecret}";
         _timeout = TimeSpan.FromMilliseconds(settings.Value.AttemptTimeoutMs);
@@ -98,11 +96,9 @@ internal sealed class Attempts : IDisposable
 
             // The node of a hint may have started anew since, elsewhere: without the number of its start the report would be against
             // whichever runs now. The route names it in a moment.
-            if (setback.Reason.IsUnreachable()
-                && (leader.Incarnation is not null || leader == destination.Leader)
-                && !(setback.Reason == RetryReason.ConnectTimeout && _monitor.IsSlow))
+            if (leader.Incarnation is not null || leader == destination.Leader)
             {
-                _reports.Unreachable(leader.NodeId, leader.Incarnation, setback.Detail);
+                _monitor.Failed(leader, setback);
             }
         }
     }

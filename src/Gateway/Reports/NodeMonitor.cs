@@ -1,13 +1,23 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Threading.Channels;
+using Baton.Core.Api;
 using Baton.Core.Detection;
+using Baton.Edge.Queues;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
+using Baton.Gateway.Settings;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Reports;
 
-/// <summary>Runs the <see cref="FailureDetector"/> for the nodes that have requests in flight. Without any, it sleeps.</summary>
-internal sealed class NodeMonitor(RouteTable routes, RouteClient client, FailureReports reports, TimeProvider time) : BackgroundService
+/// <summary>
+/// Reports nodes whose connections fail, and runs the <see cref="FailureDetector"/> for those that have requests in flight. Without any, it
+/// sleeps.
+/// </summary>
+internal sealed class NodeMonitor(
+    RouteTable routes, RouteClient client, FailureReports reports, IOptions<GatewaySettings> settings, TimeProvider time)
+    : BackgroundService
 {
     private const int Witnesses = 2;
 
@@ -23,7 +33,7 @@ internal sealed class NodeMonitor(RouteTable routes, RouteClient client, Failure
     private long? _tickDueFrom;
 
     /// <summary>Whether this gateway is or has just been too slow to trust its own timeouts.</summary>
-    public bool IsSlow
+    private bool IsSlow
     {
         get
         {
@@ -47,6 +57,15 @@ internal sealed class NodeMonitor(RouteTable routes, RouteClient client, Failure
         }
 
         return new TrackedRequest(traffic);
+    }
+
+    /// <summary>An attempt has failed. A connection that was refused or reset needs no witness.</summary>
+    public void Failed(RouteEntry node, Setback setback)
+    {
+        if (setback.Reason.IsUnreachable() && !(setback.Reason == RetryReason.ConnectTimeout && IsSlow))
+        {
+            Report(node, setback.Detail);
+        }
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -120,6 +139,9 @@ internal sealed class NodeMonitor(RouteTable routes, RouteClient client, Failure
     private static Destination? Find(IReadOnlyList<Destination> nodes, string nodeId) =>
         nodes.FirstOrDefault(n => n.Leader!.NodeId == nodeId);
 
+    private void Report(RouteEntry node, string reason) =>
+        reports.Send(node.NodeId, new NodeFailedRequest(reason, settings.Value.Id, Incarnation: node.Incarnation));
+
     private void TakeResponses(string nodeId)
     {
         if (_traffic.TryGetValue(nodeId, out var traffic) && traffic.TakeResponded())
@@ -178,7 +200,7 @@ internal sealed class NodeMonitor(RouteTable routes, RouteClient client, Failure
             if (silence is { TotalMilliseconds: var ms })
             {
                 var reason = string.Create(CultureInfo.InvariantCulture, $"no response for {ms:0} ms, and node {witness} cannot reach it");
-                reports.Unreachable(silent.NodeId, silent.Incarnation, reason);
+                Report(silent, reason);
             }
         }
     }

@@ -30,7 +30,7 @@ internal sealed partial class PeerWatch(
     ICluster cluster,
     Membership membership,
     BatonStorage storage,
-    FailureMessages failures,
+    FailureReports reports,
     IOptions<NodeSettings> node,
     AgreedTime agreed,
     TimeProvider time,
@@ -38,10 +38,8 @@ internal sealed partial class PeerWatch(
     IMessageQueues? queues = null) : BackgroundService
 {
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(20);
-    private static readonly TimeSpan ReportPause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReplicaPause = TimeSpan.FromSeconds(5);
 
-    private readonly Dictionary<string, long> _reportedAt = new(StringComparer.Ordinal);
     private long? _replicasAt;
 
     private TimeSpan BeatInterval => TimeSpan.FromMilliseconds(node.Value.HeartbeatIntervalMs);
@@ -104,7 +102,7 @@ internal sealed partial class PeerWatch(
         foreach (var silence in silences.Look(time.GetElapsedTime(0, began), beats).Where(
             s => watched.Live.ContainsKey(s.NodeId) && !(isPaused && watched.State.Nodes[s.NodeId].IsSilent)))
         {
-            await ReportAsync(silence, watched.Live[silence.NodeId], ct);
+            reports.Send(silence.NodeId, silence.Report(watched.Live[silence.NodeId]));
         }
 
         if (watched.All && (_replicasAt is not { } last || time.GetElapsedTime(last) >= ReplicaPause))
@@ -115,32 +113,6 @@ internal sealed partial class PeerWatch(
 
         var due = silences.NextDue(watched.Live.Keys);
         return due > TimeSpan.Zero && due < BeatInterval ? due : BeatInterval;
-    }
-
-    private async Task ReportAsync(Silence silence, long incarnation, CancellationToken ct)
-    {
-        if (_reportedAt.TryGetValue(silence.NodeId, out var last) && time.GetElapsedTime(last) < ReportPause)
-        {
-            return;
-        }
-
-        foreach (var old in _reportedAt.Where(r => time.GetElapsedTime(r.Value) >= ReportPause).Select(r => r.Key).ToList())
-        {
-            _reportedAt.Remove(old);
-        }
-
-        _reportedAt[silence.NodeId] = time.GetTimestamp();
-        var report = silence.Report(incarnation);
-        LogSilent(log, silence.NodeId, incarnation, report.Reason);
-        try
-        {
-            await failures.SendAsync(silence.NodeId, report, ct);
-        }
-        catch (ApiException e)
-        {
-            // Said again in a second. Others may be silent, too.
-            LogNotTaken(log, silence.NodeId, e.Message);
-        }
     }
 
     private async Task LookAtReplicasAsync(Azure.Data.Tables.TableClient rows, ClusterState state, CancellationToken ct)
@@ -160,14 +132,6 @@ internal sealed partial class PeerWatch(
             await queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(message, BatonJson.Options), ct);
         }
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Reporting missed heartbeats of node {NodeId} (incarnation {Incarnation}): {Reason}")]
-    private static partial void LogSilent(ILogger log, string nodeId, long incarnation, string reason);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report missed heartbeats of node {NodeId}, will retry: {Reason}")]
-    private static partial void LogNotTaken(ILogger log, string nodeId, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to check the heartbeats of other nodes, will retry: {Reason}")]
     private static partial void LogNotSeen(ILogger log, string reason);

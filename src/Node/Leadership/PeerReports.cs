@@ -18,10 +18,8 @@ namespace Baton.Node.Leadership;
 /// </para>
 /// </summary>
 internal sealed partial class PeerReports(
-    ICluster cluster, FailureMessages failures, IOptions<NodeSettings> node, TimeProvider time, ILogger<PeerReports> log)
+    ICluster cluster, FailureReports reports, IOptions<NodeSettings> node, TimeProvider time, ILogger<PeerReports> log)
 {
-    private const int MaxReasonLength = 500;
-
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <summary>Short: a process that is being killed may still listen for a moment after its connections have broken.</summary>
@@ -83,11 +81,11 @@ internal sealed partial class PeerReports(
             {
                 var said = $"the leader of channel {channel} cannot be reached: {reason}";
                 var eventId = string.Create(CultureInfo.InvariantCulture, $"peer-{entry.Incarnation ?? 0}-{leader.NodeId}");
-                await failures.SendAsync(
-                    leader.NodeId, new NodeFailedRequest(said[..Math.Min(said.Length, MaxReasonLength)], node.Value.Id, eventId[..Math.Min(eventId.Length, Names.MaxLength)], entry.Incarnation), CancellationToken.None);
+                eventId = eventId[..Math.Min(eventId.Length, Names.MaxLength)];
+                reports.Send(leader.NodeId, new NodeFailedRequest(said, node.Value.Id, eventId, entry.Incarnation));
             }
         }
-        catch (Exception e) when (e is ControlPlaneException or ApiException)
+        catch (ControlPlaneException e)
         {
             LogNotTaken(log, leader.NodeId, e.Message);
         }

@@ -1,20 +1,21 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Baton.Core.Api;
-using Baton.Edge.Queues;
-using Baton.Gateway.Settings;
-using Baton.Gateway.Status;
-using Microsoft.Extensions.Options;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 
-namespace Baton.Gateway.Reports;
+namespace Baton.Edge.Queues;
 
 /// <summary>
-/// Tells the control plane which nodes cannot be reached. A request only says so and goes on; the calls are made behind it. Of one node at one incarnation there is one report a second while it lasts, whoever and how many say so:
-/// the report is repeated since a message may be lost, or have come before the node was known to be silent.
+/// Sends what a gateway or node has witnessed to the control plane, in the background. The same observation of one incarnation is sent
+/// once a second for as long as it is made, because a message may be lost.
 /// </summary>
-internal sealed partial class FailureReports(
-    FailureMessages messages, IOptions<GatewaySettings> settings, GatewayMetrics metrics, TimeProvider time, ILogger<FailureReports> log)
-    : BackgroundService
+/// <param name="messages">Sends a report.</param>
+/// <param name="time">The clock.</param>
+/// <param name="log">The log.</param>
+/// <param name="count">Gets each report's outcome, for a metric.</param>
+public sealed partial class FailureReports(
+    FailureMessages messages, TimeProvider time, ILogger<FailureReports> log, Action<string>? count = null) : BackgroundService
 {
     private const int MaxQueued = 256;
     private const int MaxAtOnce = 8;
@@ -27,17 +28,18 @@ internal sealed partial class FailureReports(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>When the next report of each node may go, as a timestamp.</summary>
-    private readonly ConcurrentDictionary<(string NodeId, long? Incarnation), long> _nextAt = new();
+    private readonly ConcurrentDictionary<(string NodeId, long? Incarnation, string? ObservedBy), long> _nextAt = new();
 
     // A report sets out on its finder's thread: in the pool it would wait behind all the requests that broke in the same moment.
     private readonly Channel<Report> _queue =
         Channel.CreateBounded<Report>(new BoundedChannelOptions(MaxQueued) { AllowSynchronousContinuations = true });
 
-    /// <summary>A node could not be reached. Costs a look into a table where that was said within the second.</summary>
-    public void Unreachable(string nodeId, long? incarnation, string reason)
+    /// <summary>Queues a report, unless its like was sent within the last second. Returns at once.</summary>
+    public void Send(string nodeId, NodeFailedRequest report)
     {
+        ArgumentNullException.ThrowIfNull(report);
         var now = time.GetTimestamp();
-        var key = (nodeId, incarnation);
+        var key = (nodeId, report.Incarnation, report.ObservedBy);
         if (_nextAt.TryGetValue(key, out var next))
         {
             if (now < next || !_nextAt.TryUpdate(key, After(now, Interval), next))
@@ -54,13 +56,14 @@ internal sealed partial class FailureReports(
             }
         }
 
-        if (!_queue.Writer.TryWrite(new Report(nodeId, incarnation, reason.Length > MaxReason ? reason[..MaxReason] : reason)))
+        var reason = report.Reason[..Math.Min(report.Reason.Length, MaxReason)];
+        if (!_queue.Writer.TryWrite(new Report(nodeId, report with { Reason = reason })))
         {
-            metrics.Reported("dropped");
+            count?.Invoke("dropped");
         }
     }
 
-    // One node's report must not wait for that of another.
+    /// <summary>Several at once: one node's report must not wait for that of another.</summary>
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(Enumerable.Range(0, MaxAtOnce).Select(_ => SendAllAsync(stoppingToken)));
 
@@ -83,15 +86,14 @@ internal sealed partial class FailureReports(
     {
         try
         {
-            var request = new NodeFailedRequest(report.Reason, settings.Value.Id, Incarnation: report.Incarnation);
-            await messages.SendAsync(report.NodeId, request, ct);
-            metrics.Reported("sent");
-            LogReported(log, report.NodeId, report.Incarnation, report.Reason);
+            await messages.SendAsync(report.NodeId, report.Request, ct);
+            count?.Invoke("sent");
+            LogReported(log, report.NodeId, report.Request.Incarnation, report.Request.Reason);
         }
         catch (ApiException e)
         {
-            metrics.Reported("failed");
-            _nextAt[(report.NodeId, report.Incarnation)] = After(time.GetTimestamp(), RetryInterval);
+            count?.Invoke("failed");
+            _nextAt[(report.NodeId, report.Request.Incarnation, report.Request.ObservedBy)] = After(time.GetTimestamp(), RetryInterval);
             LogNotReported(log, report.NodeId, e.Message);
         }
     }
@@ -121,5 +123,5 @@ internal sealed partial class FailureReports(
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report node {NodeId} as unreachable: {Reason}")]
     private static partial void LogNotReported(ILogger log, string nodeId, string reason);
 
-    private sealed record Report(string NodeId, long? Incarnation, string Reason);
+    private sealed record Report(string NodeId, NodeFailedRequest Request);
 }
