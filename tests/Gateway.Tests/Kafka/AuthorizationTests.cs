@@ -240,7 +240,7 @@ public sealed class AuthorizationTests : IAsyncLifetime
     [Fact]
     public async Task A_request_without_a_rule_does_not_reach_its_handler()
     {
-        var client = new KafkaClient("", _scene.Gateway.Services.GetRequiredService<LoginSecrets>().NewClient());
+        using var client = new KafkaClient("", _scene.Gateway.Services.GetRequiredService<LoginSecrets>().NewClient());
         var call = new KafkaCall(new RequestHeader(0, 0, 0, null), client, null!, default);
         var authorizer = new Authorizer(call, null!, true, _ => Task.FromResult<object?>("served"));
 

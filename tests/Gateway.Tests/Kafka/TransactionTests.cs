@@ -1,13 +1,16 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Transactions;
 using Baton.Core.Users;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Tests.Retention;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Gateway.Tests.Kafka;
 
@@ -64,6 +67,28 @@ public sealed class TransactionTests : IAsyncLifetime
     {
         _client.Dispose();
         await _scene.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task After_a_forced_promotion_a_connection_that_stalls_behind_AddOffsetsToTxn_is_closed()
+    {
+        var coordinator = _scene.Fault;
+        _scene.Fault = async (context, request) =>
+        {
+            if (request.Path != "/metadata/role")
+            {
+                return await coordinator!(context, request);
+            }
+
+            await context.Response.WriteAsJsonAsync(new MirrorRoleView("b", "a", 2, "b", []) { Epoch = 1 }, BatonJson.Options);
+            return true;
+        };
+        RespondWith(Writes[2], TransactionResponses.With(Writes[2], KafkaError.None));
+        await _scene.Gateway.Services.GetRequiredService<Brokers>().ReadAsync(default);
+
+        Assert.NotNull(await _client.CallAsync(Writes[2]));
+
+        Assert.Null(await _client.ReadAsync());
     }
 
     [Fact]

@@ -7,9 +7,10 @@ namespace Baton.Gateway.Kafka.Connections;
 /// <summary>What the gateway knows of a client while its connection lasts.</summary>
 /// <param name="host">Its address.</param>
 /// <param name="login">How far it has logged in.</param>
-internal sealed class KafkaClient(string host, ClientLogin login)
+internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
 {
     private readonly Guid _id = Guid.NewGuid();
+    private readonly CancellationTokenSource _closing = new();
     private long _sequence;
 
     public string Host => host;
@@ -24,6 +25,14 @@ internal sealed class KafkaClient(string host, ClientLogin login)
 
     /// <summary>Its requests in flight.</summary>
     public RequestOrder Order { get; } = new();
+
+    /// <summary>The connection is to close once the requests in flight have their responses.</summary>
+    public CancellationToken Closing => _closing.Token;
+
+    /// <summary>Schedules <see cref="Closing"/>. An infinite delay cancels that.</summary>
+    public void CloseAfter(TimeSpan delay) => _closing.CancelAfter(delay);
+
+    public void Dispose() => _closing.Dispose();
 
     /// <summary>
     /// A producer id and sequence for its next write of a group's offsets. With it the coordinator skips an attempt that it has written,

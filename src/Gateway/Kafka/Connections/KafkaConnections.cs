@@ -44,11 +44,11 @@ internal sealed partial class KafkaConnections(
         // What a client has sent before it went is still read: a producer that wants no answers does not wait for any.
         using var broken = new CancellationTokenSource();
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, broken.Token);
-        var client = new KafkaClient((connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "", secrets.NewClient());
+        using var client = new KafkaClient((connection.RemoteEndPoint as IPEndPoint)?.Address.ToString() ?? "", secrets.NewClient());
         var underWay = Channel.CreateBounded<Task<KafkaCall>>(MaxUnderWay);
         metrics.KafkaClients(1);
         var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, broken, gone.Token);
-        using var noMoreRequests = CancellationTokenSource.CreateLinkedTokenSource(broken.Token);
+        using var noMoreRequests = CancellationTokenSource.CreateLinkedTokenSource(broken.Token, client.Closing);
         var watching = CloseWhenRevokedAsync(connection, client, noMoreRequests, broken.Token);
         try
         {

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -14,12 +15,20 @@ namespace Baton.Gateway.Kafka.Transactions;
 /// every attempt: so a retry of this gateway's can never end or join a later transaction. See <see cref="TransactionCoordinator"/>.
 /// </summary>
 internal sealed class TransactionRequests(
-    Forwarder forwarder, LeaderCalls leaders, IOptions<KafkaSettings> settings, TimeProvider time, ILogger<TransactionRequests> log)
+    Forwarder forwarder,
+    LeaderCalls leaders,
+    Brokers brokers,
+    IOptions<KafkaSettings> settings,
+    TimeProvider time,
+    ILogger<TransactionRequests> log)
 {
     /// <summary>The coordinator may wait for a previous transaction, for a secondary and for markers.</summary>
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan LastTry = TimeSpan.FromSeconds(1);
+
+    /// <summary>Above the second that librdkafka waits before it looks for a coordinator again.</summary>
+    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(2);
 
     private TimeSpan Hold => TimeSpan.FromMilliseconds(settings.Value.HoldMs);
 
@@ -55,6 +64,7 @@ internal sealed class TransactionRequests(
             using var answer = await forwarder.AnswerAsync(forwarded, left > LastTry ? left : LastTry, call.Aborted);
             answer.ThrowIfRefused();
             var response = MessageCodec.ReadAnswer(api, (await answer.BodyAsync(call.Aborted)).ToArray());
+            CloseIfStuck(request, call.Client);
             return ErrorOf(response) switch
             {
                 KafkaError.ProducerFenced when call.Header.Version < fencedSince =>
@@ -73,6 +83,20 @@ internal sealed class TransactionRequests(
             var level = e.Error.Primary is null ? LogLevel.Warning : LogLevel.Debug;
             log.Log(level, "{Api} failed with {Error}: {Reason}", api.Name, error, e.Message);
             return TransactionResponses.With(request, error);
+        }
+    }
+
+    // A forced promotion takes the old primary out of the broker list. librdkafka keeps it as the group's coordinator, and hangs before
+    // TxnOffsetCommit until any of its connections changes state: https://github.com/confluentinc/librdkafka/issues/5511
+    private void CloseIfStuck(object request, KafkaClient client)
+    {
+        if (request is EndTxnRequest)
+        {
+            client.CloseAfter(Timeout.InfiniteTimeSpan);
+        }
+        else if (request is AddOffsetsToTxnRequest && brokers.Last.Role is { Epoch: > 0, Brokers.Count: 0 })
+        {
+            client.CloseAfter(StuckAfter);
         }
     }
 
