@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Detection;
 using Baton.Edge.Connections;
+using Baton.Edge.Queries;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Leadership;
