@@ -13,6 +13,10 @@ internal static class FailoverBench
     public static Command Command()
     {
         var kills = WholeNumber.Option("--kills", "Leaders killed by SIGKILL", 1, 10_000, () => 30);
+        var freezes = DevHost.Commands.WholeNumber.Optional(
+            "--freezes", "Leaders of partitions frozen by SIGSTOP, 0 to 10000. Default: a third of --kills.", least: 0, most: 10_000);
+        var blackHoles = DevHost.Commands.WholeNumber.Optional(
+            "--black-holes", "Black holes of each kind, 0 to 10000. Default: a third of --kills.", least: 0, most: 10_000);
         var partitions = WholeNumber.Option(
             "--partitions", "Partitions of the Kafka client's topic", 1, 1_000, () => ReplicatedTopic.DefaultPartitions);
         var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
@@ -26,7 +30,7 @@ internal static class FailoverBench
         etcd.AcceptExistingOnly();
         var only = new Option<string?>("--only")
         {
-            Description = $"{FailoverRun.OnlyPartitions}: SIGKILL and SIGSTOP under a Kafka client, compared with etcd. "
+            Description = $"{FailoverRun.OnlyPartitions}: SIGKILL, SIGSTOP and black holes under a Kafka client, compared with etcd. "
                 + $"{FailoverRun.OnlyFirst}: each SIGKILL in a new cluster, which no other run includes. "
                 + $"{FailoverRun.OnlyKills}: SIGKILL under HTTP clients, step by step. "
                 + $"{FailoverRun.OnlyLeaders}: the same, plus leaders that hang, hand over and are removed. "
@@ -36,15 +40,18 @@ internal static class FailoverBench
             FailoverRun.OnlyPartitions, FailoverRun.OnlyFirst, FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
         var command = new Command("failover", "Failover times: median and worst against each budget, compared with etcd.")
         {
-            kills, partitions, seed, seconds, routine, pause, delay, only, etcd,
+            kills, freezes, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd,
         };
         command.SetAction((parsed, cancellationToken) =>
         {
             var clock = Stopwatch.StartNew();
             void Say(string text) => Console.WriteLine($"{clock.Elapsed.TotalSeconds,6:0} s  {text}");
+            var third = Math.Max(1, parsed.GetValue(kills) / 3);
             var run = new FailoverRun
             {
                 Kills = parsed.GetValue(kills),
+                Freezes = parsed.GetValue(freezes) ?? third,
+                BlackHoles = parsed.GetValue(blackHoles) ?? third,
                 Partitions = parsed.GetValue(partitions),
                 Seed = parsed.GetValue(seed),
                 Time = TimeSpan.FromSeconds(parsed.GetValue(seconds)),
@@ -66,7 +73,7 @@ internal static class FailoverBench
         var budgets = new Budgets();
         try
         {
-            string[] clusterIds = ["a", "b", FarStoragePart.ClusterId, PartitionsPart.ClusterId];
+            string[] clusterIds = ["a", "b", FarStoragePart.ClusterId, PartitionsPart.ClusterId, PartitionsPart.RelayedClusterId];
             await using var machine = await LocalMachine.StartAsync(run.Folder, clusterIds, keepData: false, cancellationToken);
             if (run.Only is null or FailoverRun.OnlyPartitions)
             {

@@ -3,7 +3,7 @@ namespace Baton.Bench.Failover;
 /// <summary>What one run of the benchmark is to measure.</summary>
 internal sealed record FailoverRun
 {
-    /// <summary>Leaders of a topic's partitions killed and frozen under a Kafka client, beside etcd.</summary>
+    /// <summary>Leaders of a topic's partitions killed, frozen and black-holed under a Kafka client, beside etcd.</summary>
     public const string OnlyPartitions = "partitions";
 
     /// <summary>One leader killed in each of several new clusters. No other run includes it.</summary>
@@ -20,6 +20,12 @@ internal sealed record FailoverRun
 
     /// <summary>Leaders killed by SIGKILL. Other things are done in proportion.</summary>
     public required int Kills { get; init; }
+
+    /// <summary>Leaders of partitions frozen by SIGSTOP.</summary>
+    public required int Freezes { get; init; }
+
+    /// <summary>Leaders of partitions black-holed, for each kind of black hole.</summary>
+    public required int BlackHoles { get; init; }
 
     /// <summary>Partitions of the Kafka client's topic.</summary>
     public required int Partitions { get; init; }

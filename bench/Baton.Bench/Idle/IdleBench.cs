@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Globalization;
+using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost.Worker;
 using Baton.DevHost.ServiceBus;
@@ -77,7 +78,7 @@ internal static class IdleBench
     {
         await using var broker = ServiceBusBroker.Start(
             new ServiceBusBrokerOptions { OnOperation = (queue, what) => operations.Enqueue((Now(), queue, what)) });
-        await using var nodeStorage = new NodeStorage();
+        await using var nodeStorage = new StorageRelay();
         await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, cancellationToken);
         var cluster = await machine.StartClusterAsync(
             "a",

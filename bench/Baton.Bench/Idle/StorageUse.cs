@@ -27,7 +27,7 @@ internal sealed record StorageUse(string What, StorageKind Kind, bool OfHub, int
     private static readonly string[] Others = ["comp=lease", "comp=metadata", "comp=properties"];
 
     /// <summary>Reads what Azurite has written.</summary>
-    /// <param name="file">Its log. What came by way of <see cref="NodeStorage"/> is the nodes'.</param>
+    /// <param name="file">Its log. What came by way of <see cref="DevHost.Chaos.Network.StorageRelay"/> is the nodes'.</param>
     /// <param name="connectionString">Says which of its ports has which service.</param>
     /// <param name="window">What counts.</param>
     public static IReadOnlyList<StorageUse> Read(string file, string connectionString, Window window)

@@ -26,13 +26,26 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
         return topic;
     }
 
+    /// <summary>The same, on a cluster whose options <paramref name="configure"/> changes.</summary>
+    public static async Task<ReplicatedTopic> StartAsync(
+        LocalMachine machine,
+        string clusterId,
+        int partitions,
+        Func<LocalClusterOptions, LocalClusterOptions> configure,
+        CancellationToken ct)
+    {
+        var topic = await CreateAsync(await machine.StartClusterAsync(clusterId, o => configure(Options(o)), ct), partitions, ct);
+        await topic.InSyncAsync(ct);
+        return topic;
+    }
+
     public static Task<LocalCluster> StartClusterAsync(LocalMachine machine, string clusterId, int paceMs, CancellationToken ct)
     {
         var paced = new Dictionary<string, string>(StringComparer.Ordinal)
         {
             ["Wal__PaceMs"] = paceMs.ToString(CultureInfo.InvariantCulture),
         };
-        return machine.StartClusterAsync(clusterId, o => o with { Nodes = Nodes, Channels = 1, KafkaPort = 0, NodeSettings = paced }, ct);
+        return machine.StartClusterAsync(clusterId, o => Options(o) with { NodeSettings = paced }, ct);
     }
 
     public static async Task<ReplicatedTopic> CreateAsync(LocalCluster cluster, int partitions, CancellationToken ct)
@@ -79,4 +92,6 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
             ct);
         return partitions;
     }
+
+    private static LocalClusterOptions Options(LocalClusterOptions options) => options with { Nodes = Nodes, Channels = 1, KafkaPort = 0 };
 }

@@ -1,17 +1,18 @@
 using Baton.DevHost.Chaos.Metadata;
+using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Metadata;
 
-/// <summary>Three nodes that reach each other, and are reached by their control plane, by way of a <see cref="LinkDelay"/>. Clients of the benchmark go straight to a node.</summary>
+/// <summary>Three nodes that reach each other, and are reached by their control plane, by way of a <see cref="TcpRelay"/>. Clients of the benchmark go straight to a node.</summary>
 internal sealed class DelayedCluster : IAsyncDisposable
 {
     public const int Nodes = 3;
     private const int MostAttempts = 3;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
-    private readonly LinkDelay[] _links;
+    private readonly TcpRelay[] _links;
 
-    private DelayedCluster(LocalCluster cluster, LinkDelay[] links, int storageProcessId)
+    private DelayedCluster(LocalCluster cluster, TcpRelay[] links, int storageProcessId)
     {
         Cluster = cluster;
         StorageProcessId = storageProcessId;
@@ -27,7 +28,7 @@ internal sealed class DelayedCluster : IAsyncDisposable
 
     public static async Task<DelayedCluster> StartAsync(LocalMachine machine, string clusterId, string commit, CancellationToken cancellationToken)
     {
-        var links = Enumerable.Range(0, Nodes).Select(_ => new LinkDelay()).ToArray();
+        var links = Enumerable.Range(0, Nodes).Select(_ => new TcpRelay()).ToArray();
         try
         {
             // A node is called as soon as it has joined, which it may before its own port is known here.

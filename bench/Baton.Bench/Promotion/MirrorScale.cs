@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using Baton.Bench.Metadata;
 using Baton.Bench.Node;
 using Baton.Core.Api;
 using Baton.DevHost.Chaos;
+using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
@@ -31,7 +31,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     {
         var storageLog = Path.Combine(folder, "requests");
         Environment.SetEnvironmentVariable(Idle.IdleBench.StorageLogVariable, storageLog);
-        var links = Enumerable.Range(0, Nodes).Select(_ => new LinkDelay()).ToArray();
+        var links = Enumerable.Range(0, Nodes).Select(_ => new TcpRelay()).ToArray();
         try
         {
             await using var machine = await LocalMachine.StartAsync(Path.Combine(folder, "mirror"), ["a", "b"], keepData: false, ct);
@@ -56,7 +56,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
         AppSettings = new Dictionary<string, string>(StringComparer.Ordinal) { ["Failover__HeartbeatTimeoutMs"] = "60000" },
     };
 
-    private static LocalClusterOptions Behind(LinkDelay[] links, LocalClusterOptions options) => options with
+    private static LocalClusterOptions Behind(TcpRelay[] links, LocalClusterOptions options) => options with
     {
         NodeSettingsOf = i => new Dictionary<string, string>(StringComparer.Ordinal) { ["Node__Endpoint"] = links[i].Address.ToString() },
         NodeStarted = (i, address) => links[i].Aim(address),
@@ -96,7 +96,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     }
 
     /// <summary>Bytes of payload a second while a new secondary copies a backlog, from its first record to its last.</summary>
-    private async Task<(double Rate, Calls Calls)> ThroughputAsync(LinkDelay[] links, CancellationToken ct)
+    private async Task<(double Rate, Calls Calls)> ThroughputAsync(TcpRelay[] links, CancellationToken ct)
     {
         Console.WriteLine($"Writing {BacklogBytes / 1_000_000} MB to one partition …");
         var channel = (await Topics.CreateAsync(a, $"{Prefix}-large", 1, 1, 1, Deadline, ct))[0];

@@ -1,15 +1,13 @@
-using Baton.Bench.Metadata;
-
-namespace Baton.Bench.Idle;
+namespace Baton.DevHost.Chaos.Network;
 
 /// <summary>
-/// Ports of their own for the nodes' requests to the storage. By that its log tells them from the function app's: a request names the port
-/// that it was sent to.
+/// A <see cref="TcpRelay"/> for each service of a storage account. Azurite's request log tells the relay's clients from others by its
+/// ports.
 /// </summary>
-internal sealed class NodeStorage : IAsyncDisposable
+internal sealed class StorageRelay : IAsyncDisposable
 {
     private static readonly string[] Endpoints = ["BlobEndpoint=", "QueueEndpoint=", "TableEndpoint="];
-    private readonly LinkDelay[] _links = [.. Endpoints.Select(_ => new LinkDelay())];
+    private readonly TcpRelay[] _links = [.. Endpoints.Select(_ => new TcpRelay())];
 
     /// <summary>Puts the ports before the account of a connection string.</summary>
     /// <returns>The connection string for nodes.</returns>
@@ -25,6 +23,12 @@ internal sealed class NodeStorage : IAsyncDisposable
         _links[i].Aim(service);
         return Endpoints[i] + new Uri(_links[i].Address, service.AbsolutePath);
     }));
+
+    /// <inheritdoc cref="TcpRelay.Drop"/>
+    public void Drop() => Array.ForEach(_links, link => link.Drop());
+
+    /// <inheritdoc cref="TcpRelay.Restore"/>
+    public void Restore() => Array.ForEach(_links, link => link.Restore());
 
     public async ValueTask DisposeAsync() => await Task.WhenAll(_links.Select(l => l.DisposeAsync().AsTask()));
 }

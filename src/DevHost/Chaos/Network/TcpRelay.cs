@@ -5,13 +5,21 @@ using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
 
-namespace Baton.Bench.Metadata;
+namespace Baton.DevHost.Chaos.Network;
 
 /// <summary>
-/// A port on loopback before one node, which others are told as its address: whatever goes through it arrives later by the same time in both directions, as over a long link. Bytes are held back, not their rate:
-/// those behind them are read meanwhile.
+/// A port on loopback that forwards to another. It can delay both directions, as a long link does, without limiting their rate. It can
+/// also be a black hole.
 /// </summary>
-internal sealed class LinkDelay : IAsyncDisposable
+/// <remarks>
+/// <code>
+/// event                  | forwarding               | dropping                | after Restore
+/// a new connection       | connects to the target   | is accepted, and waits  | connects to the target
+/// bytes, end of stream   | arrive after the delay   | wait                    | arrive in order, as TCP would retransmit them
+/// one side fails         | the other is closed      | the other sees nothing  | the other is closed
+/// </code>
+/// </remarks>
+internal sealed class TcpRelay : IAsyncDisposable
 {
     private const int ChunkBytes = 64 * 1024;
 
@@ -25,8 +33,9 @@ internal sealed class LinkDelay : IAsyncDisposable
     private readonly Task _accepting;
     private long _delayTicks;
     private volatile Uri? _target;
+    private volatile TaskCompletionSource? _restored;
 
-    public LinkDelay()
+    public TcpRelay()
     {
         _listener.Start();
         Address = new Uri($"http://127.0.0.1:{((IPEndPoint)_listener.LocalEndpoint).Port}");
@@ -46,6 +55,13 @@ internal sealed class LinkDelay : IAsyncDisposable
     /// <summary>Sets how much later each direction's bytes arrive, from now on.</summary>
     public void Delay(TimeSpan oneWay) => Volatile.Write(ref _delayTicks, (long)(oneWay.TotalSeconds * Stopwatch.Frequency));
 
+    /// <summary>Forwards nothing in either direction, not even a reset, until <see cref="Restore"/>.</summary>
+    public void Drop() =>
+        Interlocked.CompareExchange(ref _restored, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), null);
+
+    /// <summary>Forwards again.</summary>
+    public void Restore() => Interlocked.Exchange(ref _restored, null)?.SetResult();
+
     /// <summary>Ends with its node: others report only an address that refuses them.</summary>
     public async Task CloseAsync()
     {
@@ -62,6 +78,8 @@ internal sealed class LinkDelay : IAsyncDisposable
         _stop.Dispose();
     }
 
+    private Task ForwardingAsync(CancellationToken cancellationToken) => _restored?.Task.WaitAsync(cancellationToken) ?? Task.CompletedTask;
+
     private async Task AcceptAsync()
     {
         for (var number = 0; ; number++)
@@ -71,7 +89,8 @@ internal sealed class LinkDelay : IAsyncDisposable
             {
                 caller = await _listener.AcceptSocketAsync(_stop.Token);
             }
-            catch (Exception e) when (_stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
+            catch (Exception e)
+                when (_stop.IsCancellationRequested && e is OperationCanceledException or SocketException or ObjectDisposedException)
             {
                 return;
             }
@@ -94,6 +113,7 @@ internal sealed class LinkDelay : IAsyncDisposable
             try
             {
                 await _hasTarget.Task.WaitAsync(ended.Token);
+                await ForwardingAsync(ended.Token);
                 (caller.NoDelay, node.NoDelay) = (true, true);
                 await node.ConnectAsync(IPAddress.Loopback, _target!.Port, ended.Token);
                 await Task.WhenAll(PumpAsync(caller, node, ended), PumpAsync(node, caller, ended));
@@ -102,6 +122,7 @@ internal sealed class LinkDelay : IAsyncDisposable
             {
                 // The node is down, or one side went away without a word: the other sees a connection that is cut.
                 caller.LingerState = new LingerOption(true, 0);
+                await ForwardingAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -150,7 +171,7 @@ internal sealed class LinkDelay : IAsyncDisposable
         }
     }
 
-    private static async Task WriteAsync(Socket to, ChannelReader<Chunk> chunks, CancellationTokenSource ended)
+    private async Task WriteAsync(Socket to, ChannelReader<Chunk> chunks, CancellationTokenSource ended)
     {
         try
         {
@@ -161,6 +182,7 @@ internal sealed class LinkDelay : IAsyncDisposable
                     await Task.Delay(left, ended.Token);
                 }
 
+                await ForwardingAsync(ended.Token);
                 for (var sent = 0; sent < chunk.Count;)
                 {
                     sent += await to.SendAsync(chunk.Bytes.AsMemory(sent, chunk.Count - sent), ended.Token);
@@ -169,6 +191,7 @@ internal sealed class LinkDelay : IAsyncDisposable
                 ArrayPool<byte>.Shared.Return(chunk.Bytes);
             }
 
+            await ForwardingAsync(ended.Token);
             to.Shutdown(SocketShutdown.Send);
         }
         catch
