@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Baton.Bench.Failover;
+using Baton.Bench.Flapping;
 using Baton.Bench.Idle;
 using Baton.Bench.Kafka;
 using Baton.Bench.Metadata;
@@ -27,6 +28,7 @@ root.Subcommands.Add(NodeLoadBench.Command());
 root.Subcommands.Add(ReplicaBench.Command());
 root.Subcommands.Add(PromotionBench.Command());
 root.Subcommands.Add(FailoverBench.Command());
+root.Subcommands.Add(FlappingBench.Command());
 root.Subcommands.Add(RecoveryBench.Command());
 root.Subcommands.Add(MetadataBench.Command());
 root.Subcommands.Add(MetadataKilledProof.Command());

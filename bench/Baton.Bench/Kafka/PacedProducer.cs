@@ -4,13 +4,13 @@ using Confluent.Kafka;
 namespace Baton.Bench.Kafka;
 
 /// <summary>A librdkafka producer that writes to a topic's partitions in turn, at a fixed rate.</summary>
-internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int messageBytes) : IDisposable
+/// <remarks>It connects to <paramref name="gateway"/>, by default to the cluster's first.</remarks>
+internal sealed class PacedProducer(ReplicatedTopic topic, bool idempotent, int messageBytes, string? gateway = null) : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    private readonly IProducer<Null, byte[]> _producer =
-        new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = topic.Bootstrap, EnableIdempotence = idempotent })
-            .Build();
+    private readonly IProducer<Null, byte[]> _producer = new ProducerBuilder<Null, byte[]>(
+        new ProducerConfig { BootstrapServers = gateway ?? topic.Bootstrap, EnableIdempotence = idempotent }).Build();
 
     private readonly byte[] _value = new byte[messageBytes];
     private int _acknowledged;
