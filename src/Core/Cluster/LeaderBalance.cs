@@ -11,6 +11,8 @@ namespace Baton.Core.Cluster;
 /// </summary>
 internal sealed class LeaderBalance
 {
+    private const int Unreached = -1;
+
     private readonly IReadOnlyList<int[]> _candidates;
     private readonly int[] _load;
     private readonly int[] _chosen;
@@ -37,6 +39,22 @@ internal sealed class LeaderBalance
         return balance._chosen;
     }
 
+    /// <summary>The same for channels that have a leader. Where every node is a candidate, only the surplus moves.</summary>
+    /// <param name="load">Per node, what it leads besides.</param>
+    /// <param name="candidates">Per channel its candidates, rising, with its leader among them. Earlier channels move first.</param>
+    /// <param name="leaders">Per channel its leader.</param>
+    public static IReadOnlyList<int> Rebalance(IReadOnlyList<int> load, IReadOnlyList<int[]> candidates, IReadOnlyList<int> leaders)
+    {
+        var balance = new LeaderBalance(load, candidates);
+        for (var channel = candidates.Count - 1; channel >= 0; channel--)
+        {
+            balance.Give(channel, leaders[channel]);
+        }
+
+        balance.Even();
+        return balance._chosen;
+    }
+
     // Those with least choice first: that leaves little to improve.
     private void Fill()
     {
@@ -57,74 +75,60 @@ internal sealed class LeaderBalance
         return least;
     }
 
+    // One channel at a time: a batch could overfill its target, and a rebalance would then move more leaders than it must.
     private void Even()
     {
-        var left = new SortedSet<int>(Enumerable.Range(0, _load.Length));
+        var left = Enumerable.Range(0, _load.Length).ToList();
+        var cameFrom = new int[_load.Length];
         while (left.Count > 0)
         {
             var from = left.MaxBy(n => _load[n]);
-            var (reached, path) = Search(from, left);
-            if (path.Count == 0)
+            if (Search(from, left, cameFrom) is { } end)
             {
-                // From the fullest node all that can be reached lead as many as it, or one fewer: among them nothing can improve, and nothing leads out of them.
-                left.ExceptWith(reached);
+                for (var to = end; to != from; to = cameFrom[to])
+                {
+                    Give(Take(cameFrom[to], to), to);
+                }
             }
             else
             {
-                HandOn(path);
+                // All nodes within reach of the fullest lead as many as it, or one fewer, and no path leads out of them.
+                left.RemoveAll(n => cameFrom[n] != Unreached);
             }
         }
     }
 
-    // Breadth first: the nodes within reach, and the shortest way to one that leads at least two fewer, if there is one.
-    private (List<int> Reached, List<int> Path) Search(int from, SortedSet<int> among)
+    // Breadth first: the emptiest of the nearest nodes that lead at least two fewer, if any. cameFrom receives the paths.
+    private int? Search(int from, List<int> among, int[] cameFrom)
     {
-        var reached = new List<int> { from };
-        var cameFrom = new Dictionary<int, int> { [from] = from };
-        for (var i = 0; i < reached.Count; i++)
+        Array.Fill(cameFrom, Unreached);
+        cameFrom[from] = from;
+        for (List<int> level = [from]; level.Count > 0;)
         {
-            foreach (var next in among)
+            var next = new List<int>();
+            var emptiest = from;
+            foreach (var node in level)
             {
-                if (_edges[reached[i], next] == 0 || !cameFrom.TryAdd(next, reached[i]))
+                foreach (var other in among)
                 {
-                    continue;
-                }
-
-                reached.Add(next);
-                if (_load[next] <= _load[from] - 2)
-                {
-                    return (reached, PathTo(next, cameFrom));
+                    if (cameFrom[other] == Unreached && _edges[node, other] > 0)
+                    {
+                        cameFrom[other] = node;
+                        next.Add(other);
+                        emptiest = _load[other] < _load[emptiest] ? other : emptiest;
+                    }
                 }
             }
-        }
 
-        return (reached, []);
-    }
-
-    private static List<int> PathTo(int node, Dictionary<int, int> cameFrom)
-    {
-        var path = new List<int> { node };
-        while (cameFrom[path[^1]] != path[^1])
-        {
-            path.Add(cameFrom[path[^1]]);
-        }
-
-        path.Reverse();
-        return path;
-    }
-
-    // As many channels at once as each step can hand on and as the difference asks for.
-    private void HandOn(List<int> path)
-    {
-        var steps = path.Zip(path.Skip(1)).ToList();
-        var count = Math.Min((_load[path[0]] - _load[path[^1]]) / 2, steps.Min(s => _edges[s.First, s.Second]));
-        for (; count > 0; count--)
-        {
-            foreach (var (from, to) in steps)
+            if (_load[emptiest] <= _load[from] - 2)
             {
-                Give(Take(from, to), to);
+                return emptiest;
             }
+
+            level = next;
         }
+
+        return null;
     }
 
     // The latest that can go: what greed gave out first stays.

@@ -40,7 +40,7 @@ public static class RebalancePlanner
         {
             var copies = ReplicaBalance.Moves(after);
             after = With(after, copies, WithCopyMoved);
-            var leads = LeaderRebalance.Moves(after, policy);
+            var leads = Leaders(after, policy);
             after = With(after, leads, (c, m) => WithLeaderMoved(state, c, m));
             replicas.AddRange(copies);
             leaders.AddRange(leads);
@@ -58,11 +58,46 @@ public static class RebalancePlanner
         return ReplicaBalance.Moves(Completed(state));
     }
 
-    /// <summary>The leaderships that can move now.</summary>
+    /// <summary>
+    /// The leaderships that can move now. With <see cref="LeaderPolicy.PreferCoordinator"/> the metadata leader gets and keeps every
+    /// replicated channel that it can lead. The others are spread as evenly as their in-sync replicas allow.
+    /// </summary>
     public static IReadOnlyList<RebalanceMove> Leaders(ClusterState state, LeaderPolicy policy = LeaderPolicy.PreferCoordinator)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return LeaderRebalance.Moves(state, policy);
+        string[] nodes = [.. Placement.Candidates(state)];
+        var leads = Leads(state);
+        int[] load = [.. nodes.Select(n => leads[n])];
+        var coordinator = policy == LeaderPolicy.PreferCoordinator
+            ? Array.BinarySearch(nodes, state.Channels.GetValueOrDefault(MetadataChannel.Name)?.Leader, StringComparer.Ordinal)
+            : -1;
+        var moves = new List<RebalanceMove>();
+        var movable = new List<(string Name, int Leader, int[] Candidates)>();
+
+        // The newest channels move first, and the metadata channel last.
+        foreach (var (name, channel) in Placement.InOrder(state.Channels).Reverse().OrderBy(c => c.Key == MetadataChannel.Name))
+        {
+            if (MayLead(state, channel, nodes) is not { } candidates || (coordinator >= 0 && name == MetadataChannel.Name))
+            {
+                continue;
+            }
+
+            var leader = Array.BinarySearch(nodes, channel.Leader, StringComparer.Ordinal);
+            load[leader]--;
+            if (channel.ReplicationFactor == 1 || !candidates.Contains(coordinator))
+            {
+                movable.Add((name, leader, candidates));
+            }
+            else
+            {
+                load[coordinator]++;
+                moves.Add(new RebalanceMove(name, nodes[leader], nodes[coordinator]));
+            }
+        }
+
+        var chosen = LeaderBalance.Rebalance(load, [.. movable.Select(c => c.Candidates)], [.. movable.Select(c => c.Leader)]);
+        moves.AddRange(movable.Select((c, i) => new RebalanceMove(c.Name, nodes[c.Leader], nodes[chosen[i]])));
+        return [.. moves.Where(m => m.From != m.To)];
     }
 
     /// <summary>How many copies of replicated channels each candidate has, the leader's included; leaving ones do not count.</summary>
@@ -87,6 +122,28 @@ public static class RebalancePlanner
         ArgumentNullException.ThrowIfNull(state);
         var led = state.Channels.Values.Where(c => c.Leader is not null).CountBy(c => c.Leader!, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal);
         return Placement.Candidates(state).ToDictionary(n => n, n => led.GetValueOrDefault(n), StringComparer.Ordinal);
+    }
+
+    // The nodes that may lead the channel, rising, with its leader among them. Null if it stays.
+    private static int[]? MayLead(ClusterState state, ChannelState channel, string[] nodes)
+    {
+        var counted = LeavingCopies.Counted(state, channel).ToList();
+        if (channel.Leader is not { } leader || IndexOf(leader) < 0 || channel.Declined is not null)
+        {
+            return null;
+        }
+
+        if (channel.ReplicationFactor == 1)
+        {
+            return counted.Count == 0 ? [.. Enumerable.Range(0, nodes.Length)] : null;
+        }
+
+        // With a replica too many, the former leader would keep none.
+        return counted.Count + 1 > channel.ReplicationFactor
+            ? null
+            : [.. counted.Where(r => r.State == ReplicaProgress.InSync).Select(r => r.NodeId).Append(leader).Select(IndexOf).Order()];
+
+        int IndexOf(string node) => Array.BinarySearch(nodes, node, StringComparer.Ordinal);
     }
 
     private static ClusterState Completed(ClusterState state)
