@@ -209,6 +209,7 @@ internal static class NodeApplication
         services.AddHostedService<UnwantedCopies>();
         services.AddHostedService<DiskWatch>();
         services.AddSingleton<EarlyBeat>();
+        services.AddSingleton<StateFollower>();
         services.AddSingleton<Drain>();
         services.AddSingleton<Membership>();
         services.AddHostedService(s => s.GetRequiredService<Membership>());

@@ -41,18 +41,15 @@ internal sealed partial class ChannelTable
     /// <param name="trace">The failover since the last assignments, where one is traced.</param>
     public void Follow(IReadOnlyList<Assignment> assignments, string? trace = null)
     {
-        var news = 0;
-        foreach (var assignment in assignments.Where(IsToLead))
+        ChannelAtTerm[] assigned = [.. assignments.Where(IsToLead).Select(a => new ChannelAtTerm(a.Channel, a.Term))];
+        Order(assigned, trace);
+        foreach (var (channel, term) in assigned)
         {
-            var slot = SlotOf(assignment.Channel);
-            if (assignment.Term > slot.SeenTerm)
-            {
-                _ = Order(assignment.Channel, assignment.Term, news++ < MostTraced ? trace : null);
-            }
-            else if (slot.HalfOpenedTerm == assignment.Term && time.GetElapsedTime(slot.FailedSince) >= RejoinAfterGiveUps * GiveUp)
+            if (SlotOf(channel) is var slot && slot.HalfOpenedTerm == term
+                && time.GetElapsedTime(slot.FailedSince) >= RejoinAfterGiveUps * GiveUp)
             {
                 // Told of it, the control plane has found nobody else to lead it, or was not reached: only a new term makes this node lead it.
-                RaiseTrouble($"channel {assignment.Channel} failed to open after this node claimed term {assignment.Term}");
+                RaiseTrouble($"channel {channel} failed to open after this node claimed term {term}");
             }
         }
     }
@@ -63,9 +60,11 @@ internal sealed partial class ChannelTable
     public int Order(IReadOnlyList<ChannelAtTerm> channels, string? trace = null)
     {
         var news = new HashSet<string>(StringComparer.Ordinal);
+        var lifetime = Volatile.Read(ref _lifetime);
         foreach (var (channel, term) in channels)
         {
-            if (term > TermSeen(channel) && Order(channel, term, news.Count < MostTraced ? trace : null))
+            var traced = news.Count < MostTraced ? trace : null;
+            if (term > TermSeen(channel) && orders.Add(channel, term, (_, at) => OpenBehindAsync(channel, at, lifetime, traced)))
             {
                 news.Add(channel);
             }
@@ -107,12 +106,6 @@ internal sealed partial class ChannelTable
     }
 
     private ChannelSlot SlotOf(string channel) => _slots.GetOrAdd(channel, static _ => new ChannelSlot());
-
-    private bool Order(string channel, long term, string? trace)
-    {
-        var lifetime = Volatile.Read(ref _lifetime);
-        return orders.Add(channel, term, (_, at) => OpenBehindAsync(channel, at, lifetime, trace));
-    }
 
     private async Task OpenBehindAsync(string channel, long term, int lifetime, string? trace)
     {

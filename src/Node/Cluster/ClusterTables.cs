@@ -69,6 +69,10 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         : CountedAsync("heartbeat", limit => BeatOnceAsync(beat, limit), ct);
 
     /// <inheritdoc/>
+    public Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct) => CountedAsync(
+        "assignments", async limit => Assignments.Answer(await LookAsync(isNews: true, limit), _nodeId, incarnation).Assignments, ct);
+
+    /// <inheritdoc/>
     public Task<RouteView> RouteAsync(CancellationToken ct) =>
         CountedAsync("route", async limit => Routes.Of(await LookAsync(limit)), ct);
 
@@ -86,10 +90,6 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     /// </summary>
     /// <exception cref="Azure.RequestFailedException">It cannot be read.</exception>
     public Task<ClusterState> LookAsync(CancellationToken ct) => LookAsync(isNews: false, ct);
-
-    /// <summary>Somebody says that there is news. Returns at once; what cannot be read now, the next beat reads.</summary>
-    public void LookSoon() => _ = LookAsync(isNews: true, CancellationToken.None).ContinueWith(
-        static look => _ = look.Exception, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
 
     public void Dispose() => _reading.Dispose();
 

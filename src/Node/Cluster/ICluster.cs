@@ -15,6 +15,10 @@ internal interface ICluster
     /// <exception cref="ControlPlaneException">That could not be written, or the state could not be read.</exception>
     public Task<HeartbeatResponse> BeatAsync(HeartbeatRequest beat, CancellationToken ct);
 
+    /// <summary>What this incarnation should own, by the state as it is stored now. One read, and no write.</summary>
+    /// <exception cref="ControlPlaneException">It cannot be read.</exception>
+    public Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct);
+
     /// <summary>Who leads what, as it is stored now.</summary>
     /// <exception cref="ControlPlaneException">It cannot be read.</exception>
     public Task<RouteView> RouteAsync(CancellationToken ct);

@@ -25,7 +25,7 @@ namespace Baton.Node.Kafka;
 internal sealed partial class ProduceStream(
     ChannelTable channels,
     BatchValidator validator,
-    EarlyBeat early,
+    StateFollower follower,
     BodyBudget budget,
     RequestMetrics metrics,
     ILogger<ProduceStream> log) : IDisposable
@@ -165,14 +165,8 @@ internal sealed partial class ProduceStream(
     private async ValueTask<AppendRequest> ValidateAsync(BatchHeader header, ReadOnlyMemory<byte> bytes, CancellationToken stop)
     {
         ChannelNames.Check(header.Channel);
-        if (header.Term > channels.TermSeen(header.Channel))
+        if (follower.OnTerm(header.Channel, header.Term))
         {
-            // As TermHeader does for a request.
-            if (header.Term > channels.TermOrdered(header.Channel))
-            {
-                early.Ask();
-            }
-
             await channels.WaitForTermAsync(header.Channel, header.Term, stop);
         }
 

@@ -18,9 +18,6 @@ internal sealed partial class LeaderHints(ICluster cluster, IOptions<NodeSetting
     private DateTimeOffset _askedAt = DateTimeOffset.MinValue;
     private Task _refresh = Task.CompletedTask;
 
-    /// <summary>Is called with each route that was read.</summary>
-    public Action<RouteView>? RouteRead { get; set; }
-
     /// <summary>The leader of <paramref name="channel"/> as last heard, unless that is this node: it has just said that it does not lead.</summary>
     public LeaderHint? Find(string channel)
     {
@@ -82,7 +79,6 @@ internal sealed partial class LeaderHints(ICluster cluster, IOptions<NodeSetting
             _route = _route?.Version > route.Version ? _route : route;
         }
 
-        RouteRead?.Invoke(route);
         return route;
     }
 

@@ -2,11 +2,13 @@ using Baton.Core.Api;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
 
 namespace Baton.Node.Leadership;
 
-/// <summary>Orders of the control plane to lead a channel or to let go of it.</summary>
+/// <summary>
+/// Commands to lead a channel or to let go of it. An open is news for <see cref="StateFollower"/>. It also opens what it names, whatever
+/// the state says, because its response reports on those channels. The next heartbeat closes any that the state does not assign.
+/// </summary>
 internal static class LeadershipEndpoints
 {
     public static void MapLeadership(this IEndpointRouteBuilder routes)
@@ -16,20 +18,19 @@ internal static class LeadershipEndpoints
         routes.MapPost("/channels/{channel}/close", CloseAsync).Takes(Caller.Control);
     }
 
-    private static async Task<IResult> OpenAsync(string channel, HttpRequest request, ChannelTable channels, ClusterTables cluster)
+    private static async Task<IResult> OpenAsync(string channel, HttpRequest request, ChannelTable channels, StateFollower follower)
     {
         ChannelNames.CheckAny(channel);
         var order = await JsonBody.ReadAsync<OpenChannelRequest>(request);
         CheckTerm(order.Term);
 
         // Carried through although the caller may hang up: the written state says that this node leads, the call is only a hint.
-        // The state that says so is news to the gateways that wait here.
-        cluster.LookSoon();
+        follower.OnNews();
         var led = await channels.OpenAsync(channel, order.Term);
         return Results.Json(await led.StatusAsync(), BatonJson.Options);
     }
 
-    private static async Task<IResult> OpenManyAsync(HttpRequest request, ChannelTable channels, ClusterTables cluster)
+    private static async Task<IResult> OpenManyAsync(HttpRequest request, ChannelTable channels, StateFollower follower)
     {
         var order = await JsonBody.ReadAsync<OpenChannelsRequest>(request, RequestLimits.ChannelsOpened + 1);
         if (order.Channels is not { } wanted || wanted.Count > RequestLimits.ChannelsOpened || wanted.Any(c => c?.Channel is null))
@@ -45,7 +46,7 @@ internal static class LeadershipEndpoints
         }
 
         var news = channels.Order(wanted, request.Headers.TraceParent);
-        cluster.LookSoon();
+        follower.OnNews();
         return Results.Json(new OpenChannelsResponse(news), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }
 

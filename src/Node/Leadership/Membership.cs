@@ -38,7 +38,7 @@ internal sealed partial class Membership(
     WalStore store,
     Drain drain,
     EarlyBeat early,
-    LeaderHints hints,
+    StateFollower follower,
     CannotLead cannotLead,
     HeardStanding heard,
     MetadataLeader metadata,
@@ -120,7 +120,6 @@ internal sealed partial class Membership(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var staying = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _leave.Token);
-        hints.RouteRead = AskIfAbove;
         try
         {
             await StayAsync(staying.Token);
@@ -131,7 +130,6 @@ internal sealed partial class Membership(
         }
         finally
         {
-            hints.RouteRead = null;
             _stayed.TrySetResult();
         }
 
@@ -145,9 +143,20 @@ internal sealed partial class Membership(
         while (true)
         {
             await JoinAsync(ct);
-            await BeatAsync(ct);
+            await ServeAsync(ct);
             await CloseAllAsync();
         }
+    }
+
+    /// <summary>Sends heartbeats and follows the state until this node must join again. Both loops have ended when this does.</summary>
+    private async Task ServeAsync(CancellationToken ct)
+    {
+        using var member = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        Task[] loops = [follower.RunAsync(Incarnation, member.Token), BeatAsync(member.Token)];
+        var first = await Task.WhenAny(loops);
+        await member.CancelAsync();
+        await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
     }
 
     private Task CloseAllAsync()
@@ -182,7 +191,6 @@ internal sealed partial class Membership(
                 cannotLead.Heard(Incarnation);
                 heard.Hear(joined.Replication);
                 metadata.Hear(joined.Metadata);
-                channels.Follow(joined.Assignments);
                 replicas.Follow(joined.Assignments);
             }
             catch (ControlPlaneException e) when (e is { IsConflict: true, IdHeldBy: not null })
@@ -216,7 +224,6 @@ internal sealed partial class Membership(
     {
         var rejoin = channels.TroubleAsync();
         var answered = true;
-        var followed = long.MaxValue;
         while (true)
         {
             await PauseAsync(mayBeEarly: answered, rejoin, ct);
@@ -251,18 +258,10 @@ internal sealed partial class Membership(
                 cannotLead.Heard(Incarnation);
                 heard.Hear(answer.Replication);
                 metadata.Hear(answer.Metadata);
-                var state = cluster.Known;
-                if (state is not null)
-                {
-                    channels.UseJournal(state.UsesJournal);
-                }
-
-                var failover = state?.Trace is { } last && last.Version > followed ? last : null;
-                channels.Follow(answer.Assignments, failover?.Traceparent);
-                followed = state?.Version ?? followed;
+                follower.Follow(answer.Assignments);
                 channels.Release(held, answer.Assignments);
                 replicas.Follow(answer.Assignments);
-                if (state is not null)
+                if (cluster.Known is { } state)
                 {
                     channels.ForgetDeleted(state);
                     replicas.ForgetDeleted(state);
@@ -323,15 +322,6 @@ internal sealed partial class Membership(
         {
             LogLost(log, settings.Value.Id, (long)_standing.Silence.TotalMilliseconds, settings.Value.RejoinTimeoutMs, reason, LostExitCode);
             await EndAsync(LostExitCode, ct);
-        }
-    }
-
-    /// <summary>A route that names this node as leader at a term that it has not seen: its <c>open</c> was lost or is late.</summary>
-    private void AskIfAbove(RouteView route)
-    {
-        if (route.Channels.Any(c => string.Equals(c.Value.NodeId, settings.Value.Id, StringComparison.Ordinal) && c.Value.Term > channels.TermSeen(c.Key)))
-        {
-            early.Ask();
         }
     }
 

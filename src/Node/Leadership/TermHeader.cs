@@ -20,21 +20,14 @@ internal static class TermHeader
     public static IApplicationBuilder UseTermHeader(this IApplicationBuilder app)
     {
         var channels = app.ApplicationServices.GetRequiredService<ChannelTable>();
-        var early = app.ApplicationServices.GetRequiredService<EarlyBeat>();
+        var follower = app.ApplicationServices.GetRequiredService<StateFollower>();
         var drain = app.ApplicationServices.GetRequiredService<Drain>();
         return app.Use(async (context, next) =>
         {
-            if (context.Request.Headers.TryGetValue(BatonHeaders.Term, out var value) && context.GetRouteValue("channel") is string channel && Read(value) is var term && term > channels.TermSeen(channel))
+            if (context.Request.Headers.TryGetValue(BatonHeaders.Term, out var value) && context.GetRouteValue("channel") is string channel
+                && Read(value) is var term && follower.OnTerm(channel, term) && MayWait(context))
             {
-                if (term > channels.TermOrdered(channel))
-                {
-                    early.Ask();
-                }
-
-                if (MayWait(context))
-                {
-                    await WaitAsync(context, channels, drain, channel, term);
-                }
+                await WaitAsync(context, channels, drain, channel, term);
             }
 
             await next(context);

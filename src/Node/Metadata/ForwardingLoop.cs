@@ -34,7 +34,7 @@ internal sealed record ForwardTarget(string Channel, Func<LeaderHint?> Leader, F
 internal sealed class ForwardingLoop(
     PeerAnswers peers,
     ChannelTable channels,
-    EarlyBeat early,
+    StateFollower follower,
     ForwardStamps stamps,
     IOptions<NodeSettings> node,
     IOptions<MetadataSettings> settings,
@@ -127,17 +127,9 @@ internal sealed class ForwardingLoop(
     // A new leader may be asked before it has opened the log.
     private async Task AskForTermAsync(string channel, long term, bool waits, CancellationToken aborted)
     {
-        if (term > channels.TermSeen(channel))
+        if (follower.OnTerm(channel, term) && waits)
         {
-            if (term > channels.TermOrdered(channel))
-            {
-                early.Ask();
-            }
-
-            if (waits)
-            {
-                await channels.WaitForTermAsync(channel, term, aborted);
-            }
+            await channels.WaitForTermAsync(channel, term, aborted);
         }
     }
 

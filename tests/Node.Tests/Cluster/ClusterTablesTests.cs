@@ -39,7 +39,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         var cluster = await StoredCluster.CreateAsync(fixture, "node-1");
         var storage = BatonStorage.Open(
             new StorageOptions { ConnectionString = cluster.ConnectionString },
-            tables => tables.AddPolicy(new StateHangs(), HttpPipelinePosition.PerCall));
+            tables => tables.AddPolicy(new TableHangs(TableNames.ClusterState), HttpPipelinePosition.PerCall));
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", builder =>
         {
@@ -48,6 +48,46 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         });
 
         await Eventually.HoldsAsync(async () => (await NodeRow.ReadAllAsync(cluster.Nodes, default)).ContainsKey("node-1"), "it has a row");
+    }
+
+    [Theory]
+    [InlineData("news")]
+    [InlineData("a higher term")]
+    public async Task After_its_join_and_between_heartbeats_a_node_follows_the_state_with_one_read_and_no_write(string trigger)
+    {
+        var (first, second, stale) = (NodeFixture.NewChannel(), NodeFixture.NewChannel(), NodeFixture.NewChannel());
+        var cluster = await StoredCluster.CreateAsync(fixture, "node-1");
+        await cluster.ChangeAsync(s => Led(s, first, "node-1", 1));
+        var storage = BatonStorage.Open(
+            new StorageOptions { ConnectionString = cluster.ConnectionString },
+            tables => tables.AddPolicy(new TableHangs(TableNames.Nodes), HttpPipelinePosition.PerCall));
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.Assign("node-1", new Assignment(stale, "leader", 1, null));
+        await using var node = await TestNode.StartAsync(
+            fixture,
+            plane,
+            "node-1",
+            builder =>
+            {
+                StoredCluster.Configure(builder);
+                builder.Services.AddSingleton(storage);
+            },
+            ("Node:HeartbeatIntervalMs", "60000"));
+        await node.LeadsAsync(first, 1);
+
+        await cluster.ChangeAsync(s => Led(s, second, "node-1", 3));
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"channels/{second}/status");
+        request.Headers.Add(BatonHeaders.Term, "3");
+        using var response = await (trigger == "news"
+            ? node.PostAsync("channels/open", new OpenChannelsRequest([]), node.Control)
+            : node.Client.SendAsync(request));
+
+        await node.LeadsAsync(second, 3);
+        Assert.Equal("none", (await node.StatusAsync(stale)).Role);
+        Assert.Contains(
+            "baton_node_control_plane_calls_total{call=\"assignments\",outcome=\"ok\"} 2\n",
+            await node.Client.GetStringAsync("metrics"),
+            StringComparison.Ordinal);
     }
 
     [Fact]
@@ -127,13 +167,13 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
 
     private static Dictionary<string, NodeState> One(string nodeId, NodeState node) => new(StringComparer.Ordinal) { [nodeId] = node };
 
-    private sealed class StateHangs : HttpPipelinePolicy
+    private sealed class TableHangs(string table) : HttpPipelinePolicy
     {
         public override void Process(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline) => ProcessNext(message, pipeline);
 
         public override async ValueTask ProcessAsync(HttpMessage message, ReadOnlyMemory<HttpPipelinePolicy> pipeline)
         {
-            if (message.Request.Uri.Path.Contains(TableNames.ClusterState, StringComparison.Ordinal))
+            if (message.Request.Uri.Path.Contains(table, StringComparison.Ordinal))
             {
                 await Task.Delay(Timeout.Infinite, message.CancellationToken);
             }

@@ -83,10 +83,12 @@ internal sealed class NodeProcess : IAsyncDisposable
         return await _http.SendAsync(request);
     }
 
-    /// <summary>Waits until it leads a channel.</summary>
-    public Task LeadsAsync(string channel, long term) => Eventually.HoldsAsync(
-        async () => await TestNode.OkAsync<ChannelStatus>(SendAsync(HttpMethod.Get, $"channels/{channel}/status")) is { Role: "leader" } status && status.Term == term,
-        $"it leads {channel} at term {term}");
+    /// <summary>Makes it lead a channel by a command: it has no tables in which to read its assignments.</summary>
+    public async Task OpenAsync(string channel, long term)
+    {
+        await Eventually.HoldsAsync(() => Lines.Any(l => l.Contains("joined as incarnation", StringComparison.Ordinal)), "it has joined");
+        await TestNode.OkAsync<ChannelStatus>(SendAsync(HttpMethod.Post, $"channels/{channel}/open", new OpenChannelRequest(term)));
+    }
 
     public Task TerminateAsync() => _process.TerminateAsync(CancellationToken.None);
 

@@ -34,6 +34,9 @@ internal sealed class ScriptedCluster : ICluster, IDisposable
             a => a.Assignments?.All(s => s is { Channel: not null, Role: not null }) == true,
             ct);
 
+    public async Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct) =>
+        await AskAsync<Assignment[]>(HttpMethod.Get, $"api/assignments/{_nodeId}/{incarnation}", null, _ => true, ct);
+
     public Task<RouteView> RouteAsync(CancellationToken ct) =>
         AskAsync<RouteView>(HttpMethod.Get, "api/route", null, r => r.Channels is not null, ct);
 

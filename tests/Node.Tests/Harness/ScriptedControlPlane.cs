@@ -34,6 +34,9 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     /// <summary>Heartbeats answered, in the order they came, those of leaving nodes not among them.</summary>
     public ConcurrentQueue<(string NodeId, HeartbeatRequest Beat)> Beats { get; } = new();
 
+    /// <summary>Reads of assignments between heartbeats, failed ones included. Each is counted when its response is fixed.</summary>
+    public int Reads;
+
     /// <summary>Heartbeats of nodes that said that they leave.</summary>
     public ConcurrentQueue<(string NodeId, HeartbeatRequest Beat)> Leavings { get; } = new();
 
@@ -97,7 +100,7 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     /// <summary>Runs when a join or a heartbeat arrives, before its response.</summary>
     public Action? BeforeResponse { get; set; }
 
-    /// <summary>While false, joins and heartbeats are answered 503.</summary>
+    /// <summary>While false, joins, heartbeats and reads of assignments are answered 503.</summary>
     public bool TakesHeartbeats { get; set; } = true;
 
     public static async Task<ScriptedControlPlane> StartAsync()
@@ -215,6 +218,13 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             Heartbeats[id] = beat;
             Beats.Enqueue((id, beat));
             return Results.Json(new HeartbeatResponse(_assignments.GetValueOrDefault(id, []), mustRejoin) { Replication = mustRejoin ? null : Replication, Removed = Removed }, BatonJson.Options);
+        });
+        app.MapGet("/api/assignments/{id}/{incarnation:long}", (string id, long incarnation) =>
+        {
+            var assigned = !Removed && _incarnations.GetValueOrDefault(id) == incarnation ? _assignments.GetValueOrDefault(id, []) : [];
+            var response = TakesHeartbeats ? Results.Json(assigned, BatonJson.Options) : Results.StatusCode(503);
+            Interlocked.Increment(ref Reads);
+            return response;
         });
         app.MapPost("/api/nodes/{id}/failed", async (string id, HttpContext context) =>
         {

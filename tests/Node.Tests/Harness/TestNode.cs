@@ -107,7 +107,7 @@ internal sealed class TestNode : IAsyncDisposable
         return new TestNode(app, id, replicas);
     }
 
-    /// <summary>A node that leads <paramref name="channel"/> at <paramref name="term"/>, by its join's assignments.</summary>
+    /// <summary>A node that leads <paramref name="channel"/> at <paramref name="term"/>, from its join on.</summary>
     public static async Task<TestNode> LeadingAsync(NodeFixture fixture, ScriptedControlPlane plane, string channel, long term = 1, string id = "node-1", params (string Key, string Value)[] settings)
     {
         plane.Assign(id, new Assignment(channel, "leader", term, null));

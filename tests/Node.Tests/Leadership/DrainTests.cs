@@ -148,6 +148,7 @@ public sealed class DrainTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         plane.Assign(node.Id, new Assignment(channel, "leader", 1, null), new Assignment(other, "leader", 1, null));
         node.Services.GetRequiredService<EarlyBeat>().Ask();
+        node.Services.GetRequiredService<StateFollower>().OnNews();
         var said = plane.Leavings.Count;
         await Eventually.HoldsAsync(() => plane.Leavings.Count > said, "it beats on as leaving");
 
@@ -161,9 +162,8 @@ public sealed class DrainTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
         await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ForEver);
-        await process.LeadsAsync(channel, 1);
+        await process.OpenAsync(channel, 1);
         plane.TakenOver = [channel];
 
         await process.TerminateAsync();
@@ -179,9 +179,8 @@ public sealed class DrainTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
         await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ForEver);
-        await process.LeadsAsync(channel, 1);
+        await process.OpenAsync(channel, 1);
         plane.TakenOver = [channel];
 
         await process.TerminateAsync();

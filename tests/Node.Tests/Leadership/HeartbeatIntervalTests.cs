@@ -1,5 +1,8 @@
+using System.Diagnostics;
+using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
 
@@ -18,5 +21,25 @@ public sealed class HeartbeatIntervalTests(NodeFixture fixture) : IClassFixture<
 
         await Eventually.HoldsAsync(() => !plane.Beats.IsEmpty, "a heartbeat follows the slow join");
         await Eventually.HoldsAsync(() => plane.Beats.Count >= 3, "heartbeats follow the slow heartbeats");
+    }
+
+    [Fact]
+    public async Task After_a_failed_heartbeat_nobody_brings_the_next_one_forward()
+    {
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.StartAsync(fixture, plane, "node-1", ("Node:HeartbeatIntervalMs", "60000"));
+        await Eventually.HoldsAsync(() => plane.Reads == 1, "it has joined");
+        var early = node.Services.GetRequiredService<EarlyBeat>();
+        plane.TakesHeartbeats = false;
+        early.Ask();
+        await Eventually.HoldsAsync(() => plane.Refused == 1, "a heartbeat fails");
+
+        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < 4 * EarlyBeat.LeastPause;)
+        {
+            early.Ask();
+            using var response = await node.Anonymous.GetAsync("health");
+        }
+
+        Assert.Equal(1, plane.Refused);
     }
 }

@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
 
-/// <summary>A node that meets a term above its own asks for its assignments at once. By itself it would not beat within the test.</summary>
+/// <summary>A node that meets a term above its own reads its assignments at once. By itself it would not beat within the test.</summary>
 public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private static readonly (string, string)[] Rarely = [("Node:HeartbeatIntervalMs", "60000"), ("Node:OpenWaitMs", "0")];
@@ -23,7 +23,8 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal(421, (int)answer.StatusCode);
 
         await node.LeadsAsync(channel, 4);
-        Assert.Single(plane.Beats);
+        Assert.Equal(2, plane.Reads);
+        Assert.Empty(plane.Beats);
     }
 
     [Theory]
@@ -34,9 +35,10 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, settings: Rarely);
+        var triggered = Triggered(node);
 
         Assert.True((await GetAsync(node, $"channels/{channel}/messages", term)).IsSuccessStatusCode);
-        Assert.False(Asked(node));
+        Assert.False(triggered.IsCompleted);
         Assert.Empty(plane.Beats);
 
         // The leader itself may be behind as well.
@@ -46,7 +48,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     }
 
     [Fact]
-    public async Task Many_requests_are_served_by_few_beats()
+    public async Task Many_requests_are_served_by_few_reads()
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
@@ -60,26 +62,34 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
             }
         }
 
-        await Eventually.HoldsAsync(() => !plane.Beats.IsEmpty, "it asks");
+        await Eventually.HoldsAsync(() => plane.Reads > 1, "it reads");
 
-        // Counted before the time is taken: whatever comes in between was due by then.
-        var (beats, most) = (plane.Beats.Count, (Stopwatch.GetElapsedTime(since) / EarlyBeat.LeastPause) + 1);
-        Assert.True(beats <= most, $"{beats} beats, at most {most} were due");
+        // Counted before the time is taken: whatever comes in between was due by then. A timer may fire a little early.
+        var (reads, most) = (plane.Reads - 1, (Stopwatch.GetElapsedTime(since) / StateFollower.ReadInterval * 1.1) + 1);
+        Assert.True(reads <= most, $"{reads} reads, at most {most} were due");
     }
 
     [Fact]
-    public async Task After_a_beat_that_failed_nobody_makes_it_ask_sooner()
+    public async Task After_a_failed_read_requests_cause_no_other_but_news_does()
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await StartAsync(plane);
         plane.TakesHeartbeats = false;
         using var first = await GetAsync(node, $"channels/{channel}/status", "9");
-        await Eventually.HoldsAsync(() => plane.Refused == 1, "it asks");
+        await Eventually.HoldsAsync(() => plane.Reads == 2, "it reads");
 
-        using var second = await GetAsync(node, $"channels/{channel}/status", "9");
-        Assert.True(Asked(node));
-        Assert.Equal(1, plane.Refused);
+        plane.TakesHeartbeats = true;
+        plane.Assign(node.Id, new Assignment(channel, "leader", 9, null));
+        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < 4 * StateFollower.ReadInterval;)
+        {
+            using var next = await GetAsync(node, $"channels/{channel}/status", "9");
+        }
+
+        Assert.Equal(2, plane.Reads);
+        await TestNode.OkAsync<OpenChannelsResponse>(node.PostAsync("channels/open", new OpenChannelsRequest([]), node.Control));
+        await node.LeadsAsync(channel, 9);
+        Assert.Empty(plane.Beats);
     }
 
     [Theory]
@@ -95,9 +105,10 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Rarely);
+        var triggered = Triggered(node);
 
         await TestNode.ProblemAsync(GetAsync(node, $"channels/{channel}/messages", term), ApiErrorCode.InvalidArgument);
-        Assert.False(Asked(node));
+        Assert.False(triggered.IsCompleted);
     }
 
     [Fact]
@@ -105,28 +116,14 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await StartAsync(plane);
+        var triggered = Triggered(node);
         using var request = new HttpRequestMessage(HttpMethod.Get, $"channels/{NodeFixture.NewChannel()}/status") { Headers = { { BatonHeaders.Term, "9" } } };
 
         await TestNode.ProblemAsync(node.Anonymous.SendAsync(request), ApiErrorCode.Unauthorized);
-        Assert.False(Asked(node));
+        Assert.False(triggered.IsCompleted);
     }
 
-    [Fact]
-    public async Task A_route_that_names_this_node_at_a_higher_term_makes_it_ask_and_open()
-    {
-        var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var node = await StartAsync(plane);
-        plane.Route = new RouteView(7, new Dictionary<string, RouteEntry>(StringComparer.Ordinal) { [channel] = new(node.Client.BaseAddress!, node.Id, 4) });
-        plane.Assign(node.Id, new Assignment(channel, "leader", 4, null));
-
-        await TestNode.ProblemAsync(node.Client.GetAsync($"channels/{channel}/messages"), ApiErrorCode.NotLeader);
-
-        await node.LeadsAsync(channel, 4);
-        Assert.Single(plane.Beats);
-    }
-
-    private static bool Asked(TestNode node) => node.Services.GetRequiredService<EarlyBeat>().Asked.IsCompleted;
+    private static Task Triggered(TestNode node) => node.Services.GetRequiredService<StateFollower>().Triggered;
 
     private static async Task<HttpResponseMessage> GetAsync(TestNode node, string path, string term)
     {
@@ -138,7 +135,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     private async Task<TestNode> StartAsync(ScriptedControlPlane plane)
     {
         var node = await TestNode.StartAsync(fixture, plane, "node-1", Rarely);
-        await Eventually.HoldsAsync(() => node.Services.GetRequiredService<Membership>().Incarnation > 0, "it has joined");
+        await Eventually.HoldsAsync(() => plane.Reads == 1, "it has joined");
         return node;
     }
 }

@@ -16,9 +16,8 @@ public sealed class RejoinTests(NodeFixture fixture) : IClassFixture<NodeFixture
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
         await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", Soon);
-        await process.LeadsAsync(channel, 1);
+        await process.OpenAsync(channel, 1);
         plane.TakesHeartbeats = false;
         await FenceAsync(channel);
         await TestNode.ProblemAsync(process.SendAsync(HttpMethod.Post, $"channels/{channel}/messages", new AppendRequest([new MessageBody([1])])), ApiErrorCode.NotLeader);

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
 using Baton.Node.Channels;
-using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -24,7 +23,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         var written = await TestNode.OkAsync<AppendResponse>(AppendAsync(node, channel, 4));
 
         Assert.Equal((1L, 4L), (written.FirstLsn, written.Term));
-        Assert.Single(plane.Beats);
+        Assert.Empty(plane.Beats);
         Assert.Equal(["waited"], await node.TextsAsync(channel));
     }
 
@@ -61,7 +60,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         var fault = new StorageFault { Broken = true };
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. Long, ("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1")]);
-        await JoinedAsync(node);
+        await JoinedAsync(plane);
         plane.Assign(node.Id, new Assignment(channel, "leader", 2, null));
         await TestNode.ProblemAsync(AppendAsync(node, channel, 2).WaitAsync(Patience / 2), ApiErrorCode.NotLeader);
     }
@@ -85,7 +84,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await StartAsync(plane, ("Node:HeartbeatIntervalMs", "60000"), ("Node:OpenWaitMs", waitMs));
         await TestNode.ProblemAsync(AppendAsync(node, NodeFixture.NewChannel(), 9), ApiErrorCode.NotLeader);
-        await Eventually.HoldsAsync(() => plane.Beats.Count == 1, "it has asked");
+        await Eventually.HoldsAsync(() => plane.Reads == 2, "it has read the state");
     }
 
     [Fact]
@@ -135,12 +134,12 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     private static Task WaitingAsync(TestNode node, int requests) =>
         Eventually.HoldsAsync(() => node.Services.GetRequiredService<ChannelTable>().RequestsWaiting == requests, $"{requests} requests wait");
 
-    private static Task JoinedAsync(TestNode node) => Eventually.HoldsAsync(() => node.Services.GetRequiredService<Membership>().Incarnation > 0, "it has joined");
+    private static Task JoinedAsync(ScriptedControlPlane plane) => Eventually.HoldsAsync(() => plane.Reads == 1, "it has joined");
 
     private async Task<TestNode> StartAsync(ScriptedControlPlane plane, params (string, string)[] settings)
     {
         var node = await TestNode.StartAsync(fixture, plane, "node-1", settings);
-        await JoinedAsync(node);
+        await JoinedAsync(plane);
         return node;
     }
 }

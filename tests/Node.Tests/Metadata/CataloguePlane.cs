@@ -104,6 +104,9 @@ internal sealed class CataloguePlane : IAsyncDisposable
             var state = State;
             return Results.Json(Assignments.Answer(state, id, beat.Incarnation) with { Replication = Standing, Metadata = MetadataChannel.LeaderIn(state) }, BatonJson.Options);
         });
+        app.MapGet(
+            "/api/assignments/{id}/{incarnation:long}",
+            (string id, long incarnation) => Results.Json(Assignments.Answer(State, id, incarnation).Assignments, BatonJson.Options));
         app.MapPost("/api/nodes/{id}/failed", () => Results.StatusCode(202));
         app.MapGet("/api/route", () => Results.Json(RouteOf(State), BatonJson.Options));
         app.MapGet("/api/replication/route", () => Results.Json(RouteOf(State), BatonJson.Options));

@@ -14,9 +14,8 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
         await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ("Node:LogFormat", "json"));
-        await process.LeadsAsync(channel, 1);
+        await process.OpenAsync(channel, 1);
         var pair = Pair.Of(channel);
         await ChangeAsync(process, channel, 1, pair.Replicating, forced: false);
         await ChangeAsync(process, channel, 2, pair.Alone, forced: true);
