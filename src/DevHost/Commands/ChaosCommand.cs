@@ -33,8 +33,8 @@ internal static class ChaosCommand
     {
         var command = new Command(
             "chaos",
-            "Run two clusters under load, lose one at a random moment, promote the other, bring the first back and check the logs. "
-            + "Repeat for each round.");
+            "Run two clusters under HTTP load and Kafka transactions, with nodes that die, freeze or become unreachable. "
+            + "Lose one cluster at a random moment, promote the other, bring the first back and check the logs. Repeat for each round.");
         foreach (Option option in new Option[] { Seed, Rounds, Minutes, First, Data })
         {
             command.Options.Add(option);
@@ -61,7 +61,8 @@ internal static class ChaosCommand
         {
             var plan = RoundPlan.Draw(seed, number);
             console.WriteLine();
-            console.Write(new Rule($"[bold]Round {number}[/]  [grey]{Markup.Escape(plan.Describe())}[/]") { Justification = Justify.Left });
+            console.Write(new Rule($"[bold]Round {number}[/]") { Justification = Justify.Left });
+            console.MarkupLine($"[grey]{Markup.Escape(plan.Describe())}[/]");
             var folder = Path.Combine(data, string.Create(CultureInfo.InvariantCulture, $"seed-{seed}-round-{number}-{Environment.ProcessId}"));
             RoundResult result;
             try
@@ -103,6 +104,9 @@ internal static class ChaosCommand
         console.MarkupLine(string.Create(
             CultureInfo.InvariantCulture,
             $"[green]✓[/] round {number}, {f.Promoted} promoted: lag p50 {f.LagP50Ms:0} ms, max {f.LagMaxMs:0} ms; promotion {f.PromotionMs:0} ms; first write {f.FirstWriteMs:0} ms{slow}; {Told(f.RolledBack)} rolled back, {Told(f.Supplemented)} supplemented, {f.Salvaged} to salvage; {f.Messages} messages before"));
+        console.WriteLine(string.Create(
+            CultureInfo.InvariantCulture,
+            $"  Kafka transactions: {f.Kafka.Committed} committed, {f.Kafka.Lost} lost, {f.Kafka.Torn} torn; {f.Kafka.Errors} reconnects"));
     }
 
     private static string Told(int? count) => count?.ToString(CultureInfo.InvariantCulture) ?? "?";
@@ -146,6 +150,10 @@ internal static class ChaosCommand
         Row("transactions rolled back, where the response arrived", promotions.Sum(p => p.RolledBack ?? 0));
         Row("broadcasts supplemented, where the response arrived", promotions.Sum(p => p.Supplemented ?? 0));
         Row("records listed for salvage", promotions.Sum(p => p.Salvaged));
+        Row("Kafka transactions committed", promotions.Sum(p => p.Kafka.Committed));
+        Row("of these, lost whole by a promotion", promotions.Sum(p => p.Kafka.Lost));
+        Row("Kafka transactions torn, and named by the promotion", promotions.Sum(p => p.Kafka.Torn));
+        Row("reconnects of Kafka clients after an error", promotions.Sum(p => p.Kafka.Errors));
         Row("findings", 0);
         console.WriteLine();
         console.Write(table);

@@ -22,12 +22,16 @@ internal sealed class TopicLog(LocalCluster cluster, string topic)
     }
 
     /// <summary>Every message that readers see.</summary>
-    public async Task<IReadOnlyList<KafkaMessage>> ReadAsync(CancellationToken cancellationToken)
+    public Task<IReadOnlyList<KafkaMessage>> ReadAsync(CancellationToken cancellationToken) =>
+        ReadAsync(Isolation.Committed, cancellationToken);
+
+    /// <summary>Every message that readers with this isolation see.</summary>
+    public async Task<IReadOnlyList<KafkaMessage>> ReadAsync(Isolation isolation, CancellationToken cancellationToken)
     {
         var messages = new List<KafkaMessage>();
         foreach (var (partition, channel) in (await ChannelsAsync(cancellationToken)).Index())
         {
-            messages.AddRange(Messages(partition, await cluster.Client.ReadAllAsync(channel, Isolation.Committed, cancellationToken)));
+            messages.AddRange(Messages(partition, await cluster.Client.ReadAllAsync(channel, isolation, cancellationToken)));
         }
 
         return messages;

@@ -27,4 +27,18 @@ public sealed class RoundPlanTests
         Assert.Contains(plans, p => p is { ControlPlaneDiesAt: null, NodeDuringPromotion: null });
         Assert.All(plans, p => Assert.NotEmpty(p.Describe()));
     }
+
+    [Fact]
+    public void Each_kind_of_silence_is_drawn_at_each_place_and_never_for_a_dead_node()
+    {
+        var plans = Enumerable.Range(1, 500).Select(n => RoundPlan.Draw(1, n)).ToList();
+
+        Assert.All<Func<RoundPlan, Silence?>>(
+            [p => p.SilenceOfPrimary, p => p.SilenceOfSecondary, p => p.SilenceAtPromotion],
+            place => Assert.Equal(Enum.GetValues<SilenceKind>(), plans.Select(place).OfType<Silence>().Select(Kind).Distinct().Order()));
+        Assert.DoesNotContain(
+            plans, p => p.SilenceAtPromotion is { Node: var n } && (n == p.NodeOfSecondary || n == p.NodeDuringPromotion));
+
+        static SilenceKind Kind(Silence silence) => silence.Kind;
+    }
 }

@@ -23,6 +23,7 @@ public sealed class LostPrimaryTests(ITestOutputHelper output)
         output.WriteLine($"seed {Seed}: {string.Join("; ", result.Promotions)}");
         Assert.True(result.Findings.Count == 0, $"BATON_SEED={Seed}\n{string.Join('\n', result.Findings)}");
         Assert.True(Assert.Single(result.Promotions).Messages >= plan.MessagesFirst);
+        Assert.NotEqual(0, result.Promotions[0].Kafka.Committed);
         Directory.Delete(folder, recursive: true);
     }
 }

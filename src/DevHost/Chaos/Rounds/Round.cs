@@ -3,8 +3,10 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Chaos.Checks;
+using Baton.DevHost.Chaos.Kafka;
 using Baton.DevHost.Chaos.Load;
 using Baton.DevHost.Clusters;
+using Baton.DevHost.Mirror;
 
 namespace Baton.DevHost.Chaos.Rounds;
 
@@ -16,20 +18,23 @@ namespace Baton.DevHost.Chaos.Rounds;
 /// <item>the return: the former primary learns that it was superseded and refuses writes; what the promoted cluster has of it is a prefix of what it committed; its salvage list names exactly the rest;</item>
 /// <item>the other way round: it is attached again, and all that the new primary committed since is in it.</item>
 /// </list>
+/// Transactional Kafka clients run through all four steps: see <see cref="KafkaAudit"/>.
 /// </summary>
 public sealed class Round
 {
     private const int Channels = 3;
     private const int Copies = 2;
     private readonly RoundPlan _plan;
+    private readonly SilentNodes _silent;
     private readonly Action<string> _say;
     private readonly CancellationToken _cancellation;
     private readonly List<string> _findings = [];
     private readonly List<PromotionFigures> _promotions = [];
 
-    private Round(RoundPlan plan, Action<string> say, CancellationToken cancellationToken)
+    private Round(RoundPlan plan, SilentNodes silent, Action<string> say, CancellationToken cancellationToken)
     {
         _plan = plan;
+        _silent = silent;
         _say = say;
         _cancellation = cancellationToken;
     }
@@ -42,13 +47,24 @@ public sealed class Round
     public static async Task<RoundResult> RunAsync(RoundPlan plan, string folder, Action<string> say, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(plan);
-        var round = new Round(plan, say, cancellationToken);
+        await using var silent = new SilentNodes(plan, say);
+        var round = new Round(plan, silent, say, cancellationToken);
+        var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
         try
         {
             await using var clusters = await TwoClusters.StartAsync(
-                folder, o => o with { Gateway = false, Nodes = RoundPlan.Nodes, Channels = Channels, ReplicationFactor = Copies }, cancellationToken);
+                folder,
+                o => silent.Around(o) with
+                {
+                    Nodes = RoundPlan.Nodes,
+                    Channels = Channels,
+                    ReplicationFactor = Copies,
+                    KafkaPort = 0,
+                    Secrets = o.Secrets with { ClientSecret = clientSecret },
+                },
+                cancellationToken);
             say("both clusters are up");
-            await clusters.ReplicateAsync(clusters.A, clusters.B, cancellationToken);
+            await Mirroring.AttachAsync(clusters.A, clusters.B, cancellationToken);
             await round.GenerationAsync(clusters, clusters.A, clusters.B, 1);
             if (plan.Generations > 1 && round._findings.Count == 0)
             {
@@ -67,19 +83,31 @@ public sealed class Round
     private async Task GenerationAsync(TwoClusters clusters, LocalCluster primary, LocalCluster secondary, int generation)
     {
         var name = string.Create(CultureInfo.InvariantCulture, $"g{generation}");
+        await using var clients = await KafkaTransactions.StartAsync(name, primary, secondary, _cancellation);
+        var kafka = new KafkaAudit(clients, primary, secondary, _cancellation);
+        await clients.ProgressAsync("at the start", _cancellation);
         await NormalOperationAsync(primary, secondary, name);
+        await kafka.MirroredAsync();
         var (lost, promoted) = await LoseAndPromoteAsync(clusters, primary, secondary, name);
+        await kafka.PromotedAsync();
         await using var load = ClusterLoad.Start(secondary, $"{name}.after", _plan.Seed + 1, _cancellation);
         var salvaged = await ReturnAsync(clusters, primary, secondary, lost);
-        await AttachAsync(clusters, primary, secondary, load);
-        _promotions.Add(promoted with { Salvaged = salvaged });
+        await kafka.ReturnedAsync();
+        await AttachAsync(primary, secondary, load);
+        var (findings, figures) = await kafka.FinishAsync();
+        Find("Kafka", findings);
+        _promotions.Add(promoted with { Salvaged = salvaged, Kafka = figures });
     }
 
-    /// <summary>1. Load for a while, then rest: the secondary has all of it.</summary>
+    /// <summary>1. Load for a while, with nodes that go silent, then rest: the secondary has all of it.</summary>
     private async Task NormalOperationAsync(LocalCluster primary, LocalCluster secondary, string name)
     {
         await using var load = ClusterLoad.Start(primary, $"{name}.normal", _plan.Seed, _cancellation);
         await load.WaitForAsync(_plan.MessagesFirst, TwoClusters.Patience, _cancellation);
+        await Task.WhenAll(
+            _silent.SilenceAsync(primary, _plan.SilenceOfPrimary, _cancellation),
+            _silent.SilenceAsync(secondary, _plan.SilenceOfSecondary, _cancellation));
+        await Task.WhenAll(new[] { primary, secondary }.Select(AllJoinedAsync));
         await load.FinishAsync(TwoClusters.Patience);
         var pairs = await TwoClusters.CaughtUpAsync(primary, secondary, _cancellation);
         Find("normal operation", pairs.SelectMany(DeliveryCheck.Complete));
@@ -102,20 +130,10 @@ public sealed class Round
         await KillNodesAsync(primary, secondary);
         await ClusterClient.UntilAsync(
             "the secondary replicates new writes", () => Task.FromResult(lag.Count > 0), TwoClusters.Patience, _cancellation);
-        await Task.Delay(_plan.PrimaryDiesAfter, _cancellation);
-        if (!_plan.PrimaryLives)
-        {
-            await primary.KillEverythingAsync();
-            await load.AbortAsync();
-            _say($"{primary.ClusterId} is dead");
-        }
-
-        if (_plan.ControlPlaneDiesAt is { } crashAt)
-        {
-            await secondary.CrashControlPlaneAsync(crashAt, _cancellation);
-        }
-
-        var promotion = await Promotion.RunAsync(secondary, _plan, $"{name}.probe", _cancellation);
+        var silence = _silent.SilenceAsync(secondary, _plan.SilenceAtPromotion, _cancellation);
+        var promoting = PromoteAsync(primary, secondary, load, name);
+        await Task.WhenAll(silence, promoting);
+        var promotion = await promoting;
         Find("promotion", promotion.Findings);
         var (p50, max) = lag.Lag();
         _say(
@@ -131,10 +149,28 @@ public sealed class Round
         }
 
         var acknowledged = load.Recorder.Messages.Count(m => m.Written == Written.Surely);
-        var undisturbed = _plan is { ControlPlaneDiesAt: null, NodeDuringPromotion: null, NodeOfSecondary: null };
+        var undisturbed = _plan is { ControlPlaneDiesAt: null, NodeDuringPromotion: null, NodeOfSecondary: null, SilenceAtPromotion: null };
         return (load.Recorder, new PromotionFigures(
             secondary.ClusterId, acknowledged, p50, max, promotion.Elapsed.TotalMilliseconds, promotion.FirstWrite.TotalMilliseconds, undisturbed,
             promotion.Report?.TransactionsRolledBack, promotion.Report?.BroadcastsSupplemented, 0));
+    }
+
+    private async Task<PromotionOutcome> PromoteAsync(LocalCluster primary, LocalCluster secondary, ClusterLoad load, string name)
+    {
+        await Task.Delay(_plan.PrimaryDiesAfter, _cancellation);
+        if (!_plan.PrimaryLives)
+        {
+            await primary.KillEverythingAsync();
+            await load.AbortAsync();
+            _say($"{primary.ClusterId} is dead");
+        }
+
+        if (_plan.ControlPlaneDiesAt is { } crashAt)
+        {
+            await secondary.CrashControlPlaneAsync(crashAt, _cancellation);
+        }
+
+        return await Promotion.RunAsync(secondary, _plan, $"{name}.probe", _cancellation);
     }
 
     /// <summary>3. The former primary is back, or has lived on, and learns what happened.</summary>
@@ -142,7 +178,7 @@ public sealed class Round
     {
         if (!_plan.PrimaryLives)
         {
-            await TwoClusters.StartAgainAsync(former, RoundPlan.Nodes, _cancellation);
+            await Mirroring.RestartAsync(former, _cancellation);
         }
         else if (_plan.NodeOfPrimary is { } node)
         {
@@ -168,10 +204,10 @@ public sealed class Round
     }
 
     /// <summary>4. The former primary becomes secondary of the promoted cluster, under load, and has all of it in the end.</summary>
-    private async Task AttachAsync(TwoClusters clusters, LocalCluster former, LocalCluster promoted, ClusterLoad load)
+    private async Task AttachAsync(LocalCluster former, LocalCluster promoted, ClusterLoad load)
     {
         await load.WaitForAsync(_plan.MessagesFirst, TwoClusters.Patience, _cancellation);
-        await clusters.ReplicateAsync(promoted, former, _cancellation);
+        await Mirroring.AttachAsync(promoted, former, _cancellation);
         await load.FinishAsync(TwoClusters.Patience);
         var pairs = await TwoClusters.CaughtUpAsync(promoted, former, _cancellation);
         Find("attached again", pairs.SelectMany(DeliveryCheck.Complete));
@@ -208,8 +244,11 @@ public sealed class Round
             await cluster.StartNodeAsync(index, _cancellation);
         }
 
-        await cluster.Client.WaitForNodesAsync(RoundPlan.Nodes, TwoClusters.Patience, _cancellation);
+        await AllJoinedAsync(cluster);
     }
+
+    private Task AllJoinedAsync(LocalCluster cluster) =>
+        cluster.Client.WaitForNodesAsync(RoundPlan.Nodes, TwoClusters.Patience, _cancellation);
 
     private async Task CheckPromotedAsync(TwoClusters clusters, LocalCluster cluster)
     {

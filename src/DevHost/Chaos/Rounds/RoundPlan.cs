@@ -37,12 +37,21 @@ public sealed record RoundPlan(int Seed)
     /// <summary>A node of the secondary that dies during its promotion.</summary>
     public int? NodeDuringPromotion { get; init; }
 
+    /// <summary>A node of the primary that goes silent in normal operation.</summary>
+    public Silence? SilenceOfPrimary { get; init; }
+
+    /// <summary>A node of the secondary that goes silent at the same time.</summary>
+    public Silence? SilenceOfSecondary { get; init; }
+
+    /// <summary>A node of the secondary that goes silent shortly before the primary is lost. It is none of those that die.</summary>
+    public Silence? SilenceAtPromotion { get; init; }
+
     /// <summary>Draws round <paramref name="number"/> of a run.</summary>
     public static RoundPlan Draw(int runSeed, int number)
     {
         var seed = unchecked((int)(((uint)runSeed * 2_654_435_761u) + ((uint)number * 40_503u))) & int.MaxValue;
         var random = new Random(seed);
-        return new RoundPlan(seed)
+        var plan = new RoundPlan(seed)
         {
             Generations = random.Next(3) == 0 ? 2 : 1,
             PrimaryDiesAfter = TimeSpan.FromMilliseconds(random.Next(3_000)),
@@ -52,6 +61,14 @@ public sealed record RoundPlan(int Seed)
             ControlPlaneDiesAt = random.Next(2) == 0 ? new CrashPoint(Steps[random.Next(Steps.Length)], random.Next(3) > 0, 1) : null,
             NodeDuringPromotion = Sometimes(3),
         };
+        int[] nodes = [.. Enumerable.Range(0, Nodes)];
+        int[] surviving = [.. nodes.Where(n => n != plan.NodeOfSecondary && n != plan.NodeDuringPromotion)];
+        return plan with
+        {
+            SilenceOfPrimary = random.Next(4) > 0 ? Silence.Draw(random, nodes) : null,
+            SilenceOfSecondary = random.Next(2) == 0 ? Silence.Draw(random, nodes) : null,
+            SilenceAtPromotion = random.Next(3) == 0 ? Silence.Draw(random, surviving) : null,
+        };
 
         int? Sometimes(int oneOf) => random.Next(oneOf) == 0 ? random.Next(Nodes) : null;
     }
@@ -60,6 +77,8 @@ public sealed record RoundPlan(int Seed)
     public string Describe()
     {
         var what = new List<string>();
+        Add(SilenceOfPrimary, "primary");
+        Add(SilenceOfSecondary, "secondary");
         if (NodeOfPrimary is { } p)
         {
             what.Add($"node {p + 1} of the primary dies");
@@ -70,6 +89,7 @@ public sealed record RoundPlan(int Seed)
             what.Add($"node {s + 1} of the secondary dies");
         }
 
+        Add(SilenceAtPromotion, "secondary");
         what.Add(
             PrimaryLives
                 ? "the primary stays up"
@@ -85,5 +105,13 @@ public sealed record RoundPlan(int Seed)
         }
 
         return string.Join(", ", what) + (Generations > 1 ? ", then all of it again with the roles swapped" : string.Empty);
+
+        void Add(Silence? silence, string role)
+        {
+            if (silence is not null)
+            {
+                what.Add($"node {silence.Node + 1} of the {role} {silence.Describe()}");
+            }
+        }
     }
 }
