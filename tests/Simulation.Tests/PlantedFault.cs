@@ -1,9 +1,36 @@
-namespace Baton.Core.Tests.Transactions.Model;
+namespace Baton.Simulation.Tests;
 
-/// <summary>A mistake that the model's gateways or nodes make on purpose, to show that the model would notice it.</summary>
-public enum TransactionFault
+/// <summary>A mistake that the simulation makes on purpose, to show that its checks find it.</summary>
+internal enum PlantedFault
 {
     None,
+
+    /// <summary>The detector reports nobody.</summary>
+    SilenceIsNotReported,
+
+    /// <summary>The control plane writes a plan over a state that has changed since it was read.</summary>
+    StateWriteIsUnconditional,
+
+    /// <summary>A new leader does not seal its predecessor's journal.</summary>
+    JournalIsNotSealed,
+
+    /// <summary>A takeover drops the journals that hold a channel's unflushed records.</summary>
+    HandOverForgetsEarlierTenures,
+
+    /// <summary>A recovery session takes a replica's last record for the log's.</summary>
+    LineageIsNotCompared,
+
+    /// <summary>A promoted partition appends without the gap of its epoch.</summary>
+    GapLeftOut,
+
+    /// <summary>A switchover does not wait for the successor.</summary>
+    SwitchoverWithoutDrain,
+
+    /// <summary>A promotion does not complete the broadcasts that have arrived in part.</summary>
+    BroadcastsNotCompleted,
+
+    /// <summary>A configuration that arrives by replication is treated as an operator's.</summary>
+    ArrivalTakenForLocal,
 
     /// <summary>Each attempt of a gateway takes the producer's version of the moment when it arrives.</summary>
     VersionReadPerAttempt,

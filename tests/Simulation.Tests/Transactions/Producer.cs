@@ -1,8 +1,10 @@
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Transactions;
+using Baton.Simulation.Tests.Clusters;
+using Baton.Simulation.Tests.Runtime;
 
-namespace Baton.Core.Tests.Transactions.Model;
+namespace Baton.Simulation.Tests.Transactions;
 
 /// <summary>An input message, read under a generation of the group.</summary>
 internal sealed record Consumed(int Partition, long Offset, int Generation);
@@ -32,13 +34,14 @@ internal sealed class ClientTransaction(int number, ProducerIdentity who, long c
 }
 
 /// <summary>One instance of a consume-transform-produce application, with the gateways that it uses.</summary>
-internal sealed class ModelProducer(TransactionWorld world, string transactionalId)
+internal sealed class Producer(World world, string transactionalId)
 {
-    private const int TimeoutMs = 250 * TransactionWorld.MsPerTick;
+    private const int TimeoutMs = 200 * Actor.MsPerTick;
 
-    private readonly int[] _sequences = new int[TransactionWorld.OutputPartitions];
+    private readonly int[] _sequences = new int[World.OutputPartitions];
     private ProducerIdentity _who = new(transactionalId, -1, -1);
     private Region _region = world.Primary;
+    private Actor _gateway = world.Gateways[0];
 
     /// <summary>It sends nothing more. Its gateway's attempts may still arrive.</summary>
     public bool HasCrashed { get; set; }
@@ -78,14 +81,15 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
     /// <summary>One transaction. After an error the producer must initialise again.</summary>
     private async Task<TransactionError> TransactAsync()
     {
-        await Scheduler.Sleep(1, 3);
-        var transaction = world.Rules.Begin(_who, Locate().Metadata.Durable.Mirror?.Epoch ?? 0);
+        await _gateway.Sleep(1, 3);
+        var transaction = world.Rules.Begin(_who, Locate().Metadata.State.Mirror?.Epoch ?? 0);
         Consume(transaction);
         var (error, commits) = (TransactionError.None, !Scheduler.Chance(world.IsCalm ? 0 : 15));
-        for (var left = Scheduler.Random.Next(1, 4); left > 0 && error == TransactionError.None; left--)
+        var batches = world.IsCalm ? _sequences.Length : Scheduler.Random.Next(1, 4);
+        for (var left = batches; left > 0 && error == TransactionError.None; left--)
         {
-            var partition = Scheduler.Random.Next(_sequences.Length);
-            error = await AddAsync(transaction, [new(TransactionWorld.Output, partition)], []);
+            var partition = world.IsCalm ? left - 1 : Scheduler.Random.Next(_sequences.Length);
+            error = await AddAsync(transaction, [new(World.Output, partition)], []);
             if (error == TransactionError.None && await ProduceAsync(transaction, partition) is not true and var written)
             {
                 // Without a response some clients keep their epoch, and use the batch's sequence again.
@@ -96,7 +100,7 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
 
         if (error == TransactionError.None && transaction.Inputs.Count > 0)
         {
-            error = await AddAsync(transaction, [], [TransactionWorld.Group]);
+            error = await AddAsync(transaction, [], [World.Group]);
             commits = error == TransactionError.None
                 && (await RequestAsync((to, version) => to.CommitOffsetsAsync(transaction, version))).Error == TransactionError.None
                 && commits;
@@ -119,8 +123,12 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
     /// <summary>Reads the next message of the input partitions that it has or gets, if their offsets are stable.</summary>
     private void Consume(ClientTransaction transaction)
     {
-        var state = _region.Metadata.Durable;
-        var isReadable = _region.AcceptsWrites(state) && state.IsRecovered();
+        if (_region.Leader(_region.Metadata) is not { Durable: var state } leader)
+        {
+            return;
+        }
+
+        var isReadable = leader.Node.AcceptsWrites(state) && state.IsRecovered();
         for (var partition = 0; partition < world.Generations.Length && isReadable; partition++)
         {
             if (world.Owners[partition] != this && Scheduler.Chance(25))
@@ -128,11 +136,11 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
                 (world.Owners[partition], world.Generations[partition]) = (this, world.Generations[partition] + 1);
             }
 
-            var isPending = new[] { state, _region.Metadata.Head }.SelectMany(s => s.Transactions.ById.Values)
+            var isPending = new[] { state, leader.Head }.SelectMany(s => s.Transactions.ById.Values)
                 .Any(t => t.Phase == TransactionPhase.Ongoing && t.Offsets.Any(o => o.Partition == partition));
-            if (world.Owners[partition] == this && (!isPending || world.Fault == TransactionFault.UnstableOffsets))
+            if (world.Owners[partition] == this && (!isPending || world.Fault == PlantedFault.UnstableOffsets))
             {
-                transaction.Inputs.Add(new(partition, TransactionWorld.OffsetOf(state, partition), world.Generations[partition]));
+                transaction.Inputs.Add(new(partition, World.OffsetOf(state, partition), world.Generations[partition]));
             }
         }
     }
@@ -143,7 +151,8 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
         if (response.Error == TransactionError.None && transaction.TxnId == 0)
         {
             transaction.TxnId = response.Producer!.TxnId;
-            world.Note("begin", $"{transaction} is {world.Shown(transaction.TxnId)}, reads {string.Join(", ", transaction.Inputs)}");
+            world.Note("begin")?.Add(
+                $"{transaction} is {world.Trace!.Shown(transaction.TxnId)}, reads {string.Join(", ", transaction.Inputs)}");
         }
 
         return response.Error;
@@ -152,7 +161,7 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
     private async Task<TransactionError> EndAsync(ClientTransaction transaction, bool commit)
     {
         var error = (await RequestAsync((to, version) => to.EndAsync(transaction, commit, version))).Error;
-        world.Note($"{error}", $"{transaction} asked {_region} for commit {commit}");
+        world.Note(error.ToString())?.Add($"{transaction} asked {_region} for commit {commit}");
         if (error == TransactionError.None)
         {
             transaction.Committed = commit;
@@ -170,7 +179,7 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
         transaction.Batches.Add(payload);
         do
         {
-            await PauseAsync();
+            await Pause();
             var region = Locate();
             if (HasCrashed || Bind(region) is not { } txnId)
             {
@@ -182,9 +191,11 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
                 return false;
             }
 
-            long Bound() => world.Fault == TransactionFault.BatchBoundAtPartition && Bind(region) is > 0 and { } later ? later : txnId;
-            var leader = region.Partitions[partition];
-            var prepared = await Scheduler.CallAsync(() => leader.ProduceAsync(batch with { TxnId = Bound() }, transaction));
+            long Bound() => world.Fault == PlantedFault.BatchBoundAtPartition && Bind(region) is > 0 and { } later ? later : txnId;
+            var prepared = await region.CallAsync(
+                _gateway,
+                region.Partitions[partition],
+                led => new Partition(world, led).ProduceAsync(batch with { TxnId = Bound() }, transaction));
             if (prepared is not null)
             {
                 _sequences[partition] += prepared.Error is null ? count : 0;
@@ -195,42 +206,50 @@ internal sealed class ModelProducer(TransactionWorld world, string transactional
 
         return null;
 
-        long? Bind(Region region) => region.Coordinator.LookUp() is not { } rules ? null
+        long? Bind(Region region) => LookUp(region) is not { } rules ? null
             : rules.Find(transaction.Who, out var ongoing) == TransactionError.None
                 && ongoing!.Partitions.Any(p => p.Partition == partition) ? ongoing.TxnId
             : 0;
     }
 
     /// <summary>The client retries until it has a final response. Each time a gateway reads the version, and tries twice.</summary>
-    private async Task<Response> RequestAsync(Func<ModelCoordinator, long, Task<Response?>> serveAsync)
+    private async Task<Response> RequestAsync(Func<Coordinator, long, Task<Response?>> serveAsync)
     {
         while (true)
         {
-            await PauseAsync();
+            await Pause();
             if (HasCrashed)
             {
                 return new Response(TransactionError.ProducerFenced);
             }
 
-            var coordinator = Locate().Coordinator;
+            var region = Locate();
             if (Version() is { } version && (await AttemptAsync(version) ?? await AttemptAsync(version))
                 is { Error: not TransactionError.ConcurrentTransactions } response)
             {
                 return response;
             }
 
-            await Scheduler.Sleep(3, 10);
+            await _gateway.Sleep(3, 20);
 
-            long? Version() => coordinator.LookUp()?.VersionOf(transactionalId);
+            long? Version() => LookUp(region)?.VersionOf(transactionalId);
 
-            Task<Response?> AttemptAsync(long seen) => Scheduler.CallAsync(
-                () => serveAsync(coordinator, world.Fault == TransactionFault.VersionReadPerAttempt ? Version() ?? seen : seen));
+            Task<Response?> AttemptAsync(long seen) => region.CallAsync(
+                _gateway,
+                region.Metadata,
+                led => serveAsync(led.Coordinator, world.Fault == PlantedFault.VersionReadPerAttempt ? Version() ?? seen : seen));
         }
     }
 
-    // Sometimes for longer than its transaction may last.
-    private async Task PauseAsync() => await Scheduler.Sleep(0, Scheduler.Random.Next(1_000) < Scheduler.FaultPercent * 2 ? 400 : 1);
+    private TransactionCoordinator? LookUp(Region region) => region.Peek(_gateway, region.Metadata, led => led.Coordinator.LookUp());
 
-    // An old primary that lives on keeps its clients for a while.
-    private Region Locate() => _region = _region.Role.Source is not null || Scheduler.Chance(15) ? world.Primary : _region;
+    // Sometimes for longer than its transaction may last.
+    private Scheduler.Wait Pause() => _gateway.Sleep(0, Scheduler.Random.Next(1_000) < world.Network.FaultPercent * 2 ? 300 : 1);
+
+    // An old primary that lives on keeps its clients for a while. Each gateway has routes of its own.
+    private Region Locate()
+    {
+        _gateway = Scheduler.Chance(20) ? Scheduler.Pick(world.Gateways) : _gateway;
+        return _region = _region.Standing.Mirror?.Source is not null || Scheduler.Chance(15) ? world.Primary : _region;
+    }
 }

@@ -1,45 +1,12 @@
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
+using Baton.Simulation.Tests.Clusters;
 
-namespace Baton.Core.Tests.Transactions.Model;
-
-/// <summary>What the model checks.</summary>
-public enum Invariant
-{
-    /// <summary>No reader of what is committed gets a batch of a transaction that is open or aborted.</summary>
-    NoAbortedRead,
-
-    /// <summary>An acknowledged commit can be read, unless an asynchronous secondary was promoted by force.</summary>
-    CommitIsKept,
-
-    /// <summary>All batches of a transaction can be read once, or none, unless a promotion has named its producer.</summary>
-    WholeOrAbsent,
-
-    BatchInItsTransaction,
-
-    RetryEndsNoLaterTransaction,
-
-    /// <summary>Below the group's offset each input is in one readable transaction, and from there on in none.</summary>
-    InputCountsOnce,
-
-    /// <summary>Once faults stop nothing stays open, the last stable offset reaches the end, and producers commit.</summary>
-    NothingHangs,
-
-    /// <summary>A promotion under RPO 0 names nobody.</summary>
-    NoneNamedWithoutLoss,
-
-    ReplayEqualsLive,
-
-    /// <summary>The secondary, which may have been primary before, ends up with the primary's records and transactions.</summary>
-    CopiesAreEqual,
-}
-
-internal sealed class BrokenInvariantException(Invariant invariant, string detail) : Exception($"{invariant}: {detail}");
+namespace Baton.Simulation.Tests.Transactions;
 
 /// <summary>Compares what clients were told with what readers get.</summary>
-/// <param name="only">The one invariant to check; null for all.</param>
-internal sealed class TransactionRules(Invariant? only)
+internal sealed class TransactionRules(World world)
 {
     private readonly List<ClientTransaction> _transactions = [];
 
@@ -50,14 +17,6 @@ internal sealed class TransactionRules(Invariant? only)
     {
         _transactions.Add(new ClientTransaction(_transactions.Count, who, clusterEpoch));
         return _transactions[^1];
-    }
-
-    public void Check(Invariant invariant, bool holds, Func<string> detail)
-    {
-        if (!holds && (only ?? invariant) == invariant)
-        {
-            throw new BrokenInvariantException(invariant, detail());
-        }
     }
 
     /// <summary>A log only grows until its tail is void, so this covers every earlier read of it.</summary>
@@ -74,7 +33,7 @@ internal sealed class TransactionRules(Invariant? only)
     public void CheckOutcomes(Region primary, Mirroring mode)
     {
         CheckReads(primary);
-        var (readable, state) = (Readable(primary), primary.Metadata.Durable);
+        var (readable, state) = (Readable(primary), primary.Metadata.State);
         var seen = _transactions.Where(t => t.Batches.Exists(readable.Contains)).ToHashSet();
         foreach (var t in _transactions.Where(t => !Named.Contains(t.Who.ProducerId)))
         {
@@ -88,7 +47,7 @@ internal sealed class TransactionRules(Invariant? only)
             .ToLookup(r => r.Input, r => r.By);
         foreach (var input in readers)
         {
-            var expected = input.Key.Offset < TransactionWorld.OffsetOf(state, input.Key.Partition) ? 1 : 0;
+            var expected = input.Key.Offset < World.OffsetOf(state, input.Key.Partition) ? 1 : 0;
             var counted = input.Count(t => seen.Contains(t) && !Named.Contains(t.Who.ProducerId));
             Check(
                 Invariant.InputCountsOnce,
@@ -99,7 +58,7 @@ internal sealed class TransactionRules(Invariant? only)
         foreach (var p in primary.Partitions)
         {
             // An end of 0 means that a void tail has made it unknown.
-            var last = p.Live.LastOrDefault(e => e.IsMessage)?.Lsn ?? 0;
+            var last = p.Live.LastOrDefault(e => e.Record.Type == WalRecordType.KafkaBatch)?.Lsn ?? 0;
             var isAtEnd = p.Machine.LastConfirmedLsn == p.Machine.LastLsn && p.Ends.Committed == p.Ends.All
                 && (p.Ends.All == last || (p.Ends.All == 0 && p.Machine.Voids.Count > 0));
             Check(Invariant.NothingHangs, isAtEnd, () => $"{p} is stable through {p.Ends.Committed}, and its last message is {last}");
@@ -115,18 +74,19 @@ internal sealed class TransactionRules(Invariant? only)
             Check(Invariant.CopiesAreEqual, isEqual, () => $"{copy} differs from {original}");
         }
 
-        var (theirs, own) = (primary.Metadata.Durable, secondary.Metadata.Durable);
+        var (theirs, own) = (primary.Metadata.State, secondary.Metadata.State);
         Check(
             Invariant.CopiesAreEqual,
             theirs.Transactions.Producers.Values.SequenceEqual(own.Transactions.Producers.Values)
                 && theirs.Transactions.ById.Values.SequenceEqual(own.Transactions.ById.Values)
-                && Enumerable.Range(0, TransactionWorld.InputPartitions)
-                    .All(p => TransactionWorld.OffsetOf(theirs, p) == TransactionWorld.OffsetOf(own, p)),
+                && Enumerable.Range(0, World.InputPartitions)
+                    .All(p => World.OffsetOf(theirs, p) == World.OffsetOf(own, p)),
             () => $"the metadata of {secondary} differs");
 
-        static IEnumerable<(long, string)> Records(ModelPartition partition) =>
-            partition.Live.Where(e => e.Record.Type != WalRecordType.Gap).Select(e => (e.Lsn, e.Bytes));
+        static IEnumerable<Entry> Records(Ledger partition) => partition.Live.Where(e => e.Record.Type != WalRecordType.Gap);
     }
+
+    private void Check(Invariant invariant, bool holds, Func<string> detail) => world.Check(invariant, holds, detail);
 
     /// <summary>The committed payloads, by the node's rule: the first marker or gap that ends a batch decides.</summary>
     private static ILookup<string, string> Readable(Region region)
@@ -148,7 +108,7 @@ internal sealed class TransactionRules(Invariant? only)
                 }
                 else
                 {
-                    open.Add((entry.Record.TxnId, entry.AppendId));
+                    open.Add((entry.Record.TxnId, entry.Text));
                 }
             }
         }

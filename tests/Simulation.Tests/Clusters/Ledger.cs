@@ -1,0 +1,135 @@
+using System.Text;
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Metadata;
+using Baton.Core.Replication;
+using Baton.Core.Wal;
+
+namespace Baton.Simulation.Tests.Clusters;
+
+/// <summary>A record with its last LSN. Two are equal if they hold the same at the same LSN, whichever term wrote them.</summary>
+/// <param name="Lsn">Its last LSN.</param>
+/// <param name="Term">The term that wrote it.</param>
+/// <param name="Record">The record.</param>
+/// <param name="State">The metadata behind it; empty on other channels.</param>
+internal sealed record Entry(long Lsn, long Term, WalRecord Record, MetadataState State)
+{
+    public string Text => field ??= Encoding.UTF8.GetString(Record.Payload.Span);
+
+    public bool Equals(Entry? other) => other is { Record: var its } && Lsn == other.Lsn
+        && (Record.Type, Record.TimeTick, Record.Positions, Record.TxnId) == (its.Type, its.TimeTick, its.Positions, its.TxnId)
+        && Record.Payload.Span.SequenceEqual(its.Payload.Span);
+
+    public override int GetHashCode() => Lsn.GetHashCode();
+}
+
+/// <summary>
+/// Every record of one channel that a leader was told is durable, or has found when it opened the log. It is kept outside the storage, and
+/// checks each such claim against all earlier ones.
+/// </summary>
+internal sealed class Ledger(World world, string cluster, string channel)
+{
+    private readonly List<Entry> _entries = [];
+    private readonly Dictionary<long, Entry> _byLsn = [];
+    private readonly Dictionary<string, long> _batchLsns = new(StringComparer.Ordinal);
+    private readonly HashSet<long> _openedTerms = [];
+    private (long Term, long Lsn) _fence;
+    private long _forcedId;
+
+    public string Channel => channel;
+
+    public IReadOnlyList<Entry> Entries => _entries;
+
+    /// <summary>The records that are not void.</summary>
+    public IEnumerable<Entry> Live => _entries.Where(e => !IsVoid(e.Lsn));
+
+    public ChannelMachine Machine { get; } = new(cluster, channel);
+
+    public ReadableEnds Ends { get; } = new();
+
+    public long LastLsn => Machine.LastLsn;
+
+    public MetadataState State { get; private set; } = MetadataState.Empty;
+
+    /// <summary>The acks of replicated broadcasts that the control plane has not received yet.</summary>
+    public Queue<(long BroadcastId, BroadcastAckRequest Request)> OwedAcks { get; } = [];
+
+    /// <summary>The configuration record with which the channel last began to replicate.</summary>
+    public Entry? EdgeRecord { get; private set; }
+
+    public MetadataState StateAt(long lsn) => lsn == 0 ? MetadataState.Empty : _entries[(int)lsn - 1].State;
+
+    public void Note(Entry entry)
+    {
+        if (entry.Lsn <= LastLsn || entry.Lsn - entry.Record.Positions != LastLsn)
+        {
+            var isKnown = entry.Equals(_byLsn.GetValueOrDefault(entry.Lsn));
+            world.Check(Invariant.RecordsStay, isKnown, () => $"{this} has another record at LSN {entry.Lsn} in term {entry.Term}");
+            return;
+        }
+
+        world.Check(
+            Invariant.OneLeaderAppends,
+            entry.Term >= _fence.Term,
+            () => $"term {entry.Term} appends to {this}, which term {_fence.Term} has opened at LSN {_fence.Lsn}");
+        var (epoch, configuration, record) = (Math.Max(Machine.Epoch, State.Mirror?.Epoch ?? 0), Machine.Configuration, entry.Record);
+        var applied = Machine.Apply(entry.Lsn, record);
+        Ends.Apply(entry.Lsn, record, Machine);
+        _entries.Add(_byLsn[entry.Lsn] = entry);
+        State = entry.State;
+        world.Check(Invariant.TermsAndEpochsRise, Math.Max(Machine.Epoch, State.Mirror?.Epoch ?? 0) >= epoch, () => $"{this} left {epoch}");
+        world.Check(Invariant.NoAbortedRead, Ends.Committed <= Machine.LastConfirmedLsn, () => $"{this} shows an open batch");
+        if (record.Type == WalRecordType.KafkaBatch)
+        {
+            NoteBatch(entry);
+        }
+        else if (applied.Ack is { } ack)
+        {
+            NoteBroadcast(entry, ack, configuration);
+        }
+    }
+
+    /// <summary>A leader has opened the log, and has noted the records that it replayed.</summary>
+    public void Opened(long term, long lastLsn)
+    {
+        world.Check(Invariant.OneLeaderAppends, _openedTerms.Add(term), () => $"{this} was opened twice in term {term}");
+        var missed = _entries.Find(e => e.Lsn > lastLsn);
+        world.Check(Invariant.RecordsStay, lastLsn <= LastLsn && !(missed?.Term < term), () => $"term {term} opens {this} at {lastLsn}");
+        _fence = term > _fence.Term ? (term, lastLsn) : _fence;
+    }
+
+    public override string ToString() => $"{cluster}/{channel}@{LastLsn}";
+
+    private bool IsVoid(long lsn) => Machine.Voids.Any(v => v.FirstLsn <= lsn && lsn <= v.LastLsn);
+
+    private void NoteBatch(Entry entry)
+    {
+        var isNew = !_batchLsns.TryGetValue(entry.Text, out var first) || IsVoid(first);
+        world.Check(Invariant.RecordsStay, isNew, () => $"{this} repeats {entry.Text} of LSN {first}");
+        _batchLsns[entry.Text] = entry.Lsn;
+        for (var lsn = entry.Lsn - entry.Record.Positions + 1; lsn <= entry.Lsn; lsn++)
+        {
+            var isSame = world.Messages.TryAdd((channel, lsn), entry) || world.Messages[(channel, lsn)] == entry;
+            world.Check(Invariant.OneMessagePerOffset, isSame, () => $"{this} has {entry.Text}, and the other region another batch");
+        }
+    }
+
+    // The operator draws ids in the order of its commands.
+    private void NoteBroadcast(Entry entry, BroadcastAckRequest ack, ReplicateConfiguration? before)
+    {
+        var id = entry.Record.BroadcastId;
+        if (ack.Source is not null)
+        {
+            OwedAcks.Enqueue((id, ack));
+        }
+
+        if (!ReferenceEquals(before, Machine.Configuration))
+        {
+            world.Check(Invariant.ForcedConfigurationStays, id >= _forcedId, () => $"{this} applies {id} after forced {_forcedId}");
+            _forcedId = ack.Message.AlterReplicateConfig!.Forced ? id : _forcedId;
+            EdgeRecord = !Replicates(before) && Replicates(Machine.Configuration) ? entry : EdgeRecord;
+        }
+
+        bool Replicates(ReplicateConfiguration? configuration) => ReplicateRoles.TargetsOf(configuration, cluster).Any();
+    }
+}

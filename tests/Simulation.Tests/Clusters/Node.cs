@@ -1,0 +1,182 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Simulation.Tests.Replicas;
+using Baton.Simulation.Tests.Replication;
+using Baton.Simulation.Tests.Runtime;
+using Baton.Simulation.Tests.Transactions;
+using Baton.Storage.Tests.Wal.Journals;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Logging.Abstractions;
+using StorageFault = Baton.Storage.Tests.Wal.Journals.PlantedFault;
+
+namespace Baton.Simulation.Tests.Clusters;
+
+/// <summary>One process of a node. It learns its channels and its cluster's role from heartbeats, so both may be stale.</summary>
+internal sealed class Node
+{
+    public const int HeartbeatInterval = 50;
+    public const int HeartbeatTimeout = 150;
+
+    private static readonly MirrorStanding NoRole = new(null, null, []);
+
+    private readonly World _world;
+    private readonly Dictionary<string, LedChannel> _led = new(StringComparer.Ordinal);
+    private readonly HeartbeatMonitor _monitor;
+    private Scheduler.Wait? _untilHeartbeat;
+
+    public Node(World world, Region region, string id, long incarnation)
+    {
+        (_world, Region, Id, Incarnation, Actor) = (world, region, id, incarnation, region.NewActor(id));
+        (Standing, Metadata, Instance) = (region.Standing, region.Metadata.State, $"{world.NewId()}");
+        IWalStorage storage = new RemoteStorage(world, Actor, region.Storage, region.Account);
+        storage = world.Fault switch
+        {
+            PlantedFault.JournalIsNotSealed => new FaultyStorage(storage, StorageFault.JournalIsNotSealed),
+            PlantedFault.HandOverForgetsEarlierTenures => new FaultyStorage(storage, StorageFault.HandOverForgetsEarlierTenures),
+            _ => storage,
+        };
+        Store = new WalStore(storage, world.WalOptions, Actor, NullLoggerFactory.Instance);
+        Journal = new NodeJournal(Store, id, opensAtOnce: 32);
+        (_monitor, Replica) = (new HeartbeatMonitor(world, this), new Replica(world, this));
+    }
+
+    public Region Region { get; }
+
+    public string Id { get; }
+
+    /// <summary>Differs between the processes of a node.</summary>
+    public string Instance { get; }
+
+    /// <summary>0 until it has joined.</summary>
+    public long Incarnation { get; private set; }
+
+    public Actor Actor { get; }
+
+    public WalStore Store { get; }
+
+    public NodeJournal Journal { get; }
+
+    public Replica Replica { get; }
+
+    public ReplicateStanding Standing { get; private set; }
+
+    public MirrorStanding Role => Standing.Mirror ?? NoRole;
+
+    public bool HasSecondary => Role.Secondaries.Count > 0;
+
+    /// <summary>Its replica of the metadata, which lags.</summary>
+    public MetadataState Metadata { get; private set; }
+
+    public long Epoch => Metadata.Mirror?.Epoch ?? 0;
+
+    public bool AcceptsWrites(MetadataState state) => Role.Source is null && MirrorAccess.CheckWrite(Standing, state.Mirror) is null;
+
+    public LedChannel? Led(Ledger channel) => _led.GetValueOrDefault(channel.Channel) is { IsOpen: true } led ? led : null;
+
+    public void Start()
+    {
+        _world.Scheduler.Start(SendHeartbeatsAsync());
+        _world.Scheduler.Start(FollowMetadataAsync());
+    }
+
+    /// <summary>The control plane says that the state has changed.</summary>
+    public void Hint() => _untilHeartbeat?.Wake();
+
+    public void Report(FailureEvidence evidence) => Region.ControlPlane.Report(Actor, evidence);
+
+    private async Task SendHeartbeatsAsync()
+    {
+        while (true)
+        {
+            List<HeartbeatChannel> accounts = [.. _led.Values.Where(l => l.IsOpen).Select(Account), .. Replica.Accounts];
+            var tables = await _world.Network.CallAsync(
+                Actor, Region.Storage, () => Task.FromResult<Tables?>(Region.Heartbeat(Id, accounts)), isStorage: true);
+            var mustJoin = tables is not null && !Follow(tables);
+            if (mustJoin)
+            {
+                Incarnation = (await Region.ControlPlane.JoinAsync(this))?.Incarnation ?? 0;
+            }
+
+            await (_untilHeartbeat = Actor.Sleep(tables is null || mustJoin ? 5 : HeartbeatInterval - _world.Scheduler.Random.Next(5)));
+        }
+
+        // Replicas count records, so that a gap between epochs is no lag.
+        static HeartbeatChannel Account(LedChannel led) =>
+            new(led.Ledger.Channel, led.Term, Assignments.Leader, Replica.CountOf(led), Replica.CountOf(led));
+    }
+
+    /// <summary>False if the node must join.</summary>
+    private bool Follow(Tables tables)
+    {
+        Standing = tables.Standing;
+        var response = Assignments.Answer(tables.State, Id, Incarnation);
+        var leads = response.Assignments.Where(a => a.Role == Assignments.Leader).ToList();
+        foreach (var led in _led.Values)
+        {
+            led.Ack = Role.Source is null ? led.Ack : default;
+            if (!leads.Exists(a => (a.Channel, a.Term) == (led.Ledger.Channel, led.Term)))
+            {
+                led.End("it is no longer assigned");
+            }
+        }
+
+        List<ChannelAtTerm> failed = [];
+        foreach (var (channel, term) in leads.Select(a => (a.Channel, a.Term)))
+        {
+            if (_led.GetValueOrDefault(channel) is not { } led || led.Term < term)
+            {
+                _world.Scheduler.Start(LeadAsync(_led[channel] = new LedChannel(_world, this, Region.Channels[channel], term)));
+            }
+            else if (led.HasEnded)
+            {
+                failed.Add(new ChannelAtTerm(channel, term));
+            }
+        }
+
+        if (failed.Count > 0 && tables.State.Nodes.Count(n => n.Value.IsLive) == 1)
+        {
+            return false;
+        }
+
+        if (failed.Count > 0)
+        {
+            Report(new FailureEvidence(Id, FailureEvidenceKind.CannotLead, Incarnation, failed));
+        }
+
+        Replica.Follow(response.Assignments.FirstOrDefault(a => a.Role == Assignments.Replica));
+        _monitor.Observe(tables, isMember: !response.MustRejoin);
+        return !response.MustRejoin;
+    }
+
+    private async Task LeadAsync(LedChannel led)
+    {
+        if (!await led.OpenAsync())
+        {
+            return;
+        }
+
+        if (Region.Plain.Contains(led.Ledger))
+        {
+            await new CdcSender(_world, led).RunAsync();
+            return;
+        }
+
+        _world.Scheduler.Start(led.Ledger == Region.Metadata ? led.Coordinator.RunAsync() : new Partition(_world, led).RunAsync());
+        await new MirrorFetcher(_world, led).RunAsync();
+    }
+
+    private async Task FollowMetadataAsync()
+    {
+        var log = Region.Metadata;
+        while (true)
+        {
+            await Actor.Until(() => Metadata.LastLsn < log.LastLsn);
+            await Actor.Sleep(1, _world.Scheduler.Chance(_world.Network.FaultPercent) ? 150 : 20);
+            Metadata = log.StateAt(Math.Min(log.LastLsn, Metadata.LastLsn + _world.Scheduler.Random.Next(1, 30)));
+        }
+    }
+}

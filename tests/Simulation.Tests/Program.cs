@@ -1,0 +1,84 @@
+using System.Globalization;
+using Baton.Simulation.Tests;
+
+const string Usage = "Usage: run FIRST COUNT | trace FIRST [COUNT] | find COUNT [FAULT...]";
+
+if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
+{
+    throw new InvalidOperationException("The simulation needs a thread pool with one thread.");
+}
+
+if (Environment.GetEnvironmentVariable("ExitWhenStdinCloses") is not null)
+{
+    new Thread(() => Environment.Exit(Console.In.ReadToEnd().Length + 3)) { IsBackground = true }.Start();
+}
+
+return await Task.Run(() => args switch
+{
+    ["run", var first, var count] => RunAsync(Number(first), Number(count)),
+    ["trace", var seed] => TraceAsync(Number(seed), 1),
+    ["trace", var first, var count] => TraceAsync(Number(first), Number(count)),
+    ["find", var count, .. var faults] => FindAsync(Number(count), [.. faults.Select(Enum.Parse<PlantedFault>)]),
+    _ => throw new InvalidOperationException(Usage),
+});
+
+static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+// Prints each failing seed, and then how many runs had each kind of event.
+static async Task<int> RunAsync(int first, int count)
+{
+    var (happened, failures) = (new SortedDictionary<string, int>(StringComparer.Ordinal), 0);
+    foreach (var seed in Enumerable.Range(first, count).TakeWhile(_ => failures < 20))
+    {
+        var world = new World(seed);
+        if (await world.RunAsync() is { } failure)
+        {
+            Console.WriteLine($"seed {seed} failed: {failure.Message}");
+            failures++;
+        }
+
+        foreach (var kind in world.Happened)
+        {
+            happened[kind] = happened.GetValueOrDefault(kind) + 1;
+        }
+    }
+
+    Console.WriteLine(string.Join(", ", happened.Select(kind => $"{kind.Key}={kind.Value}")));
+    return Math.Min(failures, 1);
+}
+
+static async Task<int> TraceAsync(int first, int count)
+{
+    foreach (var seed in Enumerable.Range(first, count))
+    {
+        if (await new World(seed, Console.Out).RunAsync() is { } failure)
+        {
+            Console.WriteLine($"seed {seed} failed: {(failure is BrokenInvariantException ? failure.Message : failure.ToString())}");
+            return 1;
+        }
+    }
+
+    return 0;
+}
+
+// Prints the first seed that finds each planted fault.
+static async Task<int> FindAsync(int count, PlantedFault[] faults)
+{
+    var missed = 0;
+    foreach (var plant in Plant.All.Where(p => faults.Length == 0 || faults.Contains(p.Fault)))
+    {
+        string? found = null;
+        foreach (var seed in Enumerable.Range(0, count).Where(s => World.ModeOf(s) == plant.Mode).TakeWhile(_ => found is null))
+        {
+            if (await new World(seed, trace: null, plant).RunAsync() is BrokenInvariantException failure)
+            {
+                found = $"breaks {failure.Message} (seed {seed})";
+            }
+        }
+
+        Console.WriteLine($"{plant.Fault} {found ?? "was not found"}");
+        missed += found is null ? 1 : 0;
+    }
+
+    return Math.Min(missed, 1);
+}

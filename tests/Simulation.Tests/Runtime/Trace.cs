@@ -1,0 +1,37 @@
+using Baton.Core.Metadata;
+
+namespace Baton.Simulation.Tests.Runtime;
+
+/// <summary>Prints the events of a run, one per line.</summary>
+internal sealed class Trace(Scheduler scheduler, TextWriter output)
+{
+    private readonly Dictionary<long, int> _txnIds = [];
+    private string _kind = "";
+
+    public Trace Begin(string kind)
+    {
+        _kind = kind;
+        return this;
+    }
+
+    public void Add(string detail) => output.WriteLine($"{scheduler.Now} {_kind}: {detail}");
+
+    /// <summary>A short name for a transaction's id.</summary>
+    public string Shown(long txnId) => $"#{(_txnIds.TryAdd(txnId, _txnIds.Count) ? _txnIds.Count - 1 : _txnIds[txnId])}";
+
+    public string Shown(MetadataCommand command) => command switch
+    {
+        PutTransaction { Transaction: var t } => $"{Shown(t.TxnId)} of {t.ProducerId} {t.Phase}"
+            + (t.MergedFrom is { } first ? $" from {Shown(first)}" : "")
+            + string.Concat(t.Partitions.Select(p => $" out{p.Partition}@{p.LastLsn}"))
+            + string.Concat(t.Offsets.Select(o => $" in{o.Partition} {o.Previous}>{o.Offset}")),
+        PutTransactionalProducer { Producer: var p } => $"{p.TransactionalId} is {p.ProducerId}.{p.Epoch} {p.Committed}",
+        DecideTransaction c => $"decide {Shown(c.TxnId)} commit {c.Commit}",
+        DeleteTransaction c => $"delete {Shown(c.TxnId)}",
+        CommitOffset c => $"in{c.Partition}={c.Offset}",
+        SetTransactionReport { Report: var r } =>
+            $"report, done {r.IsDone}{string.Concat(r.Torn.Select(t => $", {t.ProducerId}: {t.Reason}"))}",
+        SetMirrorState { State: var s } => $"epoch {s.Epoch}, source '{s.Source}'",
+        _ => command.GetType().Name,
+    };
+}

@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Baton.Testing;
+using Xunit.Abstractions;
+
+namespace Baton.Simulation.Tests;
+
+/// <summary>Runs the simulation in child processes. <c>BATON_SEED</c> is the first seed, and <c>BATON_SEEDS</c> their number.</summary>
+public sealed partial class SimulationTests(ITestOutputHelper output)
+{
+    private const int MaxSeedsToFindAFault = 5_000;
+
+    private const string ExpectedEvents = "commit,abort,timeout,zombie,ProducerFenced,repeat,refusal,orphan,UnknownProducerId,"
+        + "silent,refused,Suspicion,HeartbeatLost,CannotLead,conflict,fenced,restored,write manifest,storage error,Truncate,CatchUp,"
+        + "switchover,promote,half synced,crash in recover,completed,aborted,named,void,merge,supplement,ignore,Refuse";
+
+    [GeneratedRegex(@"^seed (?<seed>\d+) failed", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
+    private static partial Regex FailedSeed { get; }
+
+    [Fact]
+    public async Task No_seed_breaks_an_invariant()
+    {
+        var (first, count) = (Setting("BATON_SEED") ?? 0, Setting("BATON_SEEDS") ?? Sampled.Count(2_000, all: 20_000));
+        var share = (count + Environment.ProcessorCount - 1) / Environment.ProcessorCount;
+
+        var runs = await Task.WhenAll(Enumerable.Range(first, count).Chunk(share).Select(seeds => RunAsync("run", seeds[0], seeds.Length)));
+
+        var text = string.Concat(runs);
+        output.WriteLine(text);
+        if (FailedSeed.Match(text) is { Success: true } failed)
+        {
+            var seed = failed.Groups["seed"].Value;
+            Assert.Fail($"{text}Replay: dotnet run --project tests/Simulation.Tests -- trace {seed}\n{await RunAsync("trace", seed)}");
+        }
+
+        // Fewer seeds may lack the rare events.
+        var expected = count >= 2_000 ? ExpectedEvents.Split(',') : [];
+        Assert.All(expected, kind => Assert.Contains($"{kind}=", text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task Each_planted_fault_breaks_the_invariant_that_guards_against_it()
+    {
+        var shares = Plant.All.Index().GroupBy(p => p.Index % Environment.ProcessorCount, p => p.Item.Fault.ToString());
+
+        var text = string.Concat(await Task.WhenAll(shares.Select(faults => RunAsync(["find", MaxSeedsToFindAFault, .. faults]))));
+
+        output.WriteLine(text);
+        Assert.Equal(Enum.GetValues<PlantedFault>().Skip(1), Plant.All.Select(p => p.Fault));
+        Assert.All(Plant.All, p => Assert.Contains($"{p.Fault} breaks {p.Invariant}", text, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_seed_gives_the_same_trace_in_another_process_and_after_other_seeds()
+    {
+        var traces = await Task.WhenAll(RunAsync("trace", 5, 40), RunAsync("trace", 6, 39));
+
+        Assert.Contains("promote", traces[1], StringComparison.Ordinal);
+        Assert.Equal(traces[0][traces[0].IndexOf("0 seed: 6,", StringComparison.Ordinal)..], traces[1]);
+    }
+
+    private static int? Setting(string name) =>
+        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : null;
+
+    private static async Task<string> RunAsync(params object[] arguments)
+    {
+        var start = new ProcessStartInfo("dotnet", [typeof(World).Assembly.Location, .. arguments.Select(a => $"{a}")])
+        {
+            UseShellExecute = false,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+            Environment = { ["ExitWhenStdinCloses"] = "true" },
+        };
+        using var process = Process.Start(start)!;
+        var texts = await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode is 0 or 1, $"exit code {process.ExitCode}: {texts[1]}");
+        return texts[0];
+    }
+}

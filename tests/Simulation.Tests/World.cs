@@ -1,0 +1,240 @@
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Transactions;
+using Baton.Simulation.Tests.Clusters;
+using Baton.Simulation.Tests.Runtime;
+using Baton.Simulation.Tests.Transactions;
+using Baton.Storage.Wal;
+
+namespace Baton.Simulation.Tests;
+
+/// <summary>Whether the run has a secondary, and whether writes wait for it.</summary>
+internal enum Mirroring
+{
+    None,
+    Asynchronous,
+    Synchronous,
+}
+
+/// <summary>One run: two regions with clients, faults and an operator, driven by one seed.</summary>
+internal sealed class World
+{
+    public const string Input = "in";
+    public const string Output = "out";
+    public const string Group = "app";
+    public const int InputPartitions = 2;
+    public const int OutputPartitions = 2;
+
+    /// <summary>Much longer than all faults of a run together.</summary>
+    private const int SettleTicks = 6_000;
+
+    private readonly int _seed;
+    private readonly Invariant? _only;
+    private readonly Faults _faults;
+    private readonly Operator _operator;
+    private long _ids;
+
+    /// <param name="seed">Decides everything.</param>
+    /// <param name="trace">Gets the events; null for none.</param>
+    /// <param name="plant">A mistake to make, and the only invariant to check; null for none and all.</param>
+    public World(int seed, TextWriter? trace = null, Plant? plant = null)
+    {
+        (Scheduler, Fault, _seed, _only) = (new Scheduler(seed), plant?.Fault ?? PlantedFault.None, seed, plant?.Invariant);
+        (Network, Trace) = (new Network(Scheduler), trace is null ? null : new Trace(Scheduler, trace));
+        (Actor, Gateways) = (new Actor(Scheduler, "operator"), [new Actor(Scheduler, "gateway1"), new Actor(Scheduler, "gateway2")]);
+        Mode = ModeOf(seed);
+        HasLongLag = seed % 500 == 4;
+        Policy = Scheduler.Chance(70) ? LeaderPolicy.Spread : LeaderPolicy.PreferCoordinator;
+        WalOptions = new WalOptions
+        {
+            FlushAfterMs = Scheduler.Pick([1_000, 4_000, 600_000, 600_000]),
+            MaxAttempts = 4,
+            GiveUpMs = 1_000,
+            ReadRangeBytes = 64 * 1024,
+
+            // A timer rounds up to a whole tick, which removes the jitter that the seed does not decide.
+            RetryDelayMs = Actor.MsPerTick,
+            RetryMaxDelayMs = Actor.MsPerTick,
+        };
+
+        // The clocks never differ by whole ticks, so the regions do not assign a transaction id in the same millisecond.
+        (Primary, Other) = (new Region(this, "a", 0), new Region(this, "b", Scheduler.Pick([-3_505, -5, 1_505])));
+        (Rules, _faults, _operator) = (new TransactionRules(this), new Faults(this), new Operator(this));
+    }
+
+    public static IReadOnlyList<PartitionKey> OutputKeys { get; } =
+        [.. Enumerable.Range(0, OutputPartitions).Select(p => new PartitionKey(Output, p))];
+
+    public static IReadOnlyList<string> PlainChannels { get; } = ["x", "y"];
+
+    public Scheduler Scheduler { get; }
+
+    public Network Network { get; }
+
+    public Trace? Trace { get; }
+
+    /// <summary>Runs the operator and the faults. No fault hits it.</summary>
+    public Actor Actor { get; }
+
+    public IReadOnlyList<Actor> Gateways { get; }
+
+    public Mirroring Mode { get; }
+
+    /// <summary>A partition lags until the kept commits are merged.</summary>
+    public bool HasLongLag { get; }
+
+    public LeaderPolicy Policy { get; }
+
+    public WalOptions WalOptions { get; }
+
+    public PlantedFault Fault { get; }
+
+    public TransactionRules Rules { get; }
+
+    /// <summary>The region that the operator means to be the primary. The other may still accept writes.</summary>
+    public Region Primary { get; private set; }
+
+    public Region Other { get; private set; }
+
+    public IReadOnlyList<Region> Regions => Mode == Mirroring.None ? [Primary] : [Primary, Other];
+
+    /// <summary>Faults have stopped.</summary>
+    public bool IsCalm { get; private set; }
+
+    /// <summary>Until when each channel is not replicated.</summary>
+    public Dictionary<string, long> StalledUntil { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The batch at each LSN of each partition, in whichever region had it first.</summary>
+    public Dictionary<(string Channel, long Lsn), Entry> Messages { get; } = [];
+
+    /// <summary>The group's assignment of each input partition, and how often it has changed.</summary>
+    public Producer?[] Owners { get; } = new Producer?[InputPartitions];
+
+    public int[] Generations { get; } = new int[InputPartitions];
+
+    /// <summary>The kinds of events that have happened.</summary>
+    public HashSet<string> Happened { get; } = [];
+
+    public static Mirroring ModeOf(int seed) =>
+        (seed % 5) switch { 0 => Mirroring.None, 1 or 2 => Mirroring.Synchronous, _ => Mirroring.Asynchronous };
+
+    public static long OffsetOf(MetadataState state, int partition) =>
+        state.Groups.GetValueOrDefault(Group)?.OffsetOf(Input, partition)?.Offset ?? 0;
+
+    /// <summary>The first failure, or null.</summary>
+    public Task<Exception?> RunAsync() => Scheduler.RunAsync(MainAsync());
+
+    public long NewId() => ++_ids;
+
+    public void SwapRegions() => (Primary, Other) = (Other, Primary);
+
+    /// <summary>Counts an event. Null unless the run is traced, so that the caller's text is not formatted.</summary>
+    public Trace? Note(string kind)
+    {
+        Happened.Add(kind);
+        return Trace?.Begin(kind);
+    }
+
+    public void Check(Invariant invariant, bool holds, Func<string> detail)
+    {
+        if (!holds && (_only ?? invariant) == invariant)
+        {
+            Scheduler.Fail(new BrokenInvariantException(invariant, detail()));
+        }
+    }
+
+    /// <summary>Makes faults likely where a step is half written. True if the rest of the step is not written.</summary>
+    public bool Interrupt(Node node, string kind) => (kind == "sync" && _operator.PromoteIfAwaited()) || _faults.CrashIn(node, kind);
+
+    /// <summary>Waits for something that must happen. A run cannot go on without it.</summary>
+    public async Task ExpectAsync(Func<bool> condition, string what)
+    {
+        for (var deadline = Scheduler.Now + SettleTicks; !condition(); await Actor.Sleep(1, 8))
+        {
+            if (Scheduler.Now > deadline)
+            {
+                Check(Invariant.NothingHangs, holds: false, () => $"timed out waiting for {what}");
+                throw new TimeoutException(what);
+            }
+        }
+    }
+
+    private async Task MainAsync()
+    {
+        Note("seed")?.Add($"{_seed}, mirroring {Mode}, {Policy}, flushes after {WalOptions.FlushAfterMs} ms");
+        foreach (var region in Regions)
+        {
+            region.Deploy(Scheduler.Random.Next(2, 4), ownsTopics: region == Primary);
+        }
+
+        await ExpectAsync(() => !Primary.Metadata.State.Topics.IsEmpty, "the topics");
+        await (Mode == Mirroring.None ? Task.CompletedTask : _operator.AttachAsync());
+        Network.FaultPercent = HasLongLag ? 0 : Scheduler.Pick([0, 1, 2, 4]);
+        string[] ids = [.. "pq"[..(HasLongLag || Scheduler.Chance(40) ? 1 : 2)].Select(id => $"{id}")];
+        Array.ForEach(ids, id => Scheduler.Start(SuperviseAsync(id)));
+        Scheduler.Start(BroadcastAsync());
+        Scheduler.Start(_faults.InjectAsync());
+        await _operator.RunAsync();
+
+        Note("calm")?.Add("faults stop");
+        (IsCalm, Network.FaultPercent) = (true, 0);
+        StalledUntil.Clear();
+        Network.Heal();
+        await SettleAsync();
+
+        // Under a new id, since a replaced application may still fence the old ones.
+        var producer = new Producer(this, "last");
+        Scheduler.Start(producer.RunAsync(() => producer.Commits == 0));
+        await ExpectAsync(Primary.Broadcasts.TrySend, "a broadcast");
+        await ExpectAsync(() => producer.Commits > 0, "a commit on every partition");
+        await SettleAsync();
+        foreach (var region in Regions)
+        {
+            await ExpectAsync(() => region.Recovery.AreInSync, $"the replicas of {region}");
+            await region.CheckStorageAsync();
+        }
+    }
+
+    /// <summary>Replaces the application of a transactional id when it ends, and sometimes while it runs.</summary>
+    private async Task SuperviseAsync(string transactionalId)
+    {
+        while (!IsCalm)
+        {
+            var producer = new Producer(this, transactionalId);
+            var running = producer.RunAsync(() => !IsCalm);
+            Scheduler.Start(running);
+            if (!await Actor.Until(() => running.IsCompleted || IsCalm, Scheduler.Random.Next(50, 1_200)))
+            {
+                producer.HasCrashed = Scheduler.Chance(50);
+                Note(producer.HasCrashed ? "application crash" : "zombie")?.Add(transactionalId);
+            }
+
+            producer.HasCrashed |= IsCalm;
+            await Actor.Sleep(1, Scheduler.Chance(15) ? 300 : 10);
+        }
+    }
+
+    private async Task BroadcastAsync()
+    {
+        while (!await Actor.Until(() => IsCalm, Scheduler.Random.Next(1, 600)))
+        {
+            Scheduler.Pick(Regions).Broadcasts.TrySend();
+        }
+    }
+
+    private async Task SettleAsync()
+    {
+        await ExpectAsync(() => Scheduler.Now > Network.LateUntil && IsSettled(), "the end of all transactions and broadcasts");
+        Rules.CheckOutcomes(Primary, Mode);
+        Regions.ToList().ForEach(region => region.Broadcasts.CheckWhole());
+        if (Mode != Mirroring.None)
+        {
+            Rules.CheckEqual(Primary, Other);
+        }
+
+        bool IsSettled() => Primary.Metadata.State.Transactions.ById.IsEmpty
+            && Primary.Partitions.All(p => p.Machine.OpenTransactionCount == 0)
+            && Regions.All(r => r.Broadcasts.IsIdle && r.Channels.Values.All(c => r.Leader(c)?.Machine.LastLsn == c.LastLsn))
+            && (Mode == Mirroring.None || (_operator.IsDrained() && _operator.HasBroadcasts(Primary.Plain.Select(c => c.LastLsn))));
+    }
+}
