@@ -37,7 +37,8 @@ internal sealed class CdcSender(World world, LedChannel led)
     {
         var (lastLsn, taken, log) = (led.DurableLsn, led.Machine.Taken, led.Ledger.Entries);
         var hasEdge = CdcTaskRules.HasEdge(led.Machine.Configuration, Region.Id, Target.Id);
-        var followed = taken.FirstOrDefault(t => t.IsOf(Target.Id, Channel))?.Position;
+        var history = taken.FirstOrDefault(t => t.IsOf(Target.Id, Channel));
+        var followed = history?.Position;
         if (await CallAsync([], followed) is not { } hello)
         {
             return false;
@@ -47,6 +48,12 @@ internal sealed class CdcSender(World world, LedChannel led)
         {
             // Refused. An old primary offers its configuration for ever, and a promoted cluster must never accept it.
             return hasEdge ? (await CallAsync([DeliveryOrder.Offer(edge.Record)], followed))?.Response is not null : End();
+        }
+
+        // The target has been the primary since, and follows again. This task would replay old configurations there.
+        if (history?.SinceLsn > edge.Lsn && log.Any(e => e.Lsn >= history.SinceLsn && e.Lsn <= lastLsn && e.Record.Source is not null))
+        {
+            return End();
         }
 
         var task = new CdcTaskView(
