@@ -73,13 +73,17 @@ internal sealed class Coordinator(World world, LedChannel log)
             lastLsns = found.ToDictionary(p => p.Key, p => p.Value.LastLsn);
         }
 
+        var (decided, lsn) = (default(DecideTransaction), 0L);
         var response = await DecideAsync(commit ? "commit" : "abort", who, rules =>
         {
             var decision = rules.End(who, commit, lastLsns, version);
-            var endsItsOwn = decision.Commands.OfType<DecideTransaction>().All(c => c.TxnId == sentIn.TxnId);
-            world.Check(Invariant.RetryEndsNoLaterTransaction, endsItsOwn, () => $"an EndTxn of {sentIn} ends another transaction");
+            (decided, lsn) = (decision.Commands.OfType<DecideTransaction>().FirstOrDefault(), log.Head.LastLsn + decision.Commands.Count);
             return decision;
         });
+
+        // A replaced leader may decide on an old state, but cannot make that durable.
+        var endsItsOwn = decided is null || decided.TxnId == sentIn.TxnId || log.DurableLsn < lsn;
+        world.Check(Invariant.RetryEndsNoLaterTransaction, endsItsOwn, () => $"an EndTxn of {sentIn} ends another transaction");
         await (world.Fault == PlantedFault.DecisionAcknowledgedEarly ? Task.CompletedTask : FinishPreviousAsync(who));
         return response;
     }
