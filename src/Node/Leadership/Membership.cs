@@ -191,6 +191,7 @@ internal sealed partial class Membership(
                 cannotLead.Heard(Incarnation);
                 heard.Hear(joined.Replication);
                 metadata.Hear(joined.Metadata);
+                channels.Follow(joined.Assignments);
                 replicas.Follow(joined.Assignments);
             }
             catch (ControlPlaneException e) when (e is { IsConflict: true, IdHeldBy: not null })

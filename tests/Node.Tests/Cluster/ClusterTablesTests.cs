@@ -55,14 +55,14 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
     [InlineData("a higher term")]
     public async Task After_its_join_and_between_heartbeats_a_node_follows_the_state_with_one_read_and_no_write(string trigger)
     {
-        var (first, second, stale) = (NodeFixture.NewChannel(), NodeFixture.NewChannel(), NodeFixture.NewChannel());
+        var (first, second, joined) = (NodeFixture.NewChannel(), NodeFixture.NewChannel(), NodeFixture.NewChannel());
         var cluster = await StoredCluster.CreateAsync(fixture, "node-1");
         await cluster.ChangeAsync(s => Led(s, first, "node-1", 1));
         var storage = BatonStorage.Open(
             new StorageOptions { ConnectionString = cluster.ConnectionString },
             tables => tables.AddPolicy(new TableHangs(TableNames.Nodes), HttpPipelinePosition.PerCall));
         await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(stale, "leader", 1, null));
+        plane.Assign("node-1", new Assignment(joined, "leader", 1, null));
         await using var node = await TestNode.StartAsync(
             fixture,
             plane,
@@ -75,6 +75,9 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
             ("Node:HeartbeatIntervalMs", "60000"));
         await node.LeadsAsync(first, 1);
 
+        // No read shows this one, and it does not wait for any.
+        await node.LeadsAsync(joined, 1);
+
         await cluster.ChangeAsync(s => Led(s, second, "node-1", 3));
         using var request = new HttpRequestMessage(HttpMethod.Get, $"channels/{second}/status");
         request.Headers.Add(BatonHeaders.Term, "3");
@@ -83,7 +86,6 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
             : node.Client.SendAsync(request));
 
         await node.LeadsAsync(second, 3);
-        Assert.Equal("none", (await node.StatusAsync(stale)).Role);
         Assert.Contains(
             "baton_node_control_plane_calls_total{call=\"assignments\",outcome=\"ok\"} 2\n",
             await node.Client.GetStringAsync("metrics"),
