@@ -187,8 +187,14 @@ public sealed class ServiceBusBrokerTests : IAsyncLifetime
         await sender.SendMessageAsync(new ServiceBusMessage("sent") { ScheduledEnqueueTime = at });
         await sender.ScheduleMessageAsync(new ServiceBusMessage("scheduled"), at);
         await sender.CancelScheduledMessageAsync(await sender.ScheduleMessageAsync(new ServiceBusMessage("taken back"), at));
+
+        // A receive that has timed out may leave credit on its link, which would take the first message.
+        await using (var early = _client.CreateReceiver(Queue))
+        {
+            Assert.Null(await early.ReceiveMessageAsync(Moment));
+        }
+
         await using var receiver = _client.CreateReceiver(Queue);
-        Assert.Null(await receiver.ReceiveMessageAsync(Moment));
         Assert.Equal(ServiceBusMessageState.Scheduled, (await receiver.PeekMessageAsync()).State);
 
         _time.Advance(TimeSpan.FromMinutes(1));
