@@ -1,7 +1,12 @@
+using System.Diagnostics;
 using System.Globalization;
 using Baton.Simulation.Tests;
 
 const string Usage = "Usage: run FIRST COUNT | trace FIRST [COUNT] | find COUNT [FAULT...]";
+
+// It takes a whole core, and other tests run clusters beside it.
+using var self = Process.GetCurrentProcess();
+self.PriorityClass = ProcessPriorityClass.BelowNormal;
 
 if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
 {
