@@ -217,7 +217,8 @@ public sealed class RequestOrderTests : IAsyncLifetime
 
     private async Task<bool> HoldAsync(HttpContext context, ReceivedRequest request)
     {
-        if (request.Path is not ("/groups/heartbeat" or "/metadata/role"))
+        // The topic is looked up only if the gateway's cache does not have it yet.
+        if (request.Path is not ("/groups/heartbeat" or "/metadata/role" or $"/metadata/topics/{Topic}"))
         {
             _arrived.Enqueue(request.Path);
         }
