@@ -123,15 +123,15 @@ internal sealed class ReplicaActions(ClusterStateStore states, WalStore logs, Re
 
     private Task<RecoveryAnswer> ActAsync(
         RecoveryRun run, ReplicaOrders orders, Uri leader, long? committedAtStart, CancellationToken ct) => run.Next.Kind switch
-    {
-        RecoveryActionKind.Handshake => HandshakeAsync(run, orders, leader, committedAtStart, ct),
-        RecoveryActionKind.FindCommon => FindCommonAsync(run, orders, leader, ct),
-        RecoveryActionKind.Truncate => TruncateAsync(run, orders, ct),
-        RecoveryActionKind.CatchUp => CatchUpAsync(run, orders, ct),
-        RecoveryActionKind.Rebuild => RebuildAsync(run, orders, ct),
-        RecoveryActionKind.Verify => VerifyAsync(run, orders, leader, ct),
-        var other => throw new InvalidOperationException($"{other} is not an action for a replica."),
-    };
+        {
+            RecoveryActionKind.Handshake => HandshakeAsync(run, orders, leader, committedAtStart, ct),
+            RecoveryActionKind.FindCommon => FindCommonAsync(run, orders, leader, ct),
+            RecoveryActionKind.Truncate => TruncateAsync(run, orders, ct),
+            RecoveryActionKind.CatchUp => CatchUpAsync(run, orders, ct),
+            RecoveryActionKind.Rebuild => RebuildAsync(run, orders, ct),
+            RecoveryActionKind.Verify => VerifyAsync(run, orders, leader, ct),
+            var other => throw new InvalidOperationException($"{other} is not an action for a replica."),
+        };
 
     private static async Task<RecoveryAnswer> HandshakeAsync(
         RecoveryRun run, ReplicaOrders orders, Uri leader, long? committedAtStart, CancellationToken ct)

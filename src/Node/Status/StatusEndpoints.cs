@@ -7,8 +7,8 @@ using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Settings;
-using Microsoft.Extensions.Options;
 using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Status;
 
