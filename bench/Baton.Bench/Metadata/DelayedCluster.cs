@@ -4,7 +4,7 @@ using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Metadata;
 
-/// <summary>Three nodes that reach each other, and are reached by their control plane, by way of a <see cref="TcpRelay"/>. Clients of the benchmark go straight to a node.</summary>
+/// <summary>Three nodes whose peers and control plane reach them through a <see cref="TcpRelay"/>. Clients connect directly.</summary>
 internal sealed class DelayedCluster : IAsyncDisposable
 {
     public const int Nodes = 3;

@@ -40,7 +40,7 @@ internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan Suspi
         var (min, max) = ((int)FailureDetector.MinTimeout.TotalMilliseconds, (int)FailureDetector.MaxTimeout.TotalMilliseconds);
         var options = WithoutPings(configuration);
 
-        // Whoever has raised the heartbeat timeout wants pauses tolerated.
+        // A raised heartbeat timeout means that pauses must be tolerated.
         var ping = configuration[Name] == "0" ? TimeSpan.Zero
             : configuration.Milliseconds(Name, byDefault: options.HeartbeatTimeout > Default.HeartbeatTimeout ? 0 : min, min, max);
         return options with { PingTimeout = ping };

@@ -61,7 +61,7 @@ internal sealed class CompactedRecords
         }
         else if (stays.Type == WalRecordType.Gap)
         {
-            // Whoever replays the log opens these at the gap, even if none of their batches stays.
+            // A replay of the log opens these at the gap, even if none of their batches stays.
             _needCommit.UnionWith(LogGap.Of(stays).Open?.Select(t => t.TxnId) ?? []);
         }
     }

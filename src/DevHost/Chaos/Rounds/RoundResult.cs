@@ -7,12 +7,13 @@ namespace Baton.DevHost.Chaos.Rounds;
 /// <param name="LagMaxMs">The largest.</param>
 /// <param name="PromotionMs">From the call to the end of the operation.</param>
 /// <param name="FirstWriteMs">From the call until every channel has accepted a write.</param>
-/// <param name="Undisturbed">Nothing of the promoted cluster was killed or silent before or meanwhile: then the first write is to come within two seconds.</param>
+/// <param name="Undisturbed">No process of the promoted cluster was killed or silent, so the first write is due within 2 s.</param>
 /// <param name="RolledBack">Transactions that the promotion ended; null where its answer was lost with the control plane.</param>
 /// <param name="Supplemented">Broadcasts that it completed; null likewise.</param>
 /// <param name="Salvaged">Records that only the former primary has.</param>
 public sealed record PromotionFigures(
-    string Promoted, int Messages, double LagP50Ms, double LagMaxMs, double PromotionMs, double FirstWriteMs, bool Undisturbed, int? RolledBack, int? Supplemented, long Salvaged)
+    string Promoted, int Messages, double LagP50Ms, double LagMaxMs, double PromotionMs, double FirstWriteMs, bool Undisturbed,
+    int? RolledBack, int? Supplemented, long Salvaged)
 {
     /// <summary>What the Kafka clients saw.</summary>
     public KafkaFigures Kafka { get; init; } = new(0, 0, 0, 0);
