@@ -86,7 +86,7 @@ internal static class Composition
         services.AddSingleton<ClusterStateStore>();
         services.AddSingleton<ClusterStateWatcher>();
         services.AddSingleton<HeartbeatStore>();
-        services.AddSingleton<BeatWatch>();
+        services.AddSingleton<HttpHeartbeatMonitor>();
         services.AddSingleton<NodeAdmission>();
         services.AddSingleton<CircuitStore>();
         services.AddSingleton<NodeReconciler>();

@@ -216,7 +216,7 @@ internal static class NodeApplication
         services.AddHostedService(s => s.GetRequiredService<Membership>());
         services.AddSingleton<FailureReports>();
         services.AddHostedService(s => s.GetRequiredService<FailureReports>());
-        services.AddHostedService<PeerWatch>();
+        services.AddSingleton<PeerMonitor>();
         AddMetadata(services);
         services.AddSingleton<TargetHttp>();
         services.AddSingleton<CdcSurroundings>();
@@ -246,7 +246,6 @@ internal static class NodeApplication
         services.AddSingleton<CleanupLimits>();
         services.AddHostedService<LogCleaner>();
         services.AddSingleton<MetadataMetrics>();
-        services.AddSingleton<PeerReports>();
         services.AddSingleton<PeerAnswers>();
         services.AddSingleton<MetadataLeader>();
         services.AddSingleton<ForwardStamps>();

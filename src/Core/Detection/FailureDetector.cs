@@ -1,189 +1,106 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+
 namespace Baton.Core.Detection;
 
-/// <summary>What a witness found.</summary>
-public enum ProbeResult
+/// <summary>A node that an observer takes for failed. <see cref="FailoverPlanner"/> decides what follows.</summary>
+/// <param name="NodeId">The node.</param>
+/// <param name="Request">The evidence.</param>
+public sealed record FailureReport(string NodeId, NodeFailedRequest Request);
+
+/// <summary>The result of one poll of the heartbeats.</summary>
+/// <param name="Reports">Every poll repeats them until the state shows that they were handled, because a message may be lost.</param>
+/// <param name="Due">When the next timeout expires, unless heartbeats arrive.</param>
+public sealed record HeartbeatCheck(IReadOnlyList<FailureReport> Reports, TimeSpan Due)
 {
-    /// <summary>It cannot tell: it was slow itself, does not know the node, or pings are turned off.</summary>
-    Unknown,
-
-    /// <summary>The node responded.</summary>
-    Reachable,
-
-    /// <summary>The node did not respond in time, or the connection failed.</summary>
-    Unreachable,
+    /// <summary>How long the next poll may wait.</summary>
+    public TimeSpan NextPoll(TimeSpan interval) => Due > TimeSpan.Zero && Due < interval ? Due : interval;
 }
 
-/// <summary>A question for the witnesses.</summary>
-/// <param name="NodeId">The silent node.</param>
-/// <param name="Timeout">The least time that they give it.</param>
-/// <param name="Id">Ties their result to one silence.</param>
-public sealed record Probe(string NodeId, TimeSpan Timeout, long Id);
-
-/// <summary>What the observer does after a tick.</summary>
-/// <param name="Pings">Nodes to ping. Each ping ends with <see cref="FailureDetector.PingEnded"/>.</param>
-/// <param name="Probes">Questions to ask. Each ends with <see cref="FailureDetector.Confirms"/>.</param>
-public sealed record DetectorActions(IReadOnlyList<string> Pings, IReadOnlyList<Probe> Probes);
-
 /// <summary>
-/// Decides for one observer which nodes have gone silent while it has requests in flight to them. Not thread-safe.
+/// The failure detector of one observer: a gateway, a node or the function app. The observer feeds it from the witnesses that it has, and
+/// sends the reports.
 /// <code>
-/// the node has been silent for           the observer
-/// one tick                               pings it, one ping at a time
-/// four times the worst recent delay      asks other nodes to ping it
-/// that and <see cref="MinTimeout"/> more              reports it, if a witness has not reached it either
+/// witness       evidence                                            used by
+/// connection    it was refused; for a gateway, also a reset         gateways, nodes
+/// pings         no response, and another node gets none either      gateways
+/// heartbeats    none for the timeout                                nodes; the function app for nodes that send theirs over HTTP
 /// </code>
-/// Any response ends the silence. The delays are those of pings and of the observer's own timer, so a slow observer waits longer, as in
-/// Lifeguard (Dadgar et al., 2018). Time in which the observer stood still is not silence.
+/// Not thread-safe, except for <see cref="ConnectionFailed"/>.
 /// </summary>
-public sealed class FailureDetector
+/// <param name="observer">The id in its reports.</param>
+public sealed class FailureDetector(string observer)
 {
-    /// <summary>The time between ticks.</summary>
-    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(50);
+    /// <summary>The reporter of missed heartbeats, whoever observed them. No cooldown applies to it.</summary>
+    public const string HeartbeatReporter = "heartbeat-sweep";
 
-    /// <summary>The timeout while nothing is delayed.</summary>
-    public static readonly TimeSpan MinTimeout = TimeSpan.FromMilliseconds(200);
+    /// <summary>The function app as an observer. No node has this id.</summary>
+    public const string ControlPlane = "";
 
-    /// <summary>The timeout under any delay, and that of a ping.</summary>
-    public static readonly TimeSpan MaxTimeout = TimeSpan.FromSeconds(3);
+    private (HeartbeatWitness Witness, TimeSpan Timeout)? _heartbeats;
 
-    private const int DelayFactor = 4;
+    /// <summary>Says whom to ping and when to ask other nodes. Their result goes to <see cref="Probed"/>.</summary>
+    public PingWitness Pings { get; } = new();
 
-    private static readonly TimeSpan DelayHalfLife = TimeSpan.FromSeconds(5);
+    /// <summary>A connection to the node has failed. That needs no second witness.</summary>
+    public FailureReport ConnectionFailed(string nodeId, long? incarnation, string reason) =>
+        new(nodeId, new NodeFailedRequest(reason, observer, Incarnation: incarnation));
 
-    private readonly Dictionary<string, Peer> _peers = new(StringComparer.Ordinal);
-    private (TimeSpan Delay, TimeSpan At) _worst;
-    private long _lastProbe;
-
-    /// <summary>Whether any node is being pinged or probed. Ticks must continue until none is.</summary>
-    public bool IsBusy => _peers.Count > 0;
-
-    /// <summary>How long a witness waits for a node; null if it must not judge.</summary>
-    /// <param name="asked">The observer's timeout.</param>
-    /// <param name="configuredMs">The cluster's <c>Failover:PingTimeoutMs</c>.</param>
-    /// <param name="channels">The cluster's channels. Opening or flushing many at once delays a node without warning.</param>
-    public static TimeSpan? WitnessTimeout(TimeSpan asked, int configuredMs, int channels) => configuredMs == 0
-        ? null
-        : TimeSpan.FromMilliseconds(Math.Min(Math.Max(asked.TotalMilliseconds, configuredMs + channels), MaxTimeout.TotalMilliseconds));
-
-    /// <summary>The result of a witness whose ping timed out. If its timer was late, the response may be waiting in its socket.</summary>
-    public static ProbeResult TimedOut(TimeSpan timeout, TimeSpan elapsed) =>
-        elapsed - timeout <= Interval ? ProbeResult.Unreachable : ProbeResult.Unknown;
-
-    /// <summary>The silence after which a node is reported.</summary>
-    public TimeSpan TimeoutAt(TimeSpan now) => Min(MinTimeout + (DelayFactor * WorstAt(now)), MaxTimeout);
-
-    /// <summary>Call once per <see cref="Interval"/> while requests are in flight.</summary>
-    /// <param name="now">An uptime.</param>
-    /// <param name="elapsed">How long the wait for this tick really took.</param>
-    /// <param name="awaited">The live nodes that have a request in flight.</param>
-    public DetectorActions Tick(TimeSpan now, TimeSpan elapsed, IReadOnlyCollection<string> awaited)
+    /// <summary>Takes what the node <paramref name="witness"/> found, and returns a report if it confirms the silence.</summary>
+    public FailureReport? Probed(Probe probe, long? incarnation, string? witness, ProbeResult result, TimeSpan uptime)
     {
-        ArgumentNullException.ThrowIfNull(awaited);
-        Sample(elapsed - Interval, now);
-        var (timeout, pings, probes) = (TimeoutAt(now), new List<string>(), new List<Probe>());
-        foreach (var (nodeId, peer) in _peers.ToList())
-        {
-            if (peer is { PingedAt: null, Probe: 0 } && !awaited.Contains(nodeId, StringComparer.Ordinal))
-            {
-                _peers.Remove(nodeId);
-                continue;
-            }
-
-            if (peer.IsHeard)
-            {
-                (peer.IsHeard, peer.Silence, peer.NextProbeAt) = (false, TimeSpan.Zero, TimeSpan.Zero);
-                continue;
-            }
-
-            peer.Silence += Min(elapsed, 2 * Interval);
-            if (peer.PingedAt is null)
-            {
-                peer.PingedAt = now;
-                pings.Add(nodeId);
-            }
-            else if (peer.Probe == 0 && peer.Silence >= timeout - MinTimeout && peer.Silence >= peer.NextProbeAt)
-            {
-                (peer.Probe, peer.IsProbeVoid, peer.NextProbeAt) = (++_lastProbe, false, peer.Silence + timeout);
-                probes.Add(new Probe(nodeId, timeout, peer.Probe));
-            }
-        }
-
-        foreach (var nodeId in awaited)
-        {
-            _peers.TryAdd(nodeId, new Peer());
-        }
-
-        return new DetectorActions(pings, probes);
-    }
-
-    /// <summary>The node has responded to a request.</summary>
-    public void Heard(string nodeId)
-    {
-        if (_peers.TryGetValue(nodeId, out var peer))
-        {
-            (peer.IsHeard, peer.IsProbeVoid) = (true, true);
-        }
-    }
-
-    /// <summary>A ping has its response, or has failed.</summary>
-    public void PingEnded(string nodeId, TimeSpan now, bool hasResponded)
-    {
-        if (!_peers.TryGetValue(nodeId, out var peer) || peer.PingedAt is not { } sent)
-        {
-            return;
-        }
-
-        peer.PingedAt = null;
-        if (hasResponded)
-        {
-            Sample(now - sent, now);
-            Heard(nodeId);
-        }
-    }
-
-    /// <summary>Takes the witnesses' result.</summary>
-    /// <returns>The silence to report; null if there is none.</returns>
-    public TimeSpan? Confirms(Probe probe, ProbeResult result, TimeSpan now)
-    {
-        ArgumentNullException.ThrowIfNull(probe);
-        if (!_peers.TryGetValue(probe.NodeId, out var peer) || peer.Probe != probe.Id)
+        if (Pings.Confirms(probe, result, uptime) is not { TotalMilliseconds: var ms })
         {
             return null;
         }
 
-        peer.Probe = 0;
-        return result == ProbeResult.Unreachable && !peer.IsProbeVoid && peer.Silence + Interval >= TimeoutAt(now) ? peer.Silence : null;
+        var reason = string.Create(CultureInfo.InvariantCulture, $"no response for {ms:0} ms, and node {witness} cannot reach it");
+        return new FailureReport(probe.NodeId, new NodeFailedRequest(reason, observer, Incarnation: incarnation));
     }
 
-    /// <summary>The node has failed or restarted. A late response to its ping is then no sample of the usual delay.</summary>
-    public void Forget(string nodeId) => _peers.Remove(nodeId);
+    /// <summary>Whether this observer polls every node's heartbeats. Any other polls only those of the metadata leader.</summary>
+    public bool MonitorsAll(ClusterState state) => observer == ControlPlane || observer == MetadataLeaderOf(state);
 
-    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
-
-    private TimeSpan WorstAt(TimeSpan now) => _worst.Delay * Math.Pow(0.5, Math.Max(0, (now - _worst.At) / DelayHalfLife));
-
-    private void Sample(TimeSpan delay, TimeSpan now)
+    /// <summary>The live nodes whose heartbeats this observer polls.</summary>
+    public IReadOnlyList<string> Monitored(ClusterState state)
     {
-        if (delay > WorstAt(now))
+        var (all, leader) = (MonitorsAll(state), MetadataLeaderOf(state));
+        return [.. state.Nodes.Where(n => n.Value.IsLive && n.Key != observer && (all || n.Key == leader)).Select(n => n.Key)];
+    }
+
+    /// <summary>Takes one poll of the heartbeats.</summary>
+    /// <param name="state">The cluster.</param>
+    /// <param name="beats">Those of the monitored nodes, and the observer's own.</param>
+    /// <param name="timeout">The cluster's heartbeat timeout.</param>
+    /// <param name="interval">How often nodes send heartbeats.</param>
+    /// <param name="uptime">When the poll began.</param>
+    /// <param name="now">The time by which a pause of failovers ends.</param>
+    public HeartbeatCheck Polled(
+        ClusterState state, IReadOnlyCollection<SeenBeat> beats, TimeSpan timeout, TimeSpan interval, TimeSpan uptime, DateTimeOffset now)
+    {
+        if (_heartbeats?.Timeout != timeout)
         {
-            _worst = (Min(delay, MaxTimeout / DelayFactor), now);
+            _heartbeats = (new HeartbeatWitness(observer, timeout, interval), timeout);
         }
+
+        // During a pause the state marks a node whose report was handled as silent.
+        var (witness, isPaused) = (_heartbeats.Value.Witness, state.IsPausedAt(now));
+        var monitored = Monitored(state).Where(n => !(isPaused && state.Nodes[n].IsSilent)).ToHashSet(StringComparer.Ordinal);
+        var reports = witness.Look(uptime, beats)
+            .Where(s => monitored.Contains(s.NodeId))
+            .Select(s => HeartbeatsMissed(s.NodeId, state.Nodes[s.NodeId].Incarnation, s.For));
+        return new HeartbeatCheck([.. reports], witness.NextDue(monitored));
     }
 
-    private sealed class Peer
+    /// <summary>The report of missed heartbeats. Every observer uses the same event id, so the timeline shows one event.</summary>
+    public static FailureReport HeartbeatsMissed(string nodeId, long incarnation, TimeSpan silence)
     {
-        public TimeSpan Silence { get; set; }
-
-        public bool IsHeard { get; set; }
-
-        public TimeSpan? PingedAt { get; set; }
-
-        /// <summary>The id of the probe in flight, or 0.</summary>
-        public long Probe { get; set; }
-
-        public bool IsProbeVoid { get; set; }
-
-        /// <summary>The silence from which the witnesses may be asked again.</summary>
-        public TimeSpan NextProbeAt { get; set; }
+        var eventId = string.Create(CultureInfo.InvariantCulture, $"silent-{incarnation}-{nodeId}");
+        var reason = string.Create(CultureInfo.InvariantCulture, $"no heartbeat for {(long)silence.TotalMilliseconds} ms");
+        eventId = eventId[..Math.Min(eventId.Length, Names.MaxLength)];
+        return new FailureReport(nodeId, new NodeFailedRequest(reason, HeartbeatReporter, eventId, incarnation));
     }
+
+    private static string? MetadataLeaderOf(ClusterState state) => state.Channels.GetValueOrDefault(MetadataChannel.Name)?.Leader;
 }

@@ -144,9 +144,14 @@ internal static class ChaosCommand
         Row("messages acknowledged before the promotions", promotions.Sum(p => p.Messages));
         Row("replication lag, median of the rounds' p50 (ms)", Median(promotions.Select(p => p.LagP50Ms)));
         Row("replication lag, maximum (ms)", promotions.Max(p => p.LagMaxMs));
-        Row("first write after an undisturbed promotion, median (ms)", Median(undisturbed.Select(p => p.FirstWriteMs)));
-        Row("first write after an undisturbed promotion, maximum (ms)", undisturbed.Count == 0 ? 0 : undisturbed.Max(p => p.FirstWriteMs));
-        Row("of these, above two seconds", undisturbed.Count(p => p.FirstWriteMs > PromisedFirstWriteMs));
+        Row("promotions without another fault", undisturbed.Count);
+        if (undisturbed.Count > 0)
+        {
+            Row("first write after an undisturbed promotion, median (ms)", Median(undisturbed.Select(p => p.FirstWriteMs)));
+            Row("first write after an undisturbed promotion, maximum (ms)", undisturbed.Max(p => p.FirstWriteMs));
+            Row("of these, above two seconds", undisturbed.Count(p => p.FirstWriteMs > PromisedFirstWriteMs));
+        }
+
         Row("transactions rolled back, where the response arrived", promotions.Sum(p => p.RolledBack ?? 0));
         Row("broadcasts supplemented, where the response arrived", promotions.Sum(p => p.Supplemented ?? 0));
         Row("records listed for salvage", promotions.Sum(p => p.Salvaged));
@@ -165,7 +170,7 @@ internal static class ChaosCommand
     private static double Median(IEnumerable<double> figures)
     {
         var sorted = figures.Order().ToList();
-        return sorted.Count == 0 ? 0 : sorted[sorted.Count / 2];
+        return sorted[sorted.Count / 2];
     }
 
     private static void Remove(string folder)

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Baton.Core.Api;
+using Baton.Core.Detection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -31,15 +32,16 @@ public sealed partial class FailureReports(
     private readonly ConcurrentDictionary<(string NodeId, long? Incarnation, string? ObservedBy), long> _nextAt = new();
 
     // A report sets out on its finder's thread: in the pool it would wait behind all the requests that broke in the same moment.
-    private readonly Channel<Report> _queue =
-        Channel.CreateBounded<Report>(new BoundedChannelOptions(MaxQueued) { AllowSynchronousContinuations = true });
+    private readonly Channel<FailureReport> _queue =
+        Channel.CreateBounded<FailureReport>(new BoundedChannelOptions(MaxQueued) { AllowSynchronousContinuations = true });
 
     /// <summary>Queues a report, unless its like was sent within the last second. Returns at once.</summary>
-    public void Send(string nodeId, NodeFailedRequest report)
+    public void Send(FailureReport report)
     {
         ArgumentNullException.ThrowIfNull(report);
         var now = time.GetTimestamp();
-        var key = (nodeId, report.Incarnation, report.ObservedBy);
+        var (nodeId, request) = report;
+        var key = (nodeId, request.Incarnation, request.ObservedBy);
         if (_nextAt.TryGetValue(key, out var next))
         {
             if (now < next || !_nextAt.TryUpdate(key, After(now, Interval), next))
@@ -56,8 +58,8 @@ public sealed partial class FailureReports(
             }
         }
 
-        var reason = report.Reason[..Math.Min(report.Reason.Length, MaxReason)];
-        if (!_queue.Writer.TryWrite(new Report(nodeId, report with { Reason = reason })))
+        var reason = request.Reason[..Math.Min(request.Reason.Length, MaxReason)];
+        if (!_queue.Writer.TryWrite(new FailureReport(nodeId, request with { Reason = reason })))
         {
             count?.Invoke("dropped");
         }
@@ -82,7 +84,7 @@ public sealed partial class FailureReports(
         }
     }
 
-    private async Task SendAsync(Report report, CancellationToken ct)
+    private async Task SendAsync(FailureReport report, CancellationToken ct)
     {
         try
         {
@@ -122,6 +124,4 @@ public sealed partial class FailureReports(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report node {NodeId} as unreachable: {Reason}")]
     private static partial void LogNotReported(ILogger log, string nodeId, string reason);
-
-    private sealed record Report(string NodeId, NodeFailedRequest Request);
 }

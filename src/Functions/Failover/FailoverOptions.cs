@@ -27,7 +27,7 @@ internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan Suspi
     public TimeSpan LateReport => HeartbeatTimeout / 2;
 
     /// <summary>The least time that a witness gives a silent node: <c>Failover:PingTimeoutMs</c>. Zero turns witnesses off.</summary>
-    public TimeSpan PingTimeout { get; init; } = FailureDetector.MinTimeout;
+    public TimeSpan PingTimeout { get; init; } = PingWitness.MinTimeout;
 
     /// <summary>The suspicions that count at <paramref name="now"/>.</summary>
     public Suspicions SuspicionsAt(DateTimeOffset now) => new(SuspicionCooldown, now);
@@ -37,7 +37,7 @@ internal sealed record FailoverOptions(TimeSpan HeartbeatTimeout, TimeSpan Suspi
     public static FailoverOptions From(IConfiguration configuration)
     {
         const string Name = "Failover:PingTimeoutMs";
-        var (min, max) = ((int)FailureDetector.MinTimeout.TotalMilliseconds, (int)FailureDetector.MaxTimeout.TotalMilliseconds);
+        var (min, max) = ((int)PingWitness.MinTimeout.TotalMilliseconds, (int)PingWitness.MaxTimeout.TotalMilliseconds);
         var options = WithoutPings(configuration);
 
         // A raised heartbeat timeout means that pauses must be tolerated.

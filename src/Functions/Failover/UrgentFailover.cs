@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Edge.Telemetry;
 using Baton.Functions.Pause;
 using Baton.Functions.Requests;
@@ -89,7 +90,7 @@ internal sealed class UrgentFailover(
     internal static FailureEvidenceKind KindOf(string? observedBy, bool hasLeaderships) => observedBy switch
     {
         _ when hasLeaderships => FailureEvidenceKind.CannotLead,
-        SilenceWatch.Reporter => FailureEvidenceKind.HeartbeatLost,
+        FailureDetector.HeartbeatReporter => FailureEvidenceKind.HeartbeatLost,
         "operator" => FailureEvidenceKind.Operator,
         _ => FailureEvidenceKind.Suspicion,
     };

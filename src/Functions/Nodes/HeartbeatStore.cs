@@ -2,6 +2,7 @@ using Azure;
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Tables;
 using Baton.Storage.Cluster;
 

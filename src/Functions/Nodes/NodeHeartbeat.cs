@@ -26,7 +26,7 @@ internal sealed class NodeHeartbeat(
     HeartbeatStore heartbeats,
     ReplicateConfigurationStore configurations,
     FastPath fastPath,
-    BeatWatch watch,
+    HttpHeartbeatMonitor monitor,
     ILogger<NodeHeartbeat> logger)
 {
     private const int MaxBodyBytes = 8 * 1024 * 1024;
@@ -72,7 +72,7 @@ internal sealed class NodeHeartbeat(
         }
 
         await heartbeats.WriteAsync(nodeId, beat.Channels ?? [], cancellationToken);
-        await watch.LookAsync(state, nodeId, cancellationToken);
+        await monitor.PollAsync(state, nodeId, cancellationToken);
         return answer with { Replication = await standing };
     }
 

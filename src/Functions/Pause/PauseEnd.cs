@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Edge.Queues;
 using Baton.Functions.Failover;
 using Baton.Functions.Looks;
@@ -67,8 +68,9 @@ internal sealed class PauseEnd(
         var silent = held.Where(n => now - heard.GetValueOrDefault(n.Key) >= options.HeartbeatTimeout).ToList();
         foreach (var (nodeId, node) in silent)
         {
-            var report = new Silence(nodeId, now - heard.GetValueOrDefault(nodeId, node.HeldBack!.At)).Report(node.Incarnation);
-            var message = FailureMessages.MessageOf(nodeId, report, now);
+            var silence = now - heard.GetValueOrDefault(nodeId, node.HeldBack!.At);
+            var report = FailureDetector.HeartbeatsMissed(nodeId, node.Incarnation, silence);
+            var message = FailureMessages.MessageOf(nodeId, report.Request, now);
             await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(message, BatonJson.Options), cancellationToken);
         }
 

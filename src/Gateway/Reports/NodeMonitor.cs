@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Detection;
@@ -12,8 +11,8 @@ using Microsoft.Extensions.Options;
 namespace Baton.Gateway.Reports;
 
 /// <summary>
-/// Reports nodes whose connections fail, and runs the <see cref="FailureDetector"/> for those that have requests in flight. Without any, it
-/// sleeps.
+/// Feeds this gateway's <see cref="FailureDetector"/> with failed connections, and with pings to the nodes that have requests in flight.
+/// Without any, it sleeps.
 /// </summary>
 internal sealed class NodeMonitor(
     RouteTable routes, RouteClient client, FailureReports reports, IOptions<GatewaySettings> settings, TimeProvider time)
@@ -25,7 +24,7 @@ internal sealed class NodeMonitor(
     private static readonly TimeSpan Stall = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _lock = new();
-    private readonly FailureDetector _detector = new();
+    private readonly FailureDetector _detector = new(settings.Value.Id);
     private readonly ConcurrentDictionary<string, NodeTraffic> _traffic = new(StringComparer.Ordinal);
     private readonly Channel<bool> _wake =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
@@ -40,7 +39,7 @@ internal sealed class NodeMonitor(
             lock (_lock)
             {
                 return (_tickDueFrom is { } from && time.GetElapsedTime(from) > Stall)
-                    || _detector.TimeoutAt(Now) > FailureDetector.MaxTimeout / 2;
+                    || _detector.Pings.TimeoutAt(Now) > PingWitness.MaxTimeout / 2;
             }
         }
     }
@@ -64,7 +63,7 @@ internal sealed class NodeMonitor(
     {
         if (setback.Reason.IsUnreachable() && !(setback.Reason == RetryReason.ConnectTimeout && IsSlow))
         {
-            Report(node, setback.Detail);
+            reports.Send(_detector.ConnectionFailed(node.NodeId, node.Incarnation, setback.Detail));
         }
     }
 
@@ -96,9 +95,9 @@ internal sealed class NodeMonitor(
             _tickDueFrom = began;
         }
 
-        await Task.Delay(FailureDetector.Interval, time, ct);
+        await Task.Delay(PingWitness.Interval, time, ct);
         var (nodes, awaited, isBusy) = (routes.LiveNodes, new List<string>(), false);
-        DetectorActions actions;
+        PingActions actions;
         lock (_lock)
         {
             foreach (var (nodeId, traffic) in _traffic)
@@ -111,15 +110,15 @@ internal sealed class NodeMonitor(
                     continue;
                 }
 
-                _detector.Forget(nodeId);
+                _detector.Pings.Forget(nodeId);
                 if (!traffic.IsAwaited)
                 {
                     _traffic.TryRemove(nodeId, out _);
                 }
             }
 
-            actions = _detector.Tick(Now, time.GetElapsedTime(began), awaited);
-            (_tickDueFrom, isBusy) = (null, isBusy || _detector.IsBusy);
+            actions = _detector.Pings.Tick(Now, time.GetElapsedTime(began), awaited);
+            (_tickDueFrom, isBusy) = (null, isBusy || _detector.Pings.IsBusy);
         }
 
         // The detector has only live nodes left. It bounds these calls to one of each kind per node.
@@ -139,30 +138,27 @@ internal sealed class NodeMonitor(
     private static Destination? Find(IReadOnlyList<Destination> nodes, string nodeId) =>
         nodes.FirstOrDefault(n => n.Leader!.NodeId == nodeId);
 
-    private void Report(RouteEntry node, string reason) =>
-        reports.Send(node.NodeId, new NodeFailedRequest(reason, settings.Value.Id, Incarnation: node.Incarnation));
-
     private void TakeResponses(string nodeId)
     {
         if (_traffic.TryGetValue(nodeId, out var traffic) && traffic.TakeResponded())
         {
-            _detector.Heard(nodeId);
+            _detector.Pings.Heard(nodeId);
         }
     }
 
     private async Task PingAsync(Destination node, CancellationToken ct)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Left);
-        end.CancelAfter(FailureDetector.MaxTimeout);
+        end.CancelAfter(PingWitness.MaxTimeout);
         var result = await client.PingAsync(node.Leader!, end.Token);
         lock (_lock)
         {
             if (node.Left.IsCancellationRequested)
             {
-                _detector.Forget(node.Leader!.NodeId);
+                _detector.Pings.Forget(node.Leader!.NodeId);
             }
 
-            _detector.PingEnded(node.Leader!.NodeId, Now, hasResponded: result == ProbeResult.Reachable);
+            _detector.Pings.PingEnded(node.Leader!.NodeId, Now, hasResponded: result == ProbeResult.Reachable);
         }
     }
 
@@ -176,32 +172,25 @@ internal sealed class NodeMonitor(
         string? witness = null;
         await foreach (var asked in Task.WhenEach(witnesses.Keys))
         {
-            if (result == ProbeResult.Unknown && await asked is not ProbeResult.Unknown and var found)
+            if ((result = await asked) != ProbeResult.Unknown)
             {
-                (result, witness) = (found, witnesses[asked]);
-                Conclude();
+                witness = witnesses[asked];
+                break;
             }
         }
 
-        if (witness is null)
+        FailureReport? report;
+        lock (_lock)
         {
-            Conclude();
+            TakeResponses(silent.NodeId);
+            report = _detector.Probed(probe, silent.Incarnation, witness, result, Now);
         }
 
-        void Conclude()
+        if (report is not null)
         {
-            TimeSpan? silence;
-            lock (_lock)
-            {
-                TakeResponses(silent.NodeId);
-                silence = _detector.Confirms(probe, result, Now);
-            }
-
-            if (silence is { TotalMilliseconds: var ms })
-            {
-                var reason = string.Create(CultureInfo.InvariantCulture, $"no response for {ms:0} ms, and node {witness} cannot reach it");
-                Report(silent, reason);
-            }
+            reports.Send(report);
         }
+
+        await Task.WhenAll(witnesses.Keys);
     }
 }

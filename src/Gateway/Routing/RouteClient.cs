@@ -117,7 +117,7 @@ internal sealed class RouteClient : IDisposable
     public async Task<ProbeResult> ProbeAsync(RouteEntry witness, RouteEntry silent, TimeSpan timeout, CancellationToken ct)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(FailureDetector.MaxTimeout + CallTimeout);
+        limit.CancelAfter(PingWitness.MaxTimeout + CallTimeout);
         var query = string.Create(
             CultureInfo.InvariantCulture,
             $"probe?node={silent.NodeId}&incarnation={silent.Incarnation}&timeoutMs={(long)timeout.TotalMilliseconds}");

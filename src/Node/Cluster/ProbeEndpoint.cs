@@ -11,7 +11,7 @@ namespace Baton.Node.Cluster;
 
 /// <summary>
 /// <c>GET /probe?node=&amp;incarnation=&amp;timeoutMs=</c>: this node pings another as a gateway's witness. See
-/// <see cref="FailureDetector"/>. The address comes from the cluster state, never from the caller.
+/// <see cref="PingWitness"/>. The address comes from the cluster state, never from the caller.
 /// </summary>
 internal static class ProbeEndpoint
 {
@@ -29,7 +29,7 @@ internal static class ProbeEndpoint
         var query = context.Request.Query;
         var nodeId = query["node"].ToString();
         var incarnation = QueryNumber.Read(query, "incarnation", otherwise: 0, 1, long.MaxValue);
-        var asked = QueryNumber.Read(query, "timeoutMs", otherwise: 0, 0, (long)FailureDetector.MaxTimeout.TotalMilliseconds);
+        var asked = QueryNumber.Read(query, "timeoutMs", otherwise: 0, 0, (long)PingWitness.MaxTimeout.TotalMilliseconds);
         if (!Names.IsValidId(nodeId))
         {
             throw new ApiException(ApiErrorCode.InvalidArgument, "node must be the id of the node to ping");
@@ -39,7 +39,7 @@ internal static class ProbeEndpoint
         var result = cluster.Known is { } state
             && state.Nodes.GetValueOrDefault(nodeId) is { } node
             && (incarnation == 0 || incarnation == node.Incarnation)
-            && FailureDetector.WitnessTimeout(TimeSpan.FromMilliseconds(asked), membership.Watch.PingTimeoutMs, state.Channels.Count)
+            && PingWitness.WitnessTimeout(TimeSpan.FromMilliseconds(asked), membership.Watch.PingTimeoutMs, state.Channels.Count)
                 is { } timeout
             ? await PingAsync(http, node.Endpoint, timeout, time, context.RequestAborted)
             : ProbeResult.Unknown;
@@ -54,7 +54,7 @@ internal static class ProbeEndpoint
         // Taken after the call, which is slow the first time.
         var began = time.GetTimestamp();
         await ((Task)pinging.WaitAsync(timeout, time, ct)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var result = pinging.IsCompleted ? await pinging : FailureDetector.TimedOut(timeout, time.GetElapsedTime(began));
+        var result = pinging.IsCompleted ? await pinging : PingWitness.TimedOut(timeout, time.GetElapsedTime(began));
         await end.CancelAsync();
         return result;
     }

@@ -39,6 +39,7 @@ internal sealed partial class Membership(
     Drain drain,
     EarlyBeat early,
     StateFollower follower,
+    PeerMonitor monitor,
     CannotLead cannotLead,
     HeardStanding heard,
     MetadataLeader metadata,
@@ -148,11 +149,11 @@ internal sealed partial class Membership(
         }
     }
 
-    /// <summary>Sends heartbeats and follows the state until this node must join again. Both loops have ended when this does.</summary>
+    /// <summary>Sends heartbeats, follows the state and monitors peers until this node must join again. The loops end together.</summary>
     private async Task ServeAsync(CancellationToken ct)
     {
         using var member = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task[] loops = [follower.RunAsync(Incarnation, member.Token), BeatAsync(member.Token)];
+        Task[] loops = [follower.RunAsync(Incarnation, member.Token), monitor.RunAsync(Watch, member.Token), BeatAsync(member.Token)];
         var first = await Task.WhenAny(loops);
         await member.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Producers;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -13,8 +14,7 @@ namespace Baton.Node.Metadata;
 /// <param name="Channel">The channel.</param>
 /// <param name="Leader">Its leader; null while none is known.</param>
 /// <param name="Changed">Completes when another may be known.</param>
-/// <param name="Missed">A leader did not serve a request. The text says how its connection failed, if it did.</param>
-internal sealed record ForwardTarget(string Channel, Func<LeaderHint?> Leader, Func<Task> Changed, Action<LeaderHint, string?> Missed)
+internal sealed record ForwardTarget(string Channel, Func<LeaderHint?> Leader, Func<Task> Changed)
 {
     /// <summary>What errors call its leader.</summary>
     public string Title { get; init; } = $"leader of channel {Channel}";
@@ -24,6 +24,9 @@ internal sealed record ForwardTarget(string Channel, Func<LeaderHint?> Leader, F
 
     /// <summary>Is called for each attempt at another node.</summary>
     public Action? Sending { get; init; }
+
+    /// <summary>Is called when a leader did not serve a request.</summary>
+    public Action<LeaderHint>? Missed { get; init; }
 }
 
 /// <summary>
@@ -33,6 +36,7 @@ internal sealed record ForwardTarget(string Channel, Func<LeaderHint?> Leader, F
 /// </summary>
 internal sealed class ForwardingLoop(
     PeerAnswers peers,
+    PeerMonitor monitor,
     ChannelTable channels,
     StateFollower follower,
     ForwardStamps stamps,
@@ -149,7 +153,7 @@ internal sealed class ForwardingLoop(
             switch (response.StatusCode)
             {
                 case HttpStatusCode.MisdirectedRequest:
-                    target.Missed(to, null);
+                    target.Missed?.Invoke(to);
                     var named = LeaderIn(answer);
                     return (null, named?.Term > to.Term ? named : null, $"node {to.NodeId} is not the leader");
                 case HttpStatusCode.ServiceUnavailable when limit.Left > Backoff * 2:
@@ -160,12 +164,13 @@ internal sealed class ForwardingLoop(
         }
         catch (HttpRequestException e)
         {
-            target.Missed(to, e.Message);
+            monitor.CallFailed(target.Channel, to, e);
+            target.Missed?.Invoke(to);
             return (null, null, $"node {to.NodeId} cannot be reached");
         }
         catch (OperationCanceledException) when (!aborted.IsCancellationRequested)
         {
-            target.Missed(to, null);
+            target.Missed?.Invoke(to);
             return (null, null, $"node {to.NodeId} did not respond");
         }
         finally

@@ -4,6 +4,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Retries;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Settings;
@@ -29,6 +30,7 @@ namespace Baton.Node.Metadata;
 internal sealed partial class MetadataFollower(
     MetadataCopy copy,
     MetadataLeader leader,
+    PeerMonitor monitor,
     ChannelTable channels,
     WalStore store,
     FeedClient feeds,
@@ -116,9 +118,10 @@ internal sealed partial class MetadataFollower(
             {
                 Volatile.Write(ref _problem, e is FeedException ? null : "its log cannot be read at the moment");
                 LogBroken(log, copy.State.LastLsn, e.Message);
-                if (e is FeedException broken && followed is { } silent)
+                if (e is FeedException && followed is { } silent)
                 {
-                    leader.Missed(silent, broken.IsBroken ? e.Message : null);
+                    monitor.CallFailed(MetadataChannel.Name, silent, e);
+                    leader.Missed(silent);
                 }
 
                 await Task.WhenAny(heard, opened, Task.Delay(Backoff(retries++), time, stoppingToken));

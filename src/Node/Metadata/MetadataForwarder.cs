@@ -6,8 +6,9 @@ namespace Baton.Node.Metadata;
 /// <summary>Brings requests for the metadata to its leader. No client ever gets <c>NotLeader</c> for them.</summary>
 internal sealed class MetadataForwarder(ForwardingLoop loop, MetadataLeader leader, MetadataMetrics metrics)
 {
-    private readonly ForwardTarget _target = new(MetadataChannel.Name, () => leader.Known, () => leader.Changed, leader.Missed)
+    private readonly ForwardTarget _target = new(MetadataChannel.Name, () => leader.Known, () => leader.Changed)
     {
+        Missed = leader.Missed,
         Title = "metadata leader",
         Sending = metrics.Forwarded,
     };

@@ -10,7 +10,7 @@ namespace Baton.Node.Metadata;
 /// Who leads the metadata, as this node knows: from the answers to its heartbeats, from answers of other nodes, and, once the leader known has not answered, from the route, looked up until it names
 /// another or the same one answers again. A term never goes back.
 /// </summary>
-internal sealed partial class MetadataLeader(ICluster cluster, PeerReports reports, TimeProvider time, ILogger<MetadataLeader> log)
+internal sealed partial class MetadataLeader(ICluster cluster, TimeProvider time, ILogger<MetadataLeader> log)
 {
     /// <summary>
     /// Before each look at the route while a leader is missed. The first is not sooner: where it has just died, nobody has decided yet.
@@ -67,15 +67,8 @@ internal sealed partial class MetadataLeader(ICluster cluster, PeerReports repor
     }
 
     /// <summary>The leader did not answer, or says that it leads no more: the route is asked until it names one of a higher term.</summary>
-    /// <param name="leader">The leader.</param>
-    /// <param name="unreachable">How its connection failed, which is evidence that its node is gone, and is reported; null where it was reached, or was only slow.</param>
-    public void Missed(LeaderHint leader, string? unreachable)
+    public void Missed(LeaderHint leader)
     {
-        if (unreachable is not null)
-        {
-            reports.Unreachable(MetadataChannel.Name, leader, unreachable);
-        }
-
         lock (_gate)
         {
             _missedTerm = Math.Max(_missedTerm, leader.Term);

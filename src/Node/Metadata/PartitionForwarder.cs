@@ -28,7 +28,6 @@ internal sealed class PartitionForwarder(
     ChannelTable channels,
     MetadataFollower follower,
     LeaderHints hints,
-    PeerReports reports,
     HeardStanding heard,
     MirrorRole role,
     IOptions<ClusterSettings> cluster,
@@ -70,16 +69,8 @@ internal sealed class PartitionForwarder(
             await CreateAsync(channel, context, read, limit, aborted);
         }
 
-        var target = new ForwardTarget(channel, () => LeaderOf(channel), () => copy.Moved, Missed) { AttemptTimeout = LongestAttempt };
+        var target = new ForwardTarget(channel, () => LeaderOf(channel), () => copy.Moved) { AttemptTimeout = LongestAttempt };
         return await loop.AnswerAsync(target, request, (_, own) => hereAsync(read(), own), limit, aborted);
-
-        void Missed(LeaderHint leader, string? unreachable)
-        {
-            if (unreachable is not null)
-            {
-                reports.Unreachable(channel, leader, unreachable);
-            }
-        }
     }
 
     private bool MayCreate(string channel, out string topic, out int partition) =>

@@ -20,7 +20,7 @@ internal sealed class PartitionCalls(
     ICluster cluster,
     NodeJournal journal,
     PeerAnswers peers,
-    PeerReports reports,
+    PeerMonitor monitor,
     IOptions<ClusterSettings> settings,
     TimeProvider time)
 {
@@ -130,7 +130,7 @@ internal sealed class PartitionCalls(
         }
         catch (HttpRequestException e)
         {
-            reports.Unreachable(request.Channels[0], to, e.Message);
+            monitor.CallFailed(request.Channels[0], to, e);
             return Failed(e.Message);
         }
         catch (Exception e) when (e is IOException or JsonException or OperationCanceledException && !ct.IsCancellationRequested)

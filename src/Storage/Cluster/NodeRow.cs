@@ -1,6 +1,7 @@
 using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Storage.Tables;
 
 namespace Baton.Storage.Cluster;

@@ -1,138 +1,56 @@
+using Baton.Core.Cluster;
 using Baton.Core.Detection;
+using Baton.Core.Tests.Cluster;
 
 namespace Baton.Core.Tests.Detection;
 
+/// <summary>Whose heartbeats an observer polls, and what it reports. Node <c>a</c> leads the metadata.</summary>
 public sealed class FailureDetectorTests
 {
-    private const string Node = "n1";
-
-    private readonly FailureDetector _detector = new();
-    private readonly List<string> _pings = [];
-    private readonly List<Probe> _probes = [];
-    private TimeSpan _now;
-
-    [Fact]
-    public void A_node_that_keeps_responding_is_never_pinged()
-    {
-        for (var tick = 0; tick < 100; tick++)
-        {
-            _detector.Heard(Node);
-            Pass(50);
-        }
-
-        Assert.Equal((0, 0), (_pings.Count, _probes.Count));
-    }
-
-    [Fact]
-    public void A_silent_node_gets_one_ping_and_one_probe_and_is_reported_when_a_witness_agrees()
-    {
-        Pass(150);
-        var probe = Assert.Single(_probes);
-        Pass(200);
-
-        Assert.Equal((1, 1, Ms(200)), (_pings.Count, _probes.Count, probe.Timeout));
-        Assert.Equal(Ms(300), _detector.Confirms(probe, ProbeResult.Unreachable, _now));
-    }
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
+    private static readonly ClusterState State = States.Of(["a", "b", "c"], (MetadataChannel.Name, States.Led("a", 1)));
 
     [Theory]
-    [InlineData(ProbeResult.Reachable)]
-    [InlineData(ProbeResult.Unknown)]
-    public void Without_a_witness_a_node_is_never_reported_and_the_witnesses_are_asked_once_per_timeout(ProbeResult result)
+    [InlineData("a", "b c")]
+    [InlineData("b", "a")]
+    [InlineData(FailureDetector.ControlPlane, "a b c")]
+    public void The_metadata_leader_and_the_control_plane_report_any_silent_node_and_other_nodes_only_that_leader(
+        string observer, string expected)
     {
-        for (var tick = 0; tick < 200; tick++)
-        {
-            Pass(50);
-            Assert.All(_probes, probe => Assert.Null(_detector.Confirms(probe, result, _now)));
-        }
+        var check = PollForFiveSeconds(observer, State);
 
-        Assert.Equal(50, _probes.Count);
+        Assert.Equal(expected.Split(' '), check.Reports.Select(r => r.NodeId).Order(StringComparer.Ordinal));
+        Assert.All(check.Reports, r => Assert.Equal($"silent-1-{r.NodeId}", r.Request.EventId));
+        Assert.All(check.Reports, r => Assert.Equal(FailureDetector.HeartbeatReporter, r.Request.ObservedBy));
     }
 
     [Fact]
-    public void A_response_voids_the_probe_in_flight_although_a_new_silence_follows()
+    public void A_failover_that_a_pause_defers_is_reported_again_only_after_the_pause()
     {
-        Pass(150);
-        _detector.Heard(Node);
-        Pass(1_000);
+        var paused = State with { Pause = new FailoverPause(Now, Now + (60 * Second)) };
+        var deferred = HeldFailovers.Note(paused, "b", new HeldFailover(Now, "no heartbeat", IsSilent: true));
 
-        Assert.Null(_detector.Confirms(_probes.Single(), ProbeResult.Unreachable, _now));
+        Assert.Equal(["c"], PollForFiveSeconds("a", deferred).Reports.Select(r => r.NodeId));
+        Assert.Equal(2, PollForFiveSeconds("a", deferred, after: 60 * Second).Reports.Count);
     }
 
     [Fact]
-    public void A_witness_that_fails_at_once_does_not_shorten_the_timeout()
+    public void A_node_that_has_failed_over_is_not_reported_again()
     {
-        Pass(150);
+        var evidence = new FailureEvidence("b", FailureEvidenceKind.HeartbeatLost, 1);
+        var failed = FailoverPlanner.Plan(State, evidence, 30 * Second, Now, LeaderPolicy.Spread).State;
 
-        Assert.Null(_detector.Confirms(_probes.Single(), ProbeResult.Unreachable, _now));
+        Assert.Equal(["c"], PollForFiveSeconds("a", failed).Reports.Select(r => r.NodeId));
     }
 
-    [Fact]
-    public void An_observer_that_stood_still_counts_no_silence_for_it_and_waits_longer()
+    // Only the observer sends heartbeats, and the timeout is 3 s.
+    private static HeartbeatCheck PollForFiveSeconds(string observer, ClusterState state, TimeSpan after = default)
     {
-        Pass(150);
-        _now += Ms(2_000);
-        _detector.Tick(_now, Ms(2_000), [Node]);
-
-        Assert.Null(_detector.Confirms(_probes.Single(), ProbeResult.Unreachable, _now));
-        Assert.Equal(FailureDetector.MaxTimeout, _detector.TimeoutAt(_now));
-    }
-
-    [Fact]
-    public void A_slow_ping_raises_the_timeout_which_then_decays()
-    {
-        Pass(100);
-        _now += Ms(100);
-        _detector.PingEnded(Node, _now, hasResponded: true);
-
-        Assert.Equal((Ms(600), Ms(400)), (_detector.TimeoutAt(_now), _detector.TimeoutAt(_now + Ms(5_000))));
-    }
-
-    [Fact]
-    public void The_late_response_of_a_failed_node_changes_nothing()
-    {
-        Pass(150);
-        _detector.Forget(Node);
-        _detector.PingEnded(Node, _now + Ms(2_000), hasResponded: true);
-
-        Assert.Equal(FailureDetector.MinTimeout, _detector.TimeoutAt(_now + Ms(2_000)));
-        Assert.Null(_detector.Confirms(_probes.Single(), ProbeResult.Unreachable, _now));
-    }
-
-    [Fact]
-    public void Without_requests_in_flight_it_comes_to_rest()
-    {
-        Pass(100);
-        _detector.PingEnded(Node, _now, hasResponded: false);
-
-        Assert.Empty(_detector.Tick(_now + Ms(50), Ms(50), []).Pings);
-        Assert.False(_detector.IsBusy);
-    }
-
-    [Theory]
-    [InlineData(200, 0, 12, null)]
-    [InlineData(200, 200, 12, 212)]
-    [InlineData(900, 200, 12, 900)]
-    [InlineData(200, 1_000, 12, 1_012)]
-    [InlineData(200, 200, 5_000, 3_000)]
-    public void A_witness_waits_for_the_longer_of_both_timeouts(int asked, int configured, int channels, int? waits) =>
-        Assert.Equal(waits, FailureDetector.WitnessTimeout(Ms(asked), configured, channels)?.TotalMilliseconds);
-
-    [Theory]
-    [InlineData(210, ProbeResult.Unreachable)]
-    [InlineData(300, ProbeResult.Unknown)]
-    public void A_witness_whose_timer_is_late_does_not_judge(int elapsed, ProbeResult result) =>
-        Assert.Equal(result, FailureDetector.TimedOut(Ms(200), Ms(elapsed)));
-
-    private static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
-
-    private void Pass(int milliseconds)
-    {
-        for (var end = _now + Ms(milliseconds); _now < end;)
-        {
-            _now += FailureDetector.Interval;
-            var actions = _detector.Tick(_now, FailureDetector.Interval, [Node]);
-            _pings.AddRange(actions.Pings);
-            _probes.AddRange(actions.Probes);
-        }
+        var detector = new FailureDetector(observer);
+        var silent = state.Nodes.Keys.Where(n => n != observer).Select(n => new SeenBeat(n, Now, "last")).ToList();
+        var checks = Enumerable.Range(0, 5).Select(i => detector.Polled(
+            state, [.. silent, new SeenBeat(observer, Now + (i * Second), $"{i}")], 3 * Second, Second, i * Second, Now + after));
+        return checks.ToList()[^1];
     }
 }

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
 using Microsoft.Extensions.Time.Testing;
@@ -123,7 +123,7 @@ public sealed class LateReportTests(AzuriteFixture azurite) : IClassFixture<Azur
     }
 
     private UrgentFailoverMessage Report() =>
-        new("silent-1-0", "n1", "no heartbeat for 3000 ms", _time.GetUtcNow(), 1, SilenceWatch.Reporter);
+        new("silent-1-0", "n1", "no heartbeat for 3000 ms", _time.GetUtcNow(), 1, FailureDetector.HeartbeatReporter);
 
     private void Advance(int milliseconds) => _time.Advance(TimeSpan.FromMilliseconds(milliseconds));
 

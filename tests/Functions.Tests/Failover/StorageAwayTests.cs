@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
@@ -124,7 +125,7 @@ public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper o
         };
 
         var observedAt = plane.Time.GetUtcNow().AddSeconds(-secondsLate);
-        var report = UrgentQueue.Report("n1") with { ObservedBy = SilenceWatch.Reporter, ObservedAt = observedAt };
+        var report = UrgentQueue.Report("n1") with { ObservedBy = FailureDetector.HeartbeatReporter, ObservedAt = observedAt };
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => plane.HandleAsync(report, stopping.Token));
 
         Assert.Equal(1, calls);

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Reflection;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
@@ -161,7 +162,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
         var held = dying.HandleAsync(UrgentQueue.Report("n1"), death.Token);
         await reading.Task.WaitAsync(TimeSpan.FromSeconds(120));
 
-        await plane.HandleAsync(UrgentQueue.Report("n1") with { EventId = "event-2", ObservedBy = SilenceWatch.Reporter });
+        await plane.HandleAsync(UrgentQueue.Report("n1") with { EventId = "event-2", ObservedBy = FailureDetector.HeartbeatReporter });
         var acted = await plane.StateAsync();
         Assert.Equal("n2", acted.Channels["ch1"].Leader);
         await death.CancelAsync();
@@ -219,7 +220,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
         }
 
         await Task.WhenAll(Enumerable.Range(0, Nodes).SelectMany(
-            n => (Task[])[StartsAsync(n), IsReportedAsync(n, "gateway-1"), IsReportedAsync(n, SilenceWatch.Reporter)]));
+            n => (Task[])[StartsAsync(n), IsReportedAsync(n, "gateway-1"), IsReportedAsync(n, FailureDetector.HeartbeatReporter)]));
 
         var states = written.OrderBy(w => w.Key).Select(w => w.Value).ToList();
         Assert.Equal(states[^1].Version, (await a.StateAsync()).Version);

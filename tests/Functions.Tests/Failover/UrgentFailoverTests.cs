@@ -1,6 +1,7 @@
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
@@ -94,7 +95,7 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
         await plane.JoinAsync("n1", plane.Nodes[0].Endpoint);
         var rejoined = await plane.StateAsync();
 
-        var outputs = await plane.HandleAsync(UrgentQueue.Report("n1") with { Incarnation = 1, ObservedBy = SilenceWatch.Reporter });
+        var outputs = await plane.HandleAsync(UrgentQueue.Report("n1") with { Incarnation = 1, ObservedBy = FailureDetector.HeartbeatReporter });
 
         Assert.Equal(rejoined.Version, (await plane.StateAsync()).Version);
         Assert.Equal((null, null), (outputs.Reconcile, outputs.DeadLetter));
@@ -110,7 +111,7 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
         await plane.HandleAsync(UrgentQueue.Report("n1"));
         Assert.False((await plane.StateAsync()).Nodes["n1"].Failed);
 
-        await plane.HandleAsync(UrgentQueue.Report("n1") with { ObservedBy = SilenceWatch.Reporter });
+        await plane.HandleAsync(UrgentQueue.Report("n1") with { ObservedBy = FailureDetector.HeartbeatReporter });
         Assert.True((await plane.StateAsync()).Nodes["n1"].Failed);
     }
 

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Looks;
@@ -164,7 +164,7 @@ public sealed class PauseTests(AzuriteFixture azurite) : IClassFixture<AzuriteFi
     }
 
     private static UrgentFailoverMessage Silent(ControlPlane plane, string node = "n1") =>
-        new($"silent-1-{node}", node, "no heartbeat for 3000 ms", plane.Time.GetUtcNow(), 1, SilenceWatch.Reporter);
+        new($"silent-1-{node}", node, "no heartbeat for 3000 ms", plane.Time.GetUtcNow(), 1, FailureDetector.HeartbeatReporter);
 
     private static async Task<TopologyView> TopologyAsync(ControlPlane plane) =>
         (await plane.SendAsync("GET topology")).Read<TopologyView>();

@@ -5,6 +5,7 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Core.Status;
 using Baton.Edge.Queues;
 using Baton.Node.Leadership;
@@ -156,7 +157,20 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         Assert.All(Silent(), m => Assert.Contains((m.NodeId, m.Incarnation), expected.Select(n => (n, (long?)1))));
 
         // That nothing listens there, others say too.
-        IEnumerable<UrgentFailoverMessage> Silent() => scene.Said.Where(m => m.ObservedBy == SilenceWatch.Reporter);
+        IEnumerable<UrgentFailoverMessage> Silent() => scene.Said.Where(m => m.ObservedBy == FailureDetector.HeartbeatReporter);
+    }
+
+    [Fact]
+    public async Task A_leader_that_refuses_connections_is_reported_by_its_follower_with_its_incarnation()
+    {
+        await using var scene = await Scene.StartAsync(fixture, "node-1", "node-2");
+
+        await scene.Cluster.ChangeAsync(s => Led(s, MetadataChannel.Name, "node-2", 1));
+
+        await Eventually.HoldsAsync(() => scene.Said.Any(m => m.ObservedBy == "node-1"), "it is reported");
+        var report = scene.Said.First(m => m.ObservedBy == "node-1");
+        Assert.Equal(("node-2", 1L), (report.NodeId, report.Incarnation));
+        Assert.Contains("refuses connections", report.Reason, StringComparison.Ordinal);
     }
 
     private static ClusterState Led(ClusterState state, string channel, string leader, long term) => state with

@@ -7,7 +7,7 @@ namespace Baton.Simulation.Tests.Clusters;
 /// <summary>A gateway's failure detection in one region, in the order of its NodeMonitor and of a node's ProbeEndpoint.</summary>
 internal sealed class GatewayMonitor(World world, Region region, Actor gateway)
 {
-    private readonly FailureDetector _detector = new();
+    private readonly FailureDetector _detector = new(gateway.ToString());
 
     /// <summary>The node of each request in flight.</summary>
     private readonly List<string> _awaited = [];
@@ -28,35 +28,35 @@ internal sealed class GatewayMonitor(World world, Region region, Actor gateway)
         _awaited.Remove(node.Id);
         if (hasResponded)
         {
-            _detector.Heard(node.Id);
+            _detector.Pings.Heard(node.Id);
         }
         else if (node.Actor.Refuses)
         {
-            Report("refused", node.Id, incarnation);
+            Report("refused", _detector.ConnectionFailed(node.Id, incarnation, "refused"));
         }
     }
 
     private static int Ticks(TimeSpan time) => (int)Math.Ceiling(time.TotalMilliseconds / Actor.MsPerTick);
 
-    private void Report(string kind, string nodeId, long incarnation)
+    private void Report(string kind, FailureReport report)
     {
-        world.Note(kind)?.Add($"{gateway} reports {nodeId}");
-        region.ControlPlane.Report(gateway, new FailureEvidence(nodeId, FailureEvidenceKind.Suspicion, incarnation));
+        world.Note(kind)?.Add($"{gateway} reports {report.NodeId}");
+        region.ControlPlane.Report(gateway, new FailureEvidence(report.NodeId, FailureEvidenceKind.Suspicion, report.Request.Incarnation));
     }
 
     private async Task TickAsync()
     {
-        while (_isTicking = _awaited.Count > 0 || _detector.IsBusy)
+        while (_isTicking = _awaited.Count > 0 || _detector.Pings.IsBusy)
         {
             var began = gateway.Uptime;
-            await gateway.Sleep(Ticks(FailureDetector.Interval));
+            await gateway.Sleep(Ticks(PingWitness.Interval));
             var nodes = region.State.Nodes;
             foreach (var failed in nodes.Where(n => !n.Value.IsLive))
             {
-                _detector.Forget(failed.Key);
+                _detector.Pings.Forget(failed.Key);
             }
 
-            var (pings, probes) = _detector.Tick(gateway.Uptime, gateway.Uptime - began, _awaited.FindAll(id => nodes[id].IsLive));
+            var (pings, probes) = _detector.Pings.Tick(gateway.Uptime, gateway.Uptime - began, _awaited.FindAll(id => nodes[id].IsLive));
             foreach (var call in pings.Select(WatchAsync).Concat(probes.Select(ProbeAsync)))
             {
                 world.Scheduler.Start(call);
@@ -66,8 +66,8 @@ internal sealed class GatewayMonitor(World world, Region region, Actor gateway)
 
     private async Task WatchAsync(string nodeId)
     {
-        var hasResponded = await PingAsync(gateway, nodeId, FailureDetector.MaxTimeout);
-        _detector.PingEnded(nodeId, gateway.Uptime, hasResponded);
+        var hasResponded = await PingAsync(gateway, nodeId, PingWitness.MaxTimeout);
+        _detector.Pings.PingEnded(nodeId, gateway.Uptime, hasResponded);
     }
 
     private async Task<bool> PingAsync(Actor from, string nodeId, TimeSpan timeout) =>
@@ -76,7 +76,7 @@ internal sealed class GatewayMonitor(World world, Region region, Actor gateway)
     private async Task ProbeAsync(Probe probe)
     {
         var (nodes, result) = (region.State.Nodes, ProbeResult.Unknown);
-        var timeout = FailureDetector.WitnessTimeout(probe.Timeout, Ticks(FailureDetector.MinTimeout) * Actor.MsPerTick, 0)!.Value;
+        var timeout = PingWitness.WitnessTimeout(probe.Timeout, Ticks(PingWitness.MinTimeout) * Actor.MsPerTick, 0)!.Value;
         if (nodes.Where(n => n.Key != probe.NodeId && n.Value.IsLive).ToList() is [_, ..] others)
         {
             var witness = region.Nodes[world.Scheduler.Pick(others).Key].Actor;
@@ -84,16 +84,16 @@ internal sealed class GatewayMonitor(World world, Region region, Actor gateway)
             result = found?.Result ?? ProbeResult.Unknown;
         }
 
-        if (_detector.Confirms(probe, result, gateway.Uptime) is not null)
+        if (_detector.Probed(probe, nodes[probe.NodeId].Incarnation, witness: null, result, gateway.Uptime) is { } report)
         {
-            Report("silent", probe.NodeId, nodes[probe.NodeId].Incarnation);
+            Report("silent", report);
         }
 
         async Task<Verdict?> JudgeAsync(Actor witness)
         {
             var began = witness.Uptime;
             var isReachable = await PingAsync(witness, probe.NodeId, timeout);
-            return new Verdict(isReachable ? ProbeResult.Reachable : FailureDetector.TimedOut(timeout, witness.Uptime - began));
+            return new Verdict(isReachable ? ProbeResult.Reachable : PingWitness.TimedOut(timeout, witness.Uptime - began));
         }
     }
 

@@ -1,23 +1,21 @@
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Simulation.Tests.Runtime;
 
 namespace Baton.Simulation.Tests.Clusters;
 
-/// <summary>A node's failure detection. The metadata leader watches all nodes, and the others watch that leader.</summary>
+/// <summary>Feeds a node's detector with heartbeats, like its PeerMonitor.</summary>
 internal sealed class HeartbeatMonitor(World world, Node node)
 {
-    private readonly SilenceWatch _watch = new(node.Id, Actor.Ticks(Node.HeartbeatTimeout), Actor.Ticks(Node.HeartbeatInterval));
+    private readonly FailureDetector _detector = new(node.Id);
 
     public void Observe(Tables tables, bool isMember)
     {
-        var leader = tables.State.Channels[MetadataChannel.Name].Leader;
-        foreach (var silent in _watch.Look(node.Actor.Uptime, tables.Heartbeats).Select(s => s.NodeId))
+        var (timeout, interval) = (Actor.Ticks(Node.HeartbeatTimeout), Actor.Ticks(Node.HeartbeatInterval));
+        var check = _detector.Polled(tables.State, tables.Heartbeats, timeout, interval, node.Actor.Uptime, node.Actor.GetUtcNow());
+        foreach (var (nodeId, request) in check.Reports.Where(_ => isMember && world.Fault != PlantedFault.SilenceIsNotReported))
         {
-            if (isMember && (leader == node.Id || leader == silent) && tables.State.Nodes[silent] is { IsLive: true } state
-                && world.Fault != PlantedFault.SilenceIsNotReported)
-            {
-                node.Report(new FailureEvidence(silent, FailureEvidenceKind.HeartbeatLost, state.Incarnation));
-            }
+            node.Report(new FailureEvidence(nodeId, FailureEvidenceKind.HeartbeatLost, request.Incarnation));
         }
     }
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Simulation.Tests.Replicas;

@@ -89,8 +89,4 @@ internal static class FeedFrame
 internal readonly record struct FeedStart(long Term, long NextLsn, long DurableLsn);
 
 /// <summary>A feed could not be opened, broke, or said what it must not.</summary>
-internal sealed class FeedException(string message, Exception? inner = null) : Exception(message, inner)
-{
-    /// <summary>The connection ended before its time, or could not be made: the leader may be dead.</summary>
-    public bool IsBroken => InnerException is IOException or HttpRequestException;
-}
+internal sealed class FeedException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Detection;
 
 namespace Baton.Core.Tests.Cluster.Partitions;
 
@@ -89,7 +90,7 @@ internal sealed class WatchedCluster
         {
             node.Incarnation = 0;
             node.Starts++;
-            node.Silences = null;
+            node.Detector = null;
             node.Known = null;
         }
 
@@ -165,25 +166,22 @@ internal sealed class WatchedCluster
 
     private void Look(Node node, ClusterState known)
     {
-        var leader = known.Channels[MetadataChannel.Name].Leader;
-        var watched = known.Nodes.Where(n => n.Value.IsLive && n.Key != node.Id && (leader == node.Id || n.Key == leader))
-            .ToDictionary(n => n.Key, n => n.Value.Incarnation, StringComparer.Ordinal);
-        if (watched.Count == 0)
+        var detector = node.Detector ??= new FailureDetector(node.Id);
+        if (detector.Monitored(known) is not [_, ..] monitored)
         {
             return;
         }
 
-        node.Silences ??= new SilenceWatch(node.Id, Timeout, Interval);
-        List<SeenBeat> beats =
-            [.. _rows.Values.Select(r => r.Beat).Where(b => leader == node.Id || b.NodeId == node.Id || watched.ContainsKey(b.NodeId))];
-        foreach (var silence in node.Silences.Look(Now, beats).Where(s => watched.ContainsKey(s.NodeId)))
+        var beats = _rows.Values.Select(r => r.Beat)
+            .Where(b => detector.MonitorsAll(known) || b.NodeId == node.Id || monitored.Contains(b.NodeId, StringComparer.Ordinal));
+        var check = detector.Polled(known, [.. beats], Timeout, Interval, Now, DateTimeOffset.UnixEpoch + Now);
+        foreach (var (nodeId, request) in check.Reports)
         {
-            Silences.Add(new ReportedSilence(Now, node.Id, silence.NodeId));
-            Send(new FailureEvidence(silence.NodeId, FailureEvidenceKind.HeartbeatLost, watched[silence.NodeId]));
+            Silences.Add(new ReportedSilence(Now, node.Id, nodeId));
+            Send(new FailureEvidence(nodeId, FailureEvidenceKind.HeartbeatLost, request.Incarnation));
         }
 
-        var due = node.Silences.NextDue(watched.Keys);
-        node.NextLook = Now + (due > TimeSpan.Zero && due < Interval ? due : Interval);
+        node.NextLook = Now + check.NextPoll(Interval);
     }
 
     // A third of the messages never comes, some come twice, some late.
@@ -236,7 +234,7 @@ internal sealed class WatchedCluster
 
         public ClusterState? Known { get; set; }
 
-        public SilenceWatch? Silences { get; set; }
+        public FailureDetector? Detector { get; set; }
 
         public TimeSpan NextBeat { get; set; }
 

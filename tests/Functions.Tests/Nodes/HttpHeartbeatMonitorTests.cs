@@ -1,4 +1,4 @@
-using Baton.Core.Cluster;
+using Baton.Core.Detection;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Testing;
@@ -8,7 +8,7 @@ namespace Baton.Functions.Tests.Nodes;
 /// <summary>
 /// Nodes that beat over HTTP, as those of the first release do, are looked at in each other's beats. Timeout 3 s, two beats a second.
 /// </summary>
-public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class HttpHeartbeatMonitorTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
     private static readonly TimeSpan HalfASecond = TimeSpan.FromMilliseconds(500);
 
@@ -26,7 +26,7 @@ public sealed class BeatWatchTests(AzuriteFixture azurite) : IClassFixture<Azuri
 
         var report = Assert.Single(plane.Reported());
         Assert.Equal(("n3", 1L, "silent-1-n3"), (report.NodeId, report.Incarnation, report.EventId));
-        Assert.Equal(SilenceWatch.Reporter, report.ObservedBy);
+        Assert.Equal(FailureDetector.HeartbeatReporter, report.ObservedBy);
         await BeatsAsync(plane, 4, "n1", "n2");
         Assert.Equal(3, plane.Reported().Count);
         Assert.All(plane.Reported(), r => Assert.Equal(report.EventId, r.EventId));

@@ -1,9 +1,9 @@
-using Baton.Core.Cluster;
+using Baton.Core.Detection;
 
-namespace Baton.Core.Tests.Cluster;
+namespace Baton.Core.Tests.Detection;
 
 /// <summary>Who has fallen silent, as one observer sees it, whatever clocks and the storage do meanwhile.</summary>
-public sealed class SilenceWatchTests
+public sealed class HeartbeatWitnessTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
@@ -117,7 +117,7 @@ public sealed class SilenceWatchTests
         private readonly Dictionary<string, SeenBeat> _rows = new(StringComparer.Ordinal);
         private int _beats;
 
-        public SilenceWatch Watch { get; } = new("a", Timeout, Interval);
+        public HeartbeatWitness Watch { get; } = new("a", Timeout, Interval);
 
         public HashSet<string> Dead { get; } = [];
 

@@ -1,7 +1,4 @@
-using System.Globalization;
-using Baton.Core.Api;
-
-namespace Baton.Core.Cluster;
+namespace Baton.Core.Detection;
 
 /// <summary>A node's last heartbeat, as one look at the storage shows it.</summary>
 /// <param name="NodeId">The node.</param>
@@ -12,17 +9,7 @@ public sealed record SeenBeat(string NodeId, DateTimeOffset StoredAt, string Mar
 /// <summary>A node that has been silent for too long.</summary>
 /// <param name="NodeId">The node.</param>
 /// <param name="For">For how long, as far as it was seen.</param>
-public sealed record Silence(string NodeId, TimeSpan For)
-{
-    /// <summary>The report of it. Its id is the same from whoever sees it: one happening on the timeline.</summary>
-    /// <param name="incarnation">The incarnation that fell silent.</param>
-    public NodeFailedRequest Report(long incarnation)
-    {
-        var eventId = string.Create(CultureInfo.InvariantCulture, $"silent-{incarnation}-{NodeId}");
-        var reason = string.Create(CultureInfo.InvariantCulture, $"no heartbeat for {(long)For.TotalMilliseconds} ms");
-        return new NodeFailedRequest(reason, SilenceWatch.Reporter, eventId[..Math.Min(eventId.Length, Names.MaxLength)], incarnation);
-    }
-}
+public sealed record Silence(string NodeId, TimeSpan For);
 
 /// <summary>
 /// Tells who has fallen silent, by what one observer saw. Only time counts in which a node could have been heard, so a living node is
@@ -39,15 +26,10 @@ public sealed record Silence(string NodeId, TimeSpan For)
 /// <param name="observer">The node that looks: its own row shows that the storage takes beats.</param>
 /// <param name="timeout">Silence that is too long.</param>
 /// <param name="beatInterval">How often nodes beat.</param>
-public sealed class SilenceWatch(string observer, TimeSpan timeout, TimeSpan beatInterval)
+public sealed class HeartbeatWitness(string observer, TimeSpan timeout, TimeSpan beatInterval)
 {
     private readonly Dictionary<string, Known> _known = new(StringComparer.Ordinal);
     private TimeSpan? _lastLook;
-
-    /// <summary>
-    /// Whose word reports of silence are, whoever watches: the one observer that no cooldown holds back, besides operators.
-    /// </summary>
-    public const string Reporter = "heartbeat-sweep";
 
     /// <summary>The most that one look adds to a silence: whoever looks again after longer has not watched.</summary>
     public TimeSpan LongestGap { get; } = beatInterval * 2 < timeout ? beatInterval * 2 : timeout;

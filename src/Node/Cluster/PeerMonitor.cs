@@ -1,0 +1,121 @@
+using System.Globalization;
+using System.Net.Sockets;
+using System.Text.Json;
+using Azure.Data.Tables;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Detection;
+using Baton.Core.Recovery;
+using Baton.Edge.Queues;
+using Baton.Node.Settings;
+using Baton.Node.Time;
+using Baton.Storage;
+using Baton.Storage.Cluster;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Cluster;
+
+/// <summary>
+/// Feeds this node's <see cref="FailureDetector"/> with heartbeats and refused connections. The metadata leader, which polls every node,
+/// also requests a reconciliation when replicas lag, or when a node that was reported during a pause sends heartbeats again.
+/// </summary>
+internal sealed partial class PeerMonitor(
+    ICluster cluster,
+    BatonStorage storage,
+    FailureReports reports,
+    IOptions<NodeSettings> node,
+    AgreedTime agreed,
+    TimeProvider time,
+    ILogger<PeerMonitor> log,
+    IMessageQueues? queues = null)
+{
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(20);
+    private static readonly TimeSpan ReplicaCheckInterval = TimeSpan.FromSeconds(5);
+
+    private readonly FailureDetector _detector = new(node.Value.Id);
+    private long? _replicasCheckedAt;
+
+    private TimeSpan Interval => TimeSpan.FromMilliseconds(node.Value.HeartbeatIntervalMs);
+
+    private TableClient Rows => storage.SingleAttemptTables.GetTableClient(TableNames.Nodes);
+
+    /// <summary>
+    /// A call to a leader has failed. Only a refusal is evidence. Anything else may be the network between the two nodes, and the one that
+    /// is cut off would have every leader replaced in turn. The retry after a reset is refused if the leader is dead.
+    /// </summary>
+    public void CallFailed(string channel, LeaderHint leader, Exception fault)
+    {
+        if (fault.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
+            && cluster.Known is { } state
+            && state.Channels.GetValueOrDefault(channel) is { } led
+            && (led.Leader, led.Term) == (leader.NodeId, leader.Term))
+        {
+            var reason = $"the leader of channel {channel} refuses connections";
+            reports.Send(_detector.ConnectionFailed(leader.NodeId, state.Nodes[leader.NodeId].Incarnation, reason));
+        }
+    }
+
+    /// <summary>Polls heartbeats until it is cancelled. Runs while this node is a member.</summary>
+    public async Task RunAsync(WatchRules rules, CancellationToken ct)
+    {
+        while (true)
+        {
+            var pause = Interval;
+            try
+            {
+                if (cluster.Known is { } state && _detector.Monitored(state) is [_, ..] monitored)
+                {
+                    pause = await PollAsync(state, monitored, rules, ct);
+                }
+            }
+            catch (Exception e) when (!ct.IsCancellationRequested)
+            {
+                // Time without a poll does not count as silence.
+                LogPollFailed(log, e.Message.Split('\n')[0].Trim());
+            }
+
+            await Task.Delay(pause > MinPollInterval ? pause : MinPollInterval, time, ct);
+        }
+    }
+
+    /// <returns>How long the next poll may wait.</returns>
+    private async Task<TimeSpan> PollAsync(ClusterState state, IReadOnlyList<string> monitored, WatchRules rules, CancellationToken ct)
+    {
+        var (began, all) = (time.GetElapsedTime(0), _detector.MonitorsAll(state));
+        var timeout = TimeSpan.FromMilliseconds(rules.HeartbeatTimeoutMs);
+        var heartbeats = await (all ? NodeRow.ReadMarksAsync(Rows, ct) : NodeRow.ReadMarksAsync(Rows, [node.Value.Id, .. monitored], ct));
+        var check = _detector.Polled(state, heartbeats, timeout, Interval, began, agreed.StorageNow);
+        foreach (var report in check.Reports)
+        {
+            reports.Send(report);
+        }
+
+        if (all && (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval))
+        {
+            _replicasCheckedAt = time.GetTimestamp();
+            await CheckReplicasAsync(state, timeout, rules.ReadyLag, ct);
+        }
+
+        return check.NextPoll(Interval);
+    }
+
+    private async Task CheckReplicasAsync(ClusterState state, TimeSpan timeout, long readyLag, CancellationToken ct)
+    {
+        if (queues is null || !(state.Channels.Any(c => c.Value.Replicas.Count > 0) || HeldFailovers.In(state).Any()))
+        {
+            return;
+        }
+
+        var beats = await NodeRow.ReadAllAsync(Rows, ct);
+        var plan = new RecoveryPlan(beats, timeout, readyLag, agreed.StorageNow);
+        if (plan.IsDue(state) || !ReferenceEquals(HeldFailovers.Heard(state, beats, timeout, agreed.StorageNow), state))
+        {
+            var eventId = string.Create(CultureInfo.InvariantCulture, $"behind-{state.Version}");
+            var message = new RoutineReconcileMessage(eventId, "replicas are behind", agreed.StorageNow);
+            await queues.SendAsync(QueueNames.Routine, JsonSerializer.Serialize(message, BatonJson.Options), ct);
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to check the heartbeats of other nodes, will retry: {Reason}")]
+    private static partial void LogPollFailed(ILogger log, string reason);
+}
