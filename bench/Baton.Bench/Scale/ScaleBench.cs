@@ -98,6 +98,12 @@ internal static partial class ScaleBench
 
         var before = await topic.InSyncAsync(ct);
         Add("partitions whose leader changed without a fault", before.Count(p => p.Term > 1), 0);
+        var log = await File.ReadAllLinesAsync(cluster.LogOf($"{cluster.ClusterId}-control-plane"), ct);
+        foreach (var failover in log.Where(line => line.Contains("Failover of node", StringComparison.Ordinal)))
+        {
+            Console.WriteLine(failover);
+        }
+
         var (leader, led) = before.CountBy(p => p.Leader!, StringComparer.Ordinal).MaxBy(l => l.Value);
         Console.WriteLine($"Killing {leader}, which leads {led} partitions …");
         var (recoveries, outageMs) = (await RecoveriesAsync(cluster, ct), 0.0);

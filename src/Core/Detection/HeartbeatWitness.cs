@@ -12,27 +12,30 @@ public sealed record SeenBeat(string NodeId, DateTimeOffset StoredAt, string Mar
 public sealed record Silence(string NodeId, TimeSpan For);
 
 /// <summary>
-/// Tells who has fallen silent, by what one observer saw. Only time counts in which a node could have been heard, so a living node is
-/// not blamed for an outage, and no clock that is set, on whichever machine, makes one look dead or hides a dead one:
+/// Finds the nodes whose heartbeats have stopped. Only time in which a heartbeat could have been seen counts, so neither a storage outage
+/// nor a clock change makes a live node look dead.
 /// <code>
-/// since the look before                        the silence of a node
-/// it has beaten                                begins anew, with the time since that beat
-/// it has not                                   grows by the time between the looks, but by no more than <see cref="LongestGap"/>
-/// the observer's own beats did not get through begins anew: the storage takes none, or the observer itself stood still
+/// since the last poll                              the silence of a node
+/// it has sent a heartbeat                          restarts with the age of that heartbeat
+/// it has not                                       grows by the time between the polls, at most by <see cref="LongestGap"/>
+/// more than half a timeout has passed              may last twice the timeout, for that long: storage or the observer is slow
+/// a timeout has passed, or own heartbeats failed   restarts: storage is down, or the observer stood still
 /// </code>
-/// Time is an uptime, which nobody sets. The storage service's clock only says which of two rows is younger, and is believed within one
-/// gap. Not thread-safe.
+/// Time is an uptime. The storage service's clock only says which of two rows is younger, and is trusted within one gap. Not thread-safe.
 /// </summary>
-/// <param name="observer">The node that looks: its own row shows that the storage takes beats.</param>
-/// <param name="timeout">Silence that is too long.</param>
-/// <param name="beatInterval">How often nodes beat.</param>
+/// <param name="observer">The node that polls. Its own row shows that storage accepts heartbeats.</param>
+/// <param name="timeout">The silence after which a node is reported.</param>
+/// <param name="beatInterval">How often nodes send heartbeats.</param>
 public sealed class HeartbeatWitness(string observer, TimeSpan timeout, TimeSpan beatInterval)
 {
     private readonly Dictionary<string, Known> _known = new(StringComparer.Ordinal);
     private TimeSpan? _lastLook;
+    private TimeSpan? _slowAt;
 
     /// <summary>The most that one look adds to a silence: whoever looks again after longer has not watched.</summary>
     public TimeSpan LongestGap { get; } = beatInterval * 2 < timeout ? beatInterval * 2 : timeout;
+
+    private TimeSpan Limit => _lastLook - _slowAt < 2 * timeout ? 2 * timeout : timeout;
 
     /// <summary>Takes what a look has shown.</summary>
     /// <param name="uptime">When it began.</param>
@@ -44,6 +47,7 @@ public sealed class HeartbeatWitness(string observer, TimeSpan timeout, TimeSpan
         var passed = _lastLook is { } last ? uptime - last : TimeSpan.Zero;
         var counted = passed < LongestGap ? passed : LongestGap;
         _lastLook = uptime;
+        _slowAt = passed > timeout / 2 && passed > 1.5 * beatInterval && passed <= timeout ? uptime : _slowAt;
         var newest = beats.Count == 0 ? default : beats.Max(b => b.StoredAt);
         foreach (var beat in beats)
         {
@@ -69,7 +73,7 @@ public sealed class HeartbeatWitness(string observer, TimeSpan timeout, TimeSpan
         }
 
         return [.. _known
-            .Where(k => k.Key != observer && k.Value.Silent >= timeout)
+            .Where(k => k.Key != observer && k.Value.Silent >= Limit)
             .Select(k => new Silence(k.Key, k.Value.Silent))
             .OrderByDescending(s => s.For)];
     }
@@ -82,7 +86,7 @@ public sealed class HeartbeatWitness(string observer, TimeSpan timeout, TimeSpan
         ArgumentNullException.ThrowIfNull(nodes);
         return nodes
             .Where(n => n != observer)
-            .Select(n => timeout - (_known.GetValueOrDefault(n)?.Silent ?? TimeSpan.Zero))
+            .Select(n => Limit - (_known.GetValueOrDefault(n)?.Silent ?? TimeSpan.Zero))
             .DefaultIfEmpty(timeout)
             .Min();
     }

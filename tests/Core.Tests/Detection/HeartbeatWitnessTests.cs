@@ -63,6 +63,40 @@ public sealed class HeartbeatWitnessTests
     }
 
     [Fact]
+    public void After_a_slow_poll_a_node_has_twice_the_timeout_because_its_heartbeats_meet_the_same_storage()
+    {
+        var scene = new Scene();
+        scene.Pass(5);
+        scene.Late.Add("b");
+        scene.Now += Interval;
+        scene.Pass(4);
+        Assert.Empty(scene.Silent);
+        Assert.Equal(Interval, scene.Watch.NextDue(["b"]));
+        scene.Pass(1);
+        Assert.Equal("b", Assert.Single(scene.Silent).NodeId);
+    }
+
+    [Fact]
+    public void A_dead_node_is_found_though_every_poll_is_slow_and_the_usual_timeout_returns_with_quick_polls()
+    {
+        var scene = new Scene();
+        scene.Pass(5);
+        scene.Dead.Add("b");
+        for (var poll = 0; poll < 3; poll++)
+        {
+            scene.Now += Interval;
+            scene.Pass(1);
+        }
+
+        Assert.Equal("b", Assert.Single(scene.Silent).NodeId);
+        scene.Dead.Clear();
+        scene.Pass(7);
+        scene.Dead.Add("c");
+        scene.Pass(3);
+        Assert.Equal("c", Assert.Single(scene.Silent).NodeId);
+    }
+
+    [Fact]
     public void An_observer_that_stood_still_blames_nobody_for_that()
     {
         var scene = new Scene();
