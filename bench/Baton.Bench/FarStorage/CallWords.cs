@@ -6,7 +6,7 @@ namespace Baton.Bench.FarStorage;
 internal static class CallWords
 {
     public const string WriteState = "write the state";
-    public const string Append = "append to the log";
+    public const string Append = "append to the journal";
 
     /// <summary>What a call does with the cluster's state; null for none, and for a look whether it has changed.</summary>
     public static string? OfState(StorageCall call)
@@ -17,16 +17,19 @@ internal static class CallWords
             : WriteState;
     }
 
-    /// <summary>What a call does with the manifest and the blobs of a channel; null where it does nothing with them.</summary>
+    /// <summary>What a call does to take a channel over or append to it; null for any other call.</summary>
     public static string? OfLog(StorageCall call, string channel)
     {
         var (path, query) = Split(call);
         bool Has(string text) => path.Contains(text, StringComparison.Ordinal);
-        return Has($"/WalManifests(PartitionKey='{channel}'") ? (call.Method == "GET" ? "read the manifest" : "write the manifest")
+        var access = call.Method == "GET" ? "read" : "write";
+        return Has("/WalManifests(PartitionKey='__journals'") ? $"{access} the journal directory"
+            : Has($"/WalManifests(PartitionKey='{channel}'") || Has("/WalManifests()") ? $"{access} the manifest"
             : Has($"/snapshots/{channel}/") ? $"{Verb(call, query)} a snapshot"
-            : !Has($"/wal/{channel}/") ? null
+            : Has($"/wal/{channel}/") ? $"{Verb(call, query)} a segment"
+            : !Has("/wal/__journals/") ? null
             : query.Contains("comp=appendblock", StringComparison.Ordinal) ? Append
-            : $"{Verb(call, query)} the segment of term {Term(path)}";
+            : $"{Verb(call, query)} a journal segment";
     }
 
     private static string Verb(StorageCall call, string query) => call.Method switch
@@ -38,9 +41,6 @@ internal static class CallWords
         _ when query.Contains("comp=appendblock", StringComparison.Ordinal) => "append to",
         _ => "create",
     };
-
-    // <term, 10 digits>-<first LSN, 20 digits>.seg
-    private static string Term(string path) => path[(path.LastIndexOf('/') + 1)..].Split('-')[0].TrimStart('0');
 
     private static (string Path, string Query) Split(StorageCall call)
     {
