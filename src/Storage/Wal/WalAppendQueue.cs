@@ -114,6 +114,16 @@ internal sealed class WalAppendQueue(string channel, WalOptions options, TimePro
         }
     }
 
+    /// <summary>Stops the taker if nothing waits, as <see cref="TryTake"/> would. Takes nothing.</summary>
+    public bool TryStop(out bool closed)
+    {
+        lock (_gate)
+        {
+            closed = _closed is not null;
+            return _full.Count == 0 && _filling is not { Count: > 0 } && !TryTake(out _, out _);
+        }
+    }
+
     /// <summary>How long the oldest batch may still fill before it must be taken, and what completes when it need not wait that long.</summary>
     public (TimeSpan Left, Task Ripe) Linger()
     {

@@ -286,13 +286,16 @@ internal sealed class Journal : IAsyncDisposable
                 _ready.Dequeue();
 
                 // A channel whose own log hangs may take a quarter of the memory, so that the others go on.
-                if (writer.QueuedBytes == 0 || (UnflushedBytes < most && writer.Unflushed.Bytes < (most + 3) / 4))
+                if (UnflushedBytes < most && writer.Unflushed.Bytes < (most + 3) / 4)
                 {
                     return writer;
                 }
 
-                _parked.Add(writer);
-                Upkeep.Wake();
+                if (!writer.TryGoIdle())
+                {
+                    _parked.Add(writer);
+                    Upkeep.Wake();
+                }
             }
 
             return null;

@@ -153,6 +153,18 @@ public sealed partial class JournalledWriter : IWalWriter
         return new JournalEntry(JournalEntryKind.Batch, Channel, Term, batch.FirstLsn, batch.LastLsn, batch.Bytes);
     }
 
+    /// <summary>Gives up a turn without taking a batch. False if one is queued; after a true, the next append asks for a turn.</summary>
+    internal bool TryGoIdle()
+    {
+        var isIdle = _queue.TryStop(out var isClosed);
+        if (isIdle && isClosed)
+        {
+            EndClosed();
+        }
+
+        return isIdle;
+    }
+
     internal void CompleteBatch(JournalMark mark)
     {
         InFlight? durable;

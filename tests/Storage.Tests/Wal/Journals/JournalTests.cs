@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
@@ -93,6 +94,27 @@ public sealed class JournalTests
         Assert.False(parked.IsCompleted);
         storage.Release();
         await parked.WaitAsync(Patience);
+    }
+
+    [Fact]
+    public async Task An_append_that_races_with_the_turn_of_an_idle_channel_does_not_pass_its_memory_limit()
+    {
+        var storage = new WatchedStorage(_model.Direct()) { Hangs = "stuck" };
+        var text = new string('x', 300 * 1024);
+        for (var round = 0; round < 500; round++)
+        {
+            await using var node = new JournalNode(storage, new WalOptions { MaxUnflushedBytes = 1024 * 1024 });
+            var stuck = await node.OpenAsync($"stuck{round}", 1, writesState: false);
+            var other = await node.OpenAsync($"other{round}", 1, writesState: false);
+            WalRecord[] records = [WalTestExtensions.Message(text)];
+
+            // The journal gives a channel its next turn right after it has completed a batch.
+            await stuck.Writer.Append(records).Durable;
+            var parked = stuck.Writer.Append(records).Durable;
+            await other.Append("behind it").Durable.WaitAsync(Patience);
+
+            Assert.False(parked.IsCompletedSuccessfully, $"round {round}");
+        }
     }
 
     [Fact]
