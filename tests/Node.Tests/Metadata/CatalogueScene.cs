@@ -53,6 +53,9 @@ internal sealed class CatalogueScene : IAsyncDisposable
             configure,
             [("Storage:ConnectionString", Account), ("Follow:RetryDelayMs", "20"), .. settings]);
         _nodes[id] = node;
+
+        // A node joins after it has started, and the first to join leads the metadata.
+        await Eventually.HoldsAsync(() => Plane.State.Nodes.ContainsKey(id), $"{id} has joined");
         return node;
     }
 
