@@ -78,6 +78,37 @@ public sealed class MirrorFailoverTests : IDisposable
     }
 
     [LongFact]
+    public async Task Pings_replace_a_frozen_leader_of_a_secondary_and_its_successor_serves_what_retention_has_left()
+    {
+        var settings = new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            // Longer than the test waits, so missed heartbeats cannot be what finds the node.
+            ["Failover__HeartbeatTimeoutMs"] = "300000",
+            ["Failover__PingTimeoutMs"] = "3000",
+        };
+        await using var clusters = await TwoClusters.StartAsync(
+            _folder, o => Options(o) with { Nodes = 2, NodeSettings = Trimming, AppSettings = settings }, default);
+        var (a, b) = (clusters.A, clusters.B);
+        await a.RunAsync(new CreateTopic("t", 1, 2));
+        await TrimAsync(a, beyondLsn: 1);
+        await Mirroring.AttachAsync(a, b, default);
+        await AssertEqualAsync(a, b);
+        var frozen = await LeaderAsync();
+
+        await b.FreezeNodeAsync(b.NodeIndex(frozen), default);
+        await b.ReadAsync("t-0");
+
+        Assert.NotEqual(frozen, await LeaderAsync());
+        await a.AppendAsync("t-0", "after");
+        await MirrorClient.UntilAsync(
+            "the successor mirrors", async () => (await b.TextsAsync("t-0")).EndsWith("after", StringComparison.Ordinal));
+        await b.ThawNodeAsync(b.NodeIndex(frozen), default);
+        await AssertEqualAsync(a, b);
+
+        async Task<string> LeaderAsync() => (await b.Client.TopologyAsync(default)).Channels.Single(c => c.Name == "t-0").Leader!;
+    }
+
+    [LongFact]
     public async Task Three_clusters_are_equal_after_a_switchover_and_after_the_promotion_of_the_one_that_was_behind()
     {
         string[] ids = ["a", "b", "c"];
