@@ -98,7 +98,7 @@ internal static partial class ScaleBench
 
         var before = await topic.InSyncAsync(ct);
         Add("partitions whose leader changed without a fault", before.Count(p => p.Term > 1), 0);
-        var log = await File.ReadAllLinesAsync(cluster.LogOf($"{cluster.ClusterId}-control-plane"), ct);
+        var log = await ControlPlaneLogAsync(cluster, ct);
         foreach (var failover in log.Where(line => line.Contains("Failover of node", StringComparison.Ordinal)))
         {
             Console.WriteLine(failover);
@@ -136,8 +136,11 @@ internal static partial class ScaleBench
         }
     }
 
+    private static Task<string[]> ControlPlaneLogAsync(LocalCluster cluster, CancellationToken ct) =>
+        File.ReadAllLinesAsync(cluster.LogOf($"{cluster.ClusterId}-control-plane"), ct);
+
     private static async Task<int> RecoveriesAsync(LocalCluster cluster, CancellationToken ct) =>
-        (await File.ReadAllLinesAsync(cluster.LogOf($"{cluster.ClusterId}-control-plane"), ct))
+        (await ControlPlaneLogAsync(cluster, ct))
             .Count(line => line.Contains(" of Recovery", StringComparison.Ordinal) && line.Contains(" started", StringComparison.Ordinal));
 
     // The method, the container or table, and a blob's operation.

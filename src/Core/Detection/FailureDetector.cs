@@ -71,13 +71,18 @@ public sealed class FailureDetector(string observer)
 
     /// <summary>Takes one poll of the heartbeats.</summary>
     /// <param name="state">The cluster.</param>
-    /// <param name="beats">Those of the monitored nodes, and the observer's own.</param>
+    /// <param name="heartbeats">Those of the monitored nodes, and the observer's own.</param>
     /// <param name="timeout">The cluster's heartbeat timeout.</param>
     /// <param name="interval">How often nodes send heartbeats.</param>
     /// <param name="uptime">When the poll began.</param>
     /// <param name="now">The time by which a pause of failovers ends.</param>
     public HeartbeatCheck Polled(
-        ClusterState state, IReadOnlyCollection<SeenBeat> beats, TimeSpan timeout, TimeSpan interval, TimeSpan uptime, DateTimeOffset now)
+        ClusterState state,
+        IReadOnlyCollection<SeenBeat> heartbeats,
+        TimeSpan timeout,
+        TimeSpan interval,
+        TimeSpan uptime,
+        DateTimeOffset now)
     {
         if (_heartbeats?.Timeout != timeout)
         {
@@ -87,7 +92,7 @@ public sealed class FailureDetector(string observer)
         // During a pause the state marks a node whose report was handled as silent.
         var (witness, isPaused) = (_heartbeats.Value.Witness, state.IsPausedAt(now));
         var monitored = Monitored(state).Where(n => !(isPaused && state.Nodes[n].IsSilent)).ToHashSet(StringComparer.Ordinal);
-        var reports = witness.Look(uptime, beats)
+        var reports = witness.Look(uptime, heartbeats)
             .Where(s => monitored.Contains(s.NodeId))
             .Select(s => HeartbeatsMissed(s.NodeId, state.Nodes[s.NodeId].Incarnation, s.For));
         return new HeartbeatCheck([.. reports], witness.NextDue(monitored));

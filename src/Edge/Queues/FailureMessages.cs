@@ -79,6 +79,13 @@ public sealed class FailureMessages : IDisposable
             eventId, nodeId, report.Reason, now, report.Incarnation, report.ObservedBy, report.Leaderships, report.Traceparent);
     }
 
+    /// <summary>Sends a message to the urgent queue.</summary>
+    public static Task EnqueueAsync(IMessageQueues queues, UrgentFailoverMessage message, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(queues);
+        return queues.SendAsync(QueueNames.Urgent, Text(message), cancellationToken);
+    }
+
     /// <summary>A message as it is sent, of a node that there is not.</summary>
     public static string Example() =>
         Text(MessageOf("example", new NodeFailedRequest("example", "example", Incarnation: 1), DateTimeOffset.UnixEpoch));
@@ -93,7 +100,7 @@ public sealed class FailureMessages : IDisposable
         var message = MessageOf(nodeId, report, _time.GetUtcNow());
         if (_queues is not null)
         {
-            await _queues.SendAsync(QueueNames.Urgent, Text(message), cancellationToken);
+            await EnqueueAsync(_queues, message, cancellationToken);
             return;
         }
 

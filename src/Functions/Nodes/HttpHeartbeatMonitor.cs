@@ -1,5 +1,3 @@
-using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Core.Recovery;
@@ -64,7 +62,7 @@ internal sealed class HttpHeartbeatMonitor(
         }
         catch (Exception e)
         {
-            // The heartbeat is stored, and time without a poll does not count as silence.
+            // The heartbeat is stored. A gap between polls counts as two intervals of silence at most.
             logger.LogWarning("Failed to check the heartbeats of other nodes; a later heartbeat retries the check: {Reason}", e.Message);
         }
         finally
@@ -89,7 +87,7 @@ internal sealed class HttpHeartbeatMonitor(
         {
             var message = FailureMessages.MessageOf(nodeId, request, time.GetUtcNow());
             logger.LogWarning("Node {NodeId} missed its heartbeats; reporting it for failover: {Reason}", nodeId, request.Reason);
-            await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(message, BatonJson.Options), cancellationToken);
+            await FailureMessages.EnqueueAsync(queues, message, cancellationToken);
         }
 
         // An earlier process may have left work behind, such as one of a release that had timers for it.

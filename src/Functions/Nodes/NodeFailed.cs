@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
@@ -46,7 +45,7 @@ internal sealed class NodeFailed(ClusterAccess access, IMessageQueues queues, Ti
     private async Task<IResult> QueueAsync(string nodeId, NodeFailedRequest report, CancellationToken cancellationToken)
     {
         var message = FailureMessages.MessageOf(nodeId, report, time.GetUtcNow()) with { Order = Orders.Present };
-        await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(message, BatonJson.Options), cancellationToken);
+        await FailureMessages.EnqueueAsync(queues, message, cancellationToken);
         return Results.Json(new NodeFailedAccepted(message.EventId), BatonJson.Options, statusCode: StatusCodes.Status202Accepted);
     }
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Edge.Queues;
@@ -71,7 +69,7 @@ internal sealed class PauseEnd(
             var silence = now - heard.GetValueOrDefault(nodeId, node.HeldBack!.At);
             var report = FailureDetector.HeartbeatsMissed(nodeId, node.Incarnation, silence);
             var message = FailureMessages.MessageOf(nodeId, report.Request, now);
-            await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(message, BatonJson.Options), cancellationToken);
+            await FailureMessages.EnqueueAsync(queues, message, cancellationToken);
         }
 
         return [.. silent.Select(n => n.Key)];

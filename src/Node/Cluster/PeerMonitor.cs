@@ -70,7 +70,7 @@ internal sealed partial class PeerMonitor(
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
-                // Time without a poll does not count as silence.
+                // A gap between polls counts as two intervals of silence at most.
                 LogPollFailed(log, e.Message.Split('\n')[0].Trim());
             }
 

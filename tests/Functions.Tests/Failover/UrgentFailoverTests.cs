@@ -95,7 +95,8 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
         await plane.JoinAsync("n1", plane.Nodes[0].Endpoint);
         var rejoined = await plane.StateAsync();
 
-        var outputs = await plane.HandleAsync(UrgentQueue.Report("n1") with { Incarnation = 1, ObservedBy = FailureDetector.HeartbeatReporter });
+        var outputs = await plane.HandleAsync(
+            UrgentQueue.Report("n1") with { Incarnation = 1, ObservedBy = FailureDetector.HeartbeatReporter });
 
         Assert.Equal(rejoined.Version, (await plane.StateAsync()).Version);
         Assert.Equal((null, null), (outputs.Reconcile, outputs.DeadLetter));
