@@ -202,7 +202,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
     }
 
     /// <summary>Where it stands. Waits for the channel's turn and for nothing else: a log that is full or slow is when somebody looks.</summary>
-    public Task<ChannelStatus> StatusAsync() => LockedAsync(() =>
+    public Task<ChannelStatus> StatusAsync(Func<ChannelStatus>? ifEnded = null) => LockedAsync(() =>
     {
         var durableLsn = LastDurableLsn;
 
@@ -211,7 +211,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         return new ChannelStatus(
             Name, LeaderRole, Term, durableLsn, _machine.LastTimeTick, _machine.Role, _machine.Checkpoint,
             [.. _machine.OpenTransactions.Select(t => t.TxnId)], confirmedLsn, Replicas.Status());
-    });
+    }, ifEnded);
 
     /// <summary>The metadata with every command that was accepted so far.</summary>
     public Task<MetadataState> MetadataHeadAsync() => LockedAsync(() => Metadata!.Head);

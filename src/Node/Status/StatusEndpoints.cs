@@ -63,10 +63,12 @@ internal static class StatusEndpoints
             RetryAfterSeconds = 1,
         };
 
-    private static async Task<IResult> StatusAsync(string channel, ChannelTable channels, ReplicaTable replicas)
+    internal static async Task<IResult> StatusAsync(string channel, ChannelTable channels, ReplicaTable replicas)
     {
         ChannelNames.CheckAny(channel);
-        var status = channels.Find(channel) is { } led ? await led.StatusAsync() : replicas.Find(channel)?.Status() ?? LedChannel.NotLed(channel);
+        var status = channels.Find(channel) is { } led ? await led.StatusAsync(ifEnded: NotLed) : NotLed();
         return Results.Json(status, BatonJson.Options);
+
+        ChannelStatus NotLed() => replicas.Find(channel)?.Status() ?? LedChannel.NotLed(channel);
     }
 }
