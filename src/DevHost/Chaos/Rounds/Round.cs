@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Baton.Core.Api;
+using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.DevHost.Chaos.Checks;
 using Baton.DevHost.Chaos.Kafka;
@@ -265,13 +266,30 @@ public sealed class Round
             Find("promotion", open.Select(t => $"{channel}: transaction {t} is open"));
         }
 
-        foreach (var state in new[] { Core.Broadcasts.BroadcastState.Pending, Core.Broadcasts.BroadcastState.Replicated })
-        {
-            Find("promotion", (await cluster.Client.BroadcastsAsync(state, _cancellation)).Select(b => $"broadcast {b.BroadcastId} is {b.State} and waits for {string.Join(", ", b.PendingVChannels)}"));
-        }
-
+        await CheckBroadcastsAsync(cluster);
         Find("promotion", BroadcastCheck.Check(await TwoClusters.VisibleAsync(cluster, _cancellation), []));
         Find("promotion", (await clusters.LocksAsync(cluster, _cancellation)).Select(l => $"{cluster.ClusterId}: {l.Owner} holds the lock {l.Domain}/{l.Key}"));
+    }
+
+    // A promotion delivers broadcasts. It does not wait for the callback of one that every vchannel had before, which a crash can delay.
+    private async Task CheckBroadcastsAsync(LocalCluster cluster)
+    {
+        var undelivered = (await OpenAsync()).Where(b => b.PendingVChannels.Count > 0).ToList();
+        Find("promotion", undelivered.Select(b => $"broadcast {b.BroadcastId} is missing on {string.Join(", ", b.PendingVChannels)}"));
+        if (undelivered.Count == 0)
+        {
+            await ClusterClient.UntilAsync(
+                "every broadcast's callback has run",
+                async () => await OpenAsync() is [var first, ..] ? $"Broadcast {first.BroadcastId} is {first.State}." : null,
+                TwoClusters.Patience,
+                _cancellation);
+        }
+
+        async Task<IReadOnlyList<BroadcastView>> OpenAsync() =>
+        [
+            .. await cluster.Client.BroadcastsAsync(BroadcastState.Pending, _cancellation),
+            .. await cluster.Client.BroadcastsAsync(BroadcastState.Replicated, _cancellation),
+        ];
     }
 
     // A primary that lives on refuses its clients once it has learnt that it was superseded, and they then end by themselves.
