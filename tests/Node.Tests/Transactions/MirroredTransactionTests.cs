@@ -91,8 +91,8 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         var (policy, cleanup) = (TopicPolicy.Of(configs, TopicDefaults.Standard), _atA.Led.Cleanup);
         await _atA.Leader.AppendAsync(_atA.Channel, "plain");
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1 a=2");
-        await CleanAsync();
         await Eventually.HoldsAsync(() => _atA.Led.Mirror.NeededFromLsn() == 4, "b has the batch");
+        await CleanAsync();
         await _b.LoseAsync(_b.Leader.Id, noticed: false);
         Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
         await _producer.ReachesAsync("CompleteCommit");
