@@ -7,6 +7,7 @@ using Baton.Functions.Failover;
 using Baton.Functions.Hosting;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
+using Baton.Functions.Tables;
 using Baton.Functions.Topology;
 
 namespace Baton.Functions.Nodes;
@@ -95,8 +96,12 @@ internal sealed class NodeHeartbeat(
     {
         using var span = FailoverTrace.Begin(FastPath.Span)?.SetTag("baton.node", nodeId);
         var evidence = new FailureEvidence(nodeId, FailureEvidenceKind.Leaving, beat.Incarnation);
-        var plan = await fastPath.RunAsync(
-            evidence, $"leaving-{beat.Incarnation}-{nodeId}", "it is stopping", observedAt: null, cancellationToken);
+
+        // No queue redelivers this report, and nodes that stop together conflict more than once.
+        var plan = await ConditionalWrite.RunAsync(
+            "the cluster state",
+            ct => fastPath.RunAsync(evidence, $"leaving-{beat.Incarnation}-{nodeId}", "it is stopping", observedAt: null, ct),
+            cancellationToken);
         return Results.Json(Assignments.AnswerLeaving(plan.State, nodeId, beat), BatonJson.Options);
     }
 }

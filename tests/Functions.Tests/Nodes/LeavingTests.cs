@@ -53,6 +53,20 @@ public sealed class LeavingTests(AzuriteFixture azurite) : IClassFixture<Azurite
     }
 
     [Fact]
+    public async Task Its_channels_are_moved_although_several_other_writers_of_the_state_come_first()
+    {
+        await using var plane = await StartAsync();
+        var writes = 0;
+        plane.Storage.Refuse = call => call == "PUT ClusterState" && ++writes <= 5 ? 412 : null;
+
+        var (response, _) = await LeaveAsync(plane, 1, [new("ch1", 1, "leader", 0, 0)]);
+
+        Assert.Equal(["ch1"], response.TakenOver!);
+        var channel = (await plane.StateAsync()).Channels["ch1"];
+        Assert.Equal(("n2", 2L, 6), (channel.Leader, channel.Term, writes));
+    }
+
+    [Fact]
     public async Task An_old_incarnation_moves_nothing()
     {
         await using var plane = await StartAsync();
