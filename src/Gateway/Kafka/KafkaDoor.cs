@@ -100,6 +100,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<RecordDeletions>();
         services.AddSingleton<ConfigPropagation>();
         services.AddSingleton<GroupRequests>();
+        services.AddSingleton<FindCoordinatorHandler>();
         services.AddSingleton<TransactionRequests>();
         services.AddSingleton<DescribeProducersHandler>();
         services.AddSingleton<ElectLeadersHandler>();

@@ -35,6 +35,7 @@ internal sealed class RequestAnswers(
     OffsetLists offsets,
     RecordDeletions deletions,
     ConfigPropagation propagation,
+    FindCoordinatorHandler coordinators,
     GroupRequests groups,
     TransactionRequests transactions,
     DescribeProducersHandler producers,
@@ -160,7 +161,7 @@ internal sealed class RequestAnswers(
         FetchRequest r => await fetches.HandleAsync(r, call),
         ListOffsetsRequest r => await offsets.AnswerAsync(r, call.Client, call.Aborted),
         MetadataRequest r => await topics.AnswerAsync(r, call),
-        FindCoordinatorRequest r => Coordinators(r, (await brokers.ReadKnownAsync(call)).Primary),
+        FindCoordinatorRequest r => await coordinators.HandleAsync(r, call),
         _ when TransactionRequests.Handles(request) => await transactions.HandleAsync(request, call),
         DescribeProducersRequest r => await producers.HandleAsync(r, call.Aborted),
 
@@ -208,15 +209,4 @@ internal sealed class RequestAnswers(
         view.ControllerId(hasWritten),
         [.. view.All.Select(b => new DescribedBroker(b.NodeId, b.Host, b.Port))],
         request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
-
-    /// <summary>Any gateway of the primary passes requests about groups (type 0) and transactions (type 1) on.</summary>
-    private static FindCoordinatorResponse Coordinators(FindCoordinatorRequest request, Broker primary)
-    {
-        var (error, message) = request.KeyType is 0 or 1
-            ? (KafkaError.None, null)
-            : (KafkaError.InvalidRequest, $"coordinator type {request.KeyType} is not supported");
-        var (id, host, port) = (primary.NodeId, primary.Host, primary.Port);
-        return new FindCoordinatorResponse(
-            0, error, message, id, host, port, [.. request.Keys.Select(k => new Coordinator(k, id, host, port, error, message))]);
-    }
 }

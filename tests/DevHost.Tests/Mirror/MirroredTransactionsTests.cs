@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using Baton.Cli.Tests;
@@ -82,6 +83,42 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
         Assert.Equal(["behind"], Read("abandoned"));
         await pair.ReattachAsync();
         await AssertEqualAsync();
+    }
+
+    // TRAP: librdkafka hangs only if it looked for the group's coordinator shortly before the promotion. Some of twenty producers do.
+    [LongFact]
+    public async Task Producers_that_are_sending_offsets_when_the_primary_dies_do_not_hang()
+    {
+        using var consumer = _clients.Consumer(c => LogIn(c).GroupId = "sending");
+        var producers = await Task.WhenAll(Enumerable.Range(0, 20).Select(i => HoldAsync($"sending-{i}", "open")));
+        using var promoted = new CancellationTokenSource();
+        var sent = new ConcurrentDictionary<string, int>(StringComparer.Ordinal);
+        var sending = producers.Select(p => Task.Factory.StartNew(() => SendOffsets(p), TaskCreationOptions.LongRunning)).ToList();
+        await MirrorClient.UntilAsync("all producers are sending", () => Task.FromResult(sent.Count == producers.Length));
+
+        await pair.Primary.KillEverythingAsync();
+        await pair.PromoteAsync();
+        await promoted.CancelAsync();
+
+        await Task.WhenAny(Task.WhenAll(sending), Task.Delay(Patience));
+        Assert.Equal(producers.Length, sending.Count(s => s.IsCompleted));
+        await Task.WhenAll(sending);
+        await pair.ReattachAsync();
+
+        void SendOffsets(IProducer<byte[]?, byte[]?> producer)
+        {
+            var error = Record.Exception(() =>
+            {
+                for (var offset = 0; !promoted.IsCancellationRequested; offset++)
+                {
+                    producer.SendOffsetsToTransaction([new("sending-0", 0, offset)], consumer.ConsumerGroupMetadata, Patience);
+                    sent[producer.Name] = offset;
+                }
+            });
+            Assert.True(error is null or KafkaTxnRequiresAbortException, $"{error}");
+            producer.AbortTransaction(Patience);
+            producer.Dispose();
+        }
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

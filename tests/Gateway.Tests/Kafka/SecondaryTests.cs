@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
@@ -79,6 +80,22 @@ public sealed class SecondaryTests : IAsyncLifetime
 
         Assert.Equal([KafkaError.NotLeaderOrFollower], TestUsers.ErrorsOf(await _client.CallAsync(TransactionTests.Produce(0))));
         Assert.Equal(PrimaryId, await LeaderAsync(_client));
+    }
+
+    [Fact]
+    public async Task After_a_promotion_librdkafka_learns_its_transaction_coordinator_only_when_it_may_look_for_its_group_again()
+    {
+        await _client.CallAsync(new ApiVersionsRequest("librdkafka", "2.16.0"));
+        var clock = Stopwatch.StartNew();
+        Assert.Equal(PrimaryId, await CoordinatorAsync(keyType: 0));
+
+        _role = new("b", "kafka-id", SelfId, "b", []) { Epoch = 1 };
+        await Eventually.HoldsAsync(async () => await CoordinatorAsync(keyType: 1) == SelfId, "this cluster coordinates");
+
+        Assert.True(clock.Elapsed > TimeSpan.FromSeconds(1), $"it was told after {clock.Elapsed}");
+
+        async Task<int> CoordinatorAsync(sbyte keyType) =>
+            (await _client.AskAsync<FindCoordinatorRequest, FindCoordinatorResponse>(new("", keyType, ["app"]))).Coordinators[0].NodeId;
     }
 
     [Fact]

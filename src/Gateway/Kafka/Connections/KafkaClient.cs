@@ -31,6 +31,9 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
     /// <summary>Its last Metadata response named no other cluster.</summary>
     public bool KnowsOneBroker { get; set; }
 
+    /// <summary>The broker that librdkafka was last told coordinates a group, and when, as a timestamp.</summary>
+    public (int BrokerId, long At)? GroupCoordinator { get; set; }
+
     /// <summary>It has sent a batch that a disconnect could lose or duplicate.</summary>
     public bool ProducesWithoutIdempotence { get; set; }
 

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -25,9 +26,6 @@ internal sealed class TransactionRequests(
     private static readonly TimeSpan Slack = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan LastTry = TimeSpan.FromSeconds(1);
-
-    /// <summary>Above the second that librdkafka waits before it looks for a coordinator again.</summary>
-    private static readonly TimeSpan StuckAfter = TimeSpan.FromSeconds(1.5);
 
     private TimeSpan Hold => TimeSpan.FromMilliseconds(settings.Value.HoldMs);
 
@@ -106,7 +104,7 @@ internal sealed class TransactionRequests(
         {
             for (var check = 0; check < 2; check++)
             {
-                await Task.Delay(StuckAfter, time, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(FindCoordinatorHandler.LookupInterval, time, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (gone.IsCancellationRequested || client.TransactionStep != step || (await LookUpAsync(lookup, gone)).HasOffsets)
                 {
                     return;
