@@ -22,6 +22,7 @@ public sealed class TokenAccessTests(NodeFixture fixture) : IClassFixture<NodeFi
         _issuer = await TestIssuer.StartAsync();
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 1, _issuer.Settings);
         await CatalogueScene.WriteAsync(_scene.Leader, new CreateTopic("t"), new CreateAcls([OnTopic("role:writer", Write, "t")]));
+        await _scene.Leader.LeadsAsync("t-0", 1);
     }
 
     public async Task DisposeAsync()

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Settings;
@@ -103,7 +104,24 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 
     public async Task<string?> SendToOldAsync(HistoryRequest request) => _oldLives ? await SendAsync(Other, request) : null;
 
-    public async Task<ReadResponse?> ReadFromOldAsync(long from, int max, Isolation isolation) => _oldLives ? await ReadAsync(Other, from, max, isolation) : null;
+    // The old leader may have tried to write a time tick since the takeover. It is then fenced, and serves no read.
+    public async Task<ReadResponse?> ReadFromOldAsync(long from, int max, Isolation isolation)
+    {
+        if (!_oldLives)
+        {
+            return null;
+        }
+
+        var path = $"channels/{Channel}/messages?isolation={NameOf(isolation)}&from={from}&max={max}";
+        var response = await Other.Node!.Client.GetAsync(path);
+        if (response.StatusCode != HttpStatusCode.MisdirectedRequest)
+        {
+            return await TestNode.OkAsync<ReadResponse>(Task.FromResult(response));
+        }
+
+        await TestNode.ProblemAsync(Task.FromResult(response), ApiErrorCode.NotLeader);
+        return null;
+    }
 
     public async ValueTask DisposeAsync()
     {
@@ -138,7 +156,9 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
         _ = await TestNode.OkAsync<ChannelStatus>(seat.Node!.PostAsync($"channels/{Channel}/{order}", body, seat.Node.Control));
 
     private Task<ReadResponse> ReadAsync(Seat seat, long from, int max, Isolation isolation) =>
-        seat.Node!.ReadAsync(Channel, isolation == Isolation.All ? "all" : "committed", from, max);
+        seat.Node!.ReadAsync(Channel, NameOf(isolation), from, max);
+
+    private static string NameOf(Isolation isolation) => isolation == Isolation.All ? "all" : "committed";
 
     private Task<string> SendAsync(Seat seat, HistoryRequest request)
     {

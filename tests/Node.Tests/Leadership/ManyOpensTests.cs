@@ -93,6 +93,9 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var single = TestNode.OkAsync<ChannelStatus>(node.PostAsync($"channels/{channels[2]}/open", new OpenChannelRequest(1), node.Control));
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<ChannelTable>().OpeningsWaiting == 2, "it waits for its turn");
         Assert.Equal(1, gate.Held);
+
+        // Otherwise the first heartbeat after its opening would release it, perhaps before the response.
+        plane.Assign(node.Id, [.. channels.Select(c => new Assignment(c, "leader", 1, null))]);
         gate.Open();
 
         Assert.Equal((1L, "leader"), await single is var opened ? (opened.Term, opened.Role) : default);
