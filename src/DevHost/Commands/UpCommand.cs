@@ -190,7 +190,10 @@ internal static class UpCommand
         table.AddRow("control plane", $"{cluster.ControlPlane}api/");
         table.AddRow("gateway, for clients", $"{cluster.Gateway}");
         table.AddRow("Kafka's clients, bootstrap.servers", $"{cluster.Kafka}");
-        table.AddRow("status page, takes the client secret", $"{cluster.Gateway}status");
+
+        // The nodes and the gateway inherit this setting.
+        var takesSecret = !bool.TryParse(Environment.GetEnvironmentVariable("Cluster__AcceptClientSecret"), out var accepts) || accepts;
+        table.AddRow($"status page, takes {(takesSecret ? "the client secret" : "an access token")}", $"{cluster.Gateway}status");
         foreach (var node in topology.Nodes)
         {
             table.AddRow($"node {node.NodeId}", $"{node.Endpoint}");
@@ -217,7 +220,8 @@ internal static class UpCommand
         Terminal.Command($"{Typed.Baton} connect {secrets} --url {cluster.ControlPlane.GetLeftPart(UriPartial.Authority)}{trust}");
         Terminal.Command($"{Typed.Baton} status");
         Terminal.Console.MarkupLine("Write a message, and read it:");
-        Terminal.Command($$"""CLIENT=$(sed -n 's/.*"clientSecret":"\([^"]*\)".*/\1/p' {{secrets}})""");
+        Terminal.Command(
+            takesSecret ? $$"""CLIENT=$(sed -n 's/.*"clientSecret":"\([^"]*\)".*/\1/p' {{secrets}})""" : "CLIENT=$BATON_TOKEN");
         Terminal.Command(
             $"""{curl} -H "Authorization: Bearer $CLIENT" -H "Content-Type: application/json" """
                 + $$"""-d '{"messages": [{"payload": "aGVsbG8="}]}' {{messages}}""");
