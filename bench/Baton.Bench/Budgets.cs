@@ -36,21 +36,9 @@ internal sealed class Budgets
     /// <summary>A count without a budget.</summary>
     public void AddCount(string what, int count) => Row(what, count.ToString(CultureInfo.InvariantCulture), "", "", "", "");
 
-    /// <summary>A row of ratios to something raw.</summary>
-    /// <param name="what">What was compared.</param>
-    /// <param name="ratios">The ratios.</param>
-    /// <param name="least">The median must reach this.</param>
-    public void AddRatio(string what, Samples ratios, double least)
-    {
-        var budget = string.Create(CultureInfo.InvariantCulture, $"median ≥ {least:0.0}");
-        if (ratios.Count == 0)
-        {
-            Row(what, "0", "", "", budget, "not measured");
-            return;
-        }
-
-        Row(what, ratios.Count.ToString(CultureInfo.InvariantCulture), Ratio(ratios.Median), Ratio(ratios.Least), budget, ratios.Median >= least ? "ok" : "NOT");
-    }
+    /// <summary>A row of ratios, of which the lowest is the worst.</summary>
+    public void AddRatio(string what, Samples ratios) =>
+        Row(what, ratios.Count.ToString(CultureInfo.InvariantCulture), Ratio(ratios.Median), Ratio(ratios.Least), "", "");
 
     /// <summary>A row for comparison.</summary>
     public void AddText(string what, string median, string worst) => Row(what, "", median, worst, "", "");

@@ -12,13 +12,22 @@ internal sealed class ConditionsOptions(string defaultPace)
     public Option<StorageProfile?> Profile { get; } = StorageProfileOption.Create();
 
     public Option<int?> Pace { get; } = DevHost.Commands.WholeNumber.Optional(
-        "--pace", $"Wal:PaceMs of clusters with Kafka clients, 0 to 1000. Default: {defaultPace}.", least: 0, most: 1_000);
+        "--pace", $"Wal:PaceMs of the nodes, 0 to 1000. Default: {defaultPace}.", least: 0, most: 1_000);
 
     public Option<bool> AsDeployed { get; } = new("--as-deployed")
     {
-        Description = "Runs clusters with Kafka clients under TLS, "
-            + $"and makes --storage-profile azure and --pace {LocalClusterOptions.DeployedPaceMs} the defaults.",
+        Description = $"Uses TLS, and makes --storage-profile azure and --pace {LocalClusterOptions.DeployedPaceMs} the defaults.",
     };
+
+    /// <summary>Gives a command all three options.</summary>
+    public static ConditionsOptions AddTo(Command command, int defaultPace = 0)
+    {
+        var options = new ConditionsOptions($"{defaultPace}");
+        command.Options.Add(options.Pace);
+        command.Options.Add(options.Profile);
+        command.Options.Add(options.AsDeployed);
+        return options;
+    }
 
     /// <summary>Gives a command only the choice of the storage profile.</summary>
     public static Option<StorageProfile?> AddProfile(Command command)

@@ -38,12 +38,11 @@ internal static class CostBench
             Description = "Use an idempotent producer. Without --application, runs only that producer.",
         };
         var lowLatency = new Option<bool>("--low-latency") { Description = "Run the nodes with Wal:LowLatency." };
-        var conditions = new ConditionsOptions($"{LocalClusterOptions.DeployedPaceMs}");
         var command = new Command("cost", "Storage calls, their bill in Azure, CPU, connections and latency of Kafka applications.")
         {
             names, partitions, rate, consumers, seconds, warmUp, idempotent, brokerIds, lowLatency,
-            conditions.Pace, conditions.Profile, conditions.AsDeployed,
         };
+        var conditions = ConditionsOptions.AddTo(command, LocalClusterOptions.DeployedPaceMs);
         command.SetAction((parsed, ct) =>
         {
             var clock = Stopwatch.StartNew();

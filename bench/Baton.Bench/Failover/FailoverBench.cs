@@ -9,7 +9,7 @@ using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Failover;
 
-/// <summary>Every budget of a failover, measured end to end on clusters of real processes with default settings.</summary>
+/// <summary>Failovers, measured end to end on clusters of real processes with default settings.</summary>
 internal static class FailoverBench
 {
     public static Command Command()
@@ -49,7 +49,7 @@ internal static class FailoverBench
         only.AcceptOnlyFromAmong(
             FailoverRun.OnlyPartitions, FailoverRun.OnlyAged, FailoverRun.OnlyFirst,
             FailoverRun.OnlyKills, FailoverRun.OnlyLeaders, FailoverRun.OnlyStandIns);
-        var command = new Command("failover", "Failover times: median and worst against each budget, compared with etcd.")
+        var command = new Command("failover", "Failover times, compared with etcd.")
         {
             kills, freezes, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age,
             conditions.Pace, conditions.Profile, conditions.AsDeployed,
@@ -90,8 +90,8 @@ internal static class FailoverBench
         Option[] unused = Text(only) switch
         {
             null or FailoverRun.OnlyAged => [],
-            FailoverRun.OnlyPartitions or FailoverRun.OnlyFirst => [age],
-            _ => [age, conditions.Pace, conditions.AsDeployed],
+            FailoverRun.OnlyStandIns => [age, conditions.Pace, conditions.AsDeployed],
+            _ => [age],
         };
         foreach (var option in unused.Where(o => given.GetResult(o) is { Implicit: false }))
         {
@@ -129,10 +129,10 @@ internal static class FailoverBench
 
             if (run.Only is null or FailoverRun.OnlyKills or FailoverRun.OnlyLeaders)
             {
-                var near = await new LeadersPart(machine, run, budgets, cancellationToken).RunAsync();
+                await new LeadersPart(machine, run, budgets, cancellationToken).RunAsync();
                 if (run.StorageDelayMs > 0)
                 {
-                    await new FarStoragePart(machine, run, budgets, cancellationToken).RunAsync(near.Median);
+                    await new FarStoragePart(machine, run, budgets, cancellationToken).RunAsync();
                 }
             }
 

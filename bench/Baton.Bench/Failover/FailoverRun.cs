@@ -6,6 +6,9 @@ namespace Baton.Bench.Failover;
 internal sealed record FailoverRun
 {
     /// <summary>Leaders of a topic's partitions killed, frozen and black-holed under a Kafka client, beside etcd.</summary>
+    /// <summary>The goal for the median outage, when a leader dies or goes silent.</summary>
+    public const double GoalMs = 1_000;
+
     public const string OnlyPartitions = "partitions";
 
     /// <summary>One leader killed in each of several new clusters. No other run includes it.</summary>

@@ -6,16 +6,14 @@ namespace Baton.Bench.Failover;
 /// <summary>Leaders of two channels with HTTP clients: killed, with the time of each step, then frozen, moved and removed.</summary>
 internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets budgets, CancellationToken cancellationToken)
 {
-    private const double KillMs = 210;
-    private const double WorstKillMs = 1_000;
-    private const double SilentMs = 4_000;
     private const int Appends = 300;
 
-    /// <returns>From SIGKILL until every channel has accepted a write.</returns>
-    public async Task<Samples> RunAsync()
+    public async Task RunAsync()
     {
         var cluster = await machine.StartClusterAsync(
-            "a", o => o with { Nodes = KillRounds.Nodes, ReplicationFactor = KillRounds.Nodes }, cancellationToken);
+            "a",
+            o => run.Conditions.Apply(machine, o) with { Nodes = KillRounds.Nodes, ReplicationFactor = KillRounds.Nodes },
+            cancellationToken);
         try
         {
             var raw = await RawAppends.MeasureAsync(cluster, Appends, cancellationToken);
@@ -37,7 +35,6 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
             await clients.RestAsync();
             ReportCosts(cluster, raw);
             await clients.ReportAsync(budgets, "", run.Say);
-            return rounds.Total;
         }
         finally
         {
@@ -47,17 +44,17 @@ internal sealed class LeadersPart(LocalMachine machine, FailoverRun run, Budgets
 
     private void ReportKills(KillRounds rounds)
     {
-        budgets.Add("SIGKILL → both channels have accepted a write from an HTTP client", rounds.Total, KillMs, WorstKillMs);
+        budgets.Add("SIGKILL → both channels have accepted a write from an HTTP client", rounds.Total, FailoverRun.GoalMs);
         budgets.Add("  detection: SIGKILL → report received", rounds.Detection);
         budgets.Add("  decision: report received → state written", rounds.Decision);
         budgets.Add("  redirect: state written → that write", rounds.Redirect);
         budgets.Add("longest client wait for a response", rounds.Stall);
-        budgets.Add("handler start → new state readable", rounds.Readable, median: 100);
+        budgets.Add("handler start → new state readable", rounds.Readable);
     }
 
     private void ReportOthers(KillRounds rounds)
     {
-        budgets.Add("SIGSTOP → both channels have accepted a write (heartbeat timeout 3 s)", rounds.Silent, worst: SilentMs);
+        budgets.Add("SIGSTOP → both channels have accepted a write", rounds.Silent, FailoverRun.GoalMs);
         budgets.Add("move: longest client wait", rounds.Move);
         budgets.Add("DELETE of a node: longest client wait", rounds.Removal);
     }

@@ -17,7 +17,6 @@ internal sealed class PartitionsPart(LocalMachine machine, FailoverRun run, Budg
     public const string RelayedClusterId = "relayed";
     private const int MessagesPerSecond = 100;
     private const int MessageBytes = 256;
-    private const double SilentBudgetMs = 1_000;
 
     // Four writers that pause for 40 ms on average send about as much as the Kafka producer.
     private const int EtcdWriters = 4;
@@ -139,7 +138,7 @@ internal sealed class PartitionsPart(LocalMachine machine, FailoverRun run, Budg
             run.Say(Text($"{fault.Name} to {leader}, which led {led} partitions: {outages.Last:0} ms"));
         });
 
-        double? budget = fault.IsSilent && topic.Partitions <= ReplicatedTopic.DefaultPartitions ? SilentBudgetMs : null;
+        double? budget = topic.Partitions <= ReplicatedTopic.DefaultPartitions ? FailoverRun.GoalMs : null;
         budgets.Add($"{fault.Name} → all {topic.Partitions} partitions have accepted a write from a Kafka client", outages, budget);
         return outages;
     }

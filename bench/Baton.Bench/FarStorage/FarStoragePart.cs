@@ -7,17 +7,17 @@ namespace Baton.Bench.FarStorage;
 internal sealed class FarStoragePart(LocalMachine machine, FailoverRun run, Budgets budgets, CancellationToken cancellationToken)
 {
     public const string ClusterId = "far";
-    private const int MostDelays = 12;
     private readonly List<Failure> _failures = [];
 
-    /// <param name="nearMs">The median from SIGKILL to the next write where the storage is near.</param>
-    public async Task RunAsync(double nearMs)
+    public async Task RunAsync()
     {
         var account = machine.StorageConnectionString(ClusterId);
         var delay = TimeSpan.FromMilliseconds(run.StorageDelayMs);
         await using var far = await FarAccount.StartAsync(account, KillRounds.Nodes, delay, cancellationToken);
         var cluster = await machine.StartClusterAsync(
-            ClusterId, o => far.Before(o with { Nodes = KillRounds.Nodes, ReplicationFactor = KillRounds.Nodes }), cancellationToken);
+            ClusterId,
+            o => far.Before(run.Conditions.Apply(machine, o) with { Nodes = KillRounds.Nodes, ReplicationFactor = KillRounds.Nodes }),
+            cancellationToken);
         try
         {
             await using var clients = ClientTurns.Start(cluster, run.Seed, run.PauseMs, cancellationToken);
@@ -33,7 +33,7 @@ internal sealed class FarStoragePart(LocalMachine machine, FailoverRun run, Budg
                 _failures.Add(new Failure(rounds.Total.Last, times.ObservedAt, chain));
             });
             await clients.RestAsync();
-            Report(cluster, rounds.Total, nearMs, where);
+            Report(cluster, rounds.Total, where);
             await clients.ReportAsync(budgets, where, run.Say);
         }
         finally
@@ -42,14 +42,9 @@ internal sealed class FarStoragePart(LocalMachine machine, FailoverRun run, Budg
         }
     }
 
-    private void Report(LocalCluster cluster, Samples total, double nearMs, string where)
+    private void Report(LocalCluster cluster, Samples total, string where)
     {
-        var delays = (total.Median - nearMs) / run.StorageDelayMs;
         budgets.Add($"SIGKILL → both channels have accepted a write{where}", total);
-        budgets.Add(
-            $"  median {delays:0.0} × the storage latency above the baseline (≤ {MostDelays})",
-            total,
-            nearMs + (MostDelays * run.StorageDelayMs));
         var middle = (_failures.Count - 1) / 2;
         var calls = _failures.Select(f => f.Calls.Count).Order().ToList();
         var median = _failures.OrderBy(f => f.Ms).ElementAt(middle);

@@ -12,7 +12,7 @@ internal sealed class CountingConsumer : IAsyncDisposable
     private int _consumed;
     private int _failed;
 
-    public CountingConsumer(string gateway) => _running = ClientThread.RunAsync(() => Run(gateway));
+    public CountingConsumer(ClientConfig client) => _running = ClientThread.RunAsync(() => Run(client));
 
     public int Consumed => Volatile.Read(ref _consumed);
 
@@ -24,9 +24,9 @@ internal sealed class CountingConsumer : IAsyncDisposable
         await _running;
     }
 
-    private void Run(string gateway)
+    private void Run(ClientConfig client)
     {
-        var config = new ConsumerConfig { BootstrapServers = gateway, GroupId = "flapping", AutoOffsetReset = AutoOffsetReset.Earliest };
+        var config = new ConsumerConfig(client) { GroupId = "flapping", AutoOffsetReset = AutoOffsetReset.Earliest };
         using var consumer = new ConsumerBuilder<Ignore, Ignore>(config)
             .SetErrorHandler((_, error) => Fail(error))
             .SetOffsetsCommittedHandler((_, commit) => Fail(commit.Error))

@@ -29,22 +29,23 @@ internal static class FlappingBench
         {
             seconds, seed,
         };
-        var profile = ConditionsOptions.AddProfile(command);
+        var conditions = ConditionsOptions.AddTo(command);
         command.SetAction((parsed, ct) => RunAsync(
-            TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(seed), parsed.GetValue(profile), ct));
+            TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(seed), conditions.Read(parsed), ct));
         return command;
     }
 
-    private static async Task<int> RunAsync(TimeSpan duration, int seed, StorageProfile? profile, CancellationToken ct)
+    private static async Task<int> RunAsync(TimeSpan duration, int seed, Conditions conditions, CancellationToken ct)
     {
         var (folder, budgets) = (Directory.CreateTempSubdirectory("baton-bench-").FullName, new Budgets());
         Console.WriteLine($"Logs are in {folder}, and stay there if a budget is missed.");
-        await using (var machine = await LocalMachine.StartAsync(folder, [ClusterId], keepData: false, profile, ct))
+        await using (var machine = await LocalMachine.StartAsync(folder, [ClusterId], keepData: false, conditions.Storage, ct))
         {
             var account = machine.StorageConnectionString(ClusterId);
             await using var storage = await FlakyStorage.StartAsync(account, ct);
             var topic = await ReplicatedTopic.StartAsync(
-                machine, ClusterId, Partitions, o => o with { StorageConnectionString = storage.ConnectionString }, ct);
+                machine, ClusterId, Partitions,
+                o => conditions.Apply(machine, o) with { StorageConnectionString = storage.ConnectionString }, ct);
             try
             {
                 var (before, began) = (await topic.Cluster.Client.TopologyAsync(ct), DateTimeOffset.UtcNow);
@@ -59,9 +60,7 @@ internal static class FlappingBench
             }
         }
 
-        Console.WriteLine(
-            $"{new Conditions(profile)}, seed {seed}, "
-            + $"{duration.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+        Console.WriteLine($"{conditions}, seed {seed}, {duration.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
         if (budgets.Missed)
         {
             return 1;
@@ -78,7 +77,7 @@ internal static class FlappingBench
         var slowAddress = (await topic.Cluster.KafkaOfAsync(slowGateway, ct)).ToString();
         using var healthy = new PacedProducer(topic, idempotent: true, MessageBytes);
         using var slow = new PacedProducer(topic, idempotent: true, MessageBytes, slowAddress);
-        await using var consumer = new CountingConsumer(slowAddress);
+        await using var consumer = new CountingConsumer(topic.ClientConfig(slowAddress));
         await Task.WhenAll(healthy.WriteToAllAsync(ct), slow.WriteToAllAsync(ct));
         await ClusterClient.UntilAsync("the consumer reads", () => Task.FromResult(consumer.Consumed > 0), Timeout, ct);
 

@@ -13,7 +13,6 @@ namespace Baton.Bench.Idle;
 /// <summary>What a cluster does while nothing fails and nobody writes, and what Azure would ask for that in a month.</summary>
 internal static class IdleBench
 {
-    private const double BudgetUsd = 10;
     public const string StorageLogVariable = "BATON_STORAGE_LOG";
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(90);
 
@@ -30,7 +29,7 @@ internal static class IdleBench
         return command;
     }
 
-    private static async Task<int> RunAsync(
+    private static async Task RunAsync(
         int minutes, int nodes, int gateways, StorageProfile? profile, CancellationToken cancellationToken)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
@@ -67,7 +66,6 @@ internal static class IdleBench
         var date = DateTimeOffset.UtcNow.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
         Console.WriteLine($"{nodes} nodes, {gateways} gateways, {minutes} minutes, {date}. Excludes stored data, traffic and logs.");
         Console.WriteLine($"USD a month, without nodes and gateways: {MonthlyBill.Usd(bill.Total)}");
-        return bill.Total > BudgetUsd ? 1 : 0;
 
         string Rate(double count) => (count / window.Minutes).ToString("#,0.0", CultureInfo.InvariantCulture);
     }

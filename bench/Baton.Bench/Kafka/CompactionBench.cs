@@ -5,7 +5,6 @@ using System.Text.Json;
 using Azure.Storage.Blobs.Models;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
 using Confluent.Kafka;
@@ -29,18 +28,19 @@ internal static class CompactionBench
         var updates = WholeNumber.Option("--updates", "Messages to write", 1, 20_000_000, () => 1_000_000);
         var keys = WholeNumber.Option("--keys", "Keys that they are drawn from", 1, 5_000_000, () => 10_000);
         var command = new Command("compaction", "A compacted topic's size after many updates, and what a restore reads.") { updates, keys };
-        var profile = ConditionsOptions.AddProfile(command);
-        command.SetAction((parsed, ct) => RunAsync(parsed.GetValue(updates), parsed.GetValue(keys), parsed.GetValue(profile), ct));
+        var conditions = ConditionsOptions.AddTo(command);
+        command.SetAction((parsed, ct) => RunAsync(parsed.GetValue(updates), parsed.GetValue(keys), conditions.Read(parsed), ct));
         return command;
     }
 
-    private static async Task<int> RunAsync(int updates, int keys, StorageProfile? profile, CancellationToken ct)
+    private static async Task<int> RunAsync(int updates, int keys, Conditions conditions, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         try
         {
-            await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, profile, ct);
-            var cluster = await machine.StartClusterAsync("a", o => o with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
+            await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, conditions.Storage, ct);
+            var cluster = await machine.StartClusterAsync(
+                "a", o => conditions.Apply(machine, o) with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
             var config = new Dictionary<string, string>(StringComparer.Ordinal) { ["cleanup.policy"] = "compact" };
             var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Topic, 1, 1, config)]));
             var channel = (await cluster.Client.NodeAsync<MetadataCommandsResponse>(
@@ -58,6 +58,7 @@ internal static class CompactionBench
             Add("in the storage account, with snapshots", stored, $"≤ {MaxRatio}");
             Add(FormattableString.Invariant($"a restore receives, in {messages:N0} messages"), fetched, $"≤ {MaxRatio}");
             AnsiConsole.Write(table);
+            Console.WriteLine($"{conditions}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
             return Math.Max(stored, fetched) <= MaxRatio * live ? 0 : 1;
 
             void Add(string what, long bytes, string goal) => table.AddRow(
@@ -72,9 +73,8 @@ internal static class CompactionBench
     /// <summary>Writes random keys, uncompressed and in batches of 16 KB as Java's producer does. Returns each key's last update.</summary>
     private static Dictionary<string, int> Produce(LocalCluster cluster, int updates, int keys, CancellationToken ct)
     {
-        var config = new ProducerConfig
+        var config = new ProducerConfig(KafkaClients.Config(cluster))
         {
-            BootstrapServers = cluster.Kafka.ToString(),
             EnableIdempotence = true,
             EnableDeliveryReports = false,
             BatchSize = 16_384,
@@ -126,9 +126,8 @@ internal static class CompactionBench
     /// <summary>Reads the topic into a dictionary, and checks it. The bytes are all that the client has received from the broker.</summary>
     private static (long Messages, long Bytes) Restore(LocalCluster cluster, Dictionary<string, int> latest, CancellationToken ct)
     {
-        var config = new ConsumerConfig
+        var config = new ConsumerConfig(KafkaClients.Config(cluster))
         {
-            BootstrapServers = cluster.Kafka.ToString(),
             GroupId = Topic,
             EnableAutoCommit = false,
             EnablePartitionEof = true,

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Confluent.Kafka;
@@ -12,12 +11,13 @@ internal static class DefaultCase
 {
     private const string JarsVariable = "BATON_KAFKA_JARS";
 
-    public static async Task RunAsync(string folder, TimeSpan duration, StorageProfile? profile, CancellationToken ct)
+    public static async Task RunAsync(string folder, TimeSpan duration, Conditions conditions, CancellationToken ct)
     {
-        await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, profile, ct);
-        var topic = await ReplicatedTopic.StartAsync(machine, "a", ReplicatedTopic.DefaultPartitions, o => o, ct);
+        await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, conditions.Storage, ct);
+        var topic = await ReplicatedTopic.StartAsync(
+            machine, "a", ReplicatedTopic.DefaultPartitions, o => conditions.Apply(machine, o), ct);
         var likeJava = new ProducerConfig { BatchSize = 16_384, EnableIdempotence = true, QueueBufferingMaxKbytes = 32 * 1024 };
-        using var client = new KafkaClients(topic.Bootstrap, ReplicatedTopic.Name, topic.Partitions, KafkaBench.MessageBytes, likeJava);
+        using var client = new KafkaClients(topic.Cluster, ReplicatedTopic.Name, topic.Partitions, KafkaBench.MessageBytes, likeJava);
         var cluster = topic.Cluster;
         var producing = new ProcessorTimes(
         [
@@ -30,7 +30,8 @@ internal static class DefaultCase
         var table = new Table().Border(TableBorder.Markdown)
             .AddColumns($"{ReplicatedTopic.Nodes} nodes, {ReplicatedTopic.Nodes} replicas, {topic.Partitions} partitions", "Baton");
         table.AddRow("librdkafka, idempotent, 16 KB batches", KafkaBench.MegaBytes(client.Produce(duration, producing, ct)));
-        table.AddRow("reading back", KafkaBench.MegaBytes(client.ReadBack(duration, new ProcessorTimes(), ct)));
+        var read = client.ReadBack(duration, new ProcessorTimes(), ct);
+        table.AddRow("reading back", read > 0 ? KafkaBench.MegaBytes(read) : "not measured: too little was written");
         var latency = await client.LatenciesAsync(duration, ct);
         table.AddRow("from send to consume, p50", Samples.Ms(latency.Median));
         table.AddRow("the same, p99", Samples.Ms(latency.Percentile(0.99)));
@@ -52,7 +53,8 @@ internal static class DefaultCase
         await using var java = ChildProcess.Start(new ChildProcessStart("Java's producer", "java",
         [
             "-cp", Path.Combine(jars, "*"), Path.Combine(AppContext.BaseDirectory, "Kafka", "JavaProducer.java"),
-            topic.Bootstrap, ReplicatedTopic.Name, .. numbers.Select(n => n.ToString(CultureInfo.InvariantCulture)),
+            topic.Cluster.Kafka.ToString(), ReplicatedTopic.Name, .. numbers.Select(n => n.ToString(CultureInfo.InvariantCulture)),
+            topic.Cluster.Tls?.CaFile ?? "",
         ]));
         var timeout = KafkaBench.WarmUp + duration + TimeSpan.FromMinutes(2);
         var line = await java.WaitForLineAsync(l => l.StartsWith(result, StringComparison.Ordinal), timeout, ct);

@@ -9,7 +9,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * Produces as fast as it can with default settings, and prints the acknowledged bytes per second. Exits with 1 at the first error.
- * Arguments: servers, topic, bytes per message, seconds of warm-up, seconds to measure.
+ * Arguments: servers, topic, bytes per message, seconds of warm-up, seconds to measure, and the CA's PEM file, or "" without TLS.
  */
 public class JavaProducer {
     private static final AtomicLong acknowledged = new AtomicLong();
@@ -19,7 +19,10 @@ public class JavaProducer {
         var value = new byte[Integer.parseInt(args[2])];
         new Random(1).nextBytes(value);
         var record = new ProducerRecord<byte[], byte[]>(args[1], value);
-        Map<String, Object> config = Map.of("bootstrap.servers", args[0]);
+        Map<String, Object> config = args[5].isEmpty()
+            ? Map.of("bootstrap.servers", args[0])
+            : Map.of(
+                "bootstrap.servers", args[0], "security.protocol", "SSL", "ssl.truststore.type", "PEM", "ssl.truststore.location", args[5]);
         long rate;
         try (var producer = new KafkaProducer<>(config, new ByteArraySerializer(), new ByteArraySerializer())) {
             produce(producer, record, Long.parseLong(args[3]));

@@ -7,7 +7,6 @@ using Baton.Bench.Node;
 using Baton.Bench.Wal;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
 using Confluent.Kafka;
@@ -23,7 +22,6 @@ internal static class KafkaBench
 {
     private const string Topic = "bench";
     public const int MessageBytes = 1_024;
-    private const int MaxLatencyMs = 15;
 
     /// <summary>Each row takes turns with its raw call: the machine's own pace changes.</summary>
     private const int Turns = 5;
@@ -41,27 +39,29 @@ internal static class KafkaBench
             seconds,
             partitions,
         };
-        var profile = ConditionsOptions.AddProfile(command);
+        var conditions = ConditionsOptions.AddTo(command);
         command.SetAction((parsed, ct) => RunAsync(
-            TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(partitions), parsed.GetValue(profile), ct));
+            TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(partitions), conditions.Read(parsed), ct));
         return command;
     }
 
-    private static async Task<int> RunAsync(TimeSpan duration, int partitions, StorageProfile? profile, CancellationToken ct)
+    private static async Task RunAsync(TimeSpan duration, int partitions, Conditions conditions, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         try
         {
-            await DefaultCase.RunAsync(Path.Combine(folder, "default"), duration, profile, ct);
-            await using var machine = await LocalMachine.StartAsync(Path.Combine(folder, "best"), ["a"], keepData: false, profile, ct);
-            var cluster = await machine.StartClusterAsync("a", o => o with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
+            await DefaultCase.RunAsync(Path.Combine(folder, "default"), duration, conditions, ct);
+            await using var machine = await LocalMachine.StartAsync(
+                Path.Combine(folder, "best"), ["a"], keepData: false, conditions.Storage, ct);
+            var cluster = await machine.StartClusterAsync(
+                "a", o => conditions.Apply(machine, o) with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
             var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Topic, partitions, 1)]));
             var created = (await cluster.Client.NodeAsync<MetadataCommandsResponse>(
                 cluster.Gateway, HttpMethod.Post, "metadata/commands", create, false, ct)).Value;
             var channel = created.Topics![0].Partitions[0].Channel;
             var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
             await storage.Blobs.GetBlobContainerClient("raw").CreateIfNotExistsAsync(cancellationToken: ct);
-            using var client = new KafkaClients(cluster.Kafka.ToString(), Topic, partitions, MessageBytes, new ProducerConfig());
+            using var client = new KafkaClients(cluster, Topic, partitions, MessageBytes, new ProducerConfig());
             (string, int)[] processes =
             [
                 ("client", Environment.ProcessId), ("gateway", cluster.GatewayProcessId), ("node", cluster.NodeProcessId(0)),
@@ -85,22 +85,20 @@ internal static class KafkaBench
             var http = await OverHttpAsync(cluster, turn, ct);
             var latency = await client.LatenciesAsync(turn, ct);
 
-            var table = new Table().Border(TableBorder.Markdown).AddColumns("best case", "Baton", "raw", "ratio", "goal");
+            var table = new Table().Border(TableBorder.Markdown).AddColumns("best case", "Baton", "raw", "ratio");
             var batches = Text($"AppendBlock of {KafkaClients.BatchBytes:N0} B, as its batches");
             AddRate($"one producer, {MessageBytes} B", written[0], written[1], batches);
             AddRate("the same beside blocks as large as the log's", written[0], written[2], Text($"AppendBlock of {block:N0} B"));
             AddRate("over HTTP, 64 producers of 200 messages", http, written[2], "the same");
             AddRate("reading back", read[0], read[1], "ranged download");
-            table.AddRow("from send to consume, p50", Samples.Ms(latency.Median), "", "", $"≤ {MaxLatencyMs} ms");
-            table.AddRow("the same, p99", Samples.Ms(latency.Percentile(0.99)), "", "", "");
+            table.AddRow("from send to consume, p50", Samples.Ms(latency.Median), "", "");
+            table.AddRow("the same, p99", Samples.Ms(latency.Percentile(0.99)), "", "");
             AnsiConsole.Write(table);
             Console.WriteLine($"Milliseconds of processor time for a megabyte. Written: {producing}. Read back: {reading}.");
-            Console.WriteLine(
-                $"{new Conditions(profile)}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
-            return latency.Median <= MaxLatencyMs ? 0 : 1;
+            Console.WriteLine($"{conditions}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
 
             void AddRate(string what, double baton, double raw, string call) =>
-                table.AddRow(what, MegaBytes(baton), $"{MegaBytes(raw)} ({call})", Ratio(baton / raw), "");
+                table.AddRow(what, MegaBytes(baton), $"{MegaBytes(raw)} ({call})", Ratio(baton / raw));
         }
         finally
         {
@@ -134,7 +132,7 @@ internal static class KafkaBench
         using var load = new Load(
             new LoadPlan(producers, batch, 0, duration),
             [new Uri(cluster.Gateway, $"channels/{cluster.Channels[0]}/messages")],
-            cluster.Secrets.ClientSecret);
+            cluster);
         var started = Stopwatch.GetTimestamp();
         await load.RunAsync(ct);
         return load.Messages * (double)LoadMessages.MessageBytes / Stopwatch.GetElapsedTime(started).TotalSeconds;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Baton.DevHost.Clusters;
 using Confluent.Kafka;
 
 namespace Baton.Bench.Kafka;
@@ -7,7 +8,8 @@ namespace Baton.Bench.Kafka;
 /// Confluent's client at one topic. It shares the processor with what is measured, so the application makes as little of each message as
 /// the raw calls do: it asks for no delivery reports, and keeps no copy of what it reads.
 /// </summary>
-internal sealed class KafkaClients(string address, string topic, int partitions, int messageBytes, ProducerConfig batching) : IDisposable
+internal sealed class KafkaClients(LocalCluster cluster, string topic, int partitions, int messageBytes, ProducerConfig batching)
+    : IDisposable
 {
     /// <summary>The default of <c>batch.size</c>, which a producer that is never idle fills.</summary>
     public const int BatchBytes = 1_000_000;
@@ -18,11 +20,18 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
     private readonly TopicPartition[] _partitions = [.. Enumerable.Range(0, partitions).Select(p => new TopicPartition(topic, p))];
 
     // One for all turns, as the raw calls have one client: no turn waits for a connection.
-    private readonly IProducer<Null, byte[]> _producer =
-        new ProducerBuilder<Null, byte[]>(new ProducerConfig(batching) { BootstrapServers = address, EnableDeliveryReports = false })
-            .Build();
+    private readonly IProducer<Null, byte[]> _producer = new ProducerBuilder<Null, byte[]>(
+        new ProducerConfig(Config(cluster)) { EnableDeliveryReports = false }.Concat(batching)).Build();
 
     private long _written;
+
+    /// <summary>How a Kafka client connects: to <paramref name="gateway"/>, by default to the cluster's first.</summary>
+    public static ClientConfig Config(LocalCluster cluster, string? gateway = null) => new()
+    {
+        BootstrapServers = gateway ?? cluster.Kafka.ToString(),
+        SecurityProtocol = cluster.Tls is null ? null : SecurityProtocol.Ssl,
+        SslCaLocation = cluster.Tls?.CaFile,
+    };
 
     public void Dispose() => _producer.Dispose();
 
@@ -50,7 +59,7 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
     /// <summary>One message at a time; from its send until a consumer that waits at the end of the log returns it.</summary>
     public async Task<Samples> LatenciesAsync(TimeSpan duration, CancellationToken ct)
     {
-        using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig { BootstrapServers = address, LingerMs = 0 }).Build();
+        using var producer = new ProducerBuilder<Null, byte[]>(new ProducerConfig(Config(cluster)) { LingerMs = 0 }).Build();
         using var consumer = Consumer();
         var partition = _partitions[0];
         consumer.Assign(_partitions.Select(p => new TopicPartitionOffset(p, consumer.QueryWatermarkOffsets(p, Patience).High)));
@@ -121,7 +130,7 @@ internal sealed class KafkaClients(string address, string topic, int partitions,
 
     private IConsumer<Ignore, int> Consumer() =>
         new ConsumerBuilder<Ignore, int>(
-                new ConsumerConfig { BootstrapServers = address, GroupId = topic, EnableAutoCommit = false, ConsumeResultFields = "none" })
+                new ConsumerConfig(Config(cluster)) { GroupId = topic, EnableAutoCommit = false, ConsumeResultFields = "none" })
             .SetValueDeserializer(new Length())
             .Build();
 

@@ -16,12 +16,7 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
     public const int DefaultPartitions = 12;
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
-    public string Bootstrap => Cluster.Kafka.ToString();
-
-    /// <summary>How a Kafka client connects: to <paramref name="gateway"/>, by default to the cluster's first.</summary>
-    public ClientConfig ClientConfig(string? gateway = null) => Cluster.Tls is { } tls
-        ? new() { BootstrapServers = gateway ?? Bootstrap, SecurityProtocol = SecurityProtocol.Ssl, SslCaLocation = tls.CaFile }
-        : new() { BootstrapServers = gateway ?? Bootstrap };
+    public ClientConfig ClientConfig(string? gateway = null) => KafkaClients.Config(Cluster, gateway);
 
     /// <summary>Starts the cluster, creates the topic and waits until its replicas are in sync.</summary>
     public static async Task<ReplicatedTopic> StartAsync(
@@ -36,8 +31,8 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
         return topic;
     }
 
-    public static Task<LocalCluster> StartClusterAsync(LocalMachine machine, string clusterId, int paceMs, CancellationToken ct) =>
-        machine.StartClusterAsync(clusterId, o => Options(o) with { PaceMs = paceMs }, ct);
+    public static Task<LocalCluster> StartClusterAsync(LocalMachine machine, string id, Conditions conditions, CancellationToken ct) =>
+        machine.StartClusterAsync(id, o => conditions.Apply(machine, Options(o)), ct);
 
     public static async Task<MetadataCommandsResponse> SendAsync(LocalCluster cluster, MetadataCommand[] commands, CancellationToken ct)
     {

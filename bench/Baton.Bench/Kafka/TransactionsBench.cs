@@ -21,13 +21,13 @@ internal static class TransactionsBench
     public static Command Command()
     {
         var command = new Command("transactions", "Storage writes and latency of a Kafka transaction's commit, by partition count.");
-        var profile = ConditionsOptions.AddProfile(command);
+        var conditions = ConditionsOptions.AddTo(command);
         command.SetAction(async (parsed, ct) =>
         {
             var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
             try
             {
-                return await RunAsync(folder, parsed.GetValue(profile), ct) ? 1 : 0;
+                return await RunAsync(folder, conditions.Read(parsed), ct) ? 1 : 0;
             }
             finally
             {
@@ -38,20 +38,22 @@ internal static class TransactionsBench
     }
 
     /// <returns>Whether a goal was missed.</returns>
-    private static async Task<bool> RunAsync(string folder, StorageProfile? profile, CancellationToken ct)
+    private static async Task<bool> RunAsync(string folder, Conditions conditions, CancellationToken ct)
     {
-        await using var machine = await LocalMachine.StartAsync(folder, [ClusterId], keepData: false, profile, ct);
+        await using var machine = await LocalMachine.StartAsync(folder, [ClusterId], keepData: false, conditions.Storage, ct);
         var account = machine.StorageConnectionString(ClusterId);
         await using var far = await FarAccount.StartAsync(account, ReplicatedTopic.Nodes, StorageLatency, ct);
         var cluster = await machine.StartClusterAsync(
-            ClusterId, o => far.Before(o with { Nodes = ReplicatedTopic.Nodes, Channels = 1, KafkaPort = 0 }), ct);
+            ClusterId,
+            o => far.Before(conditions.Apply(machine, o) with { Nodes = ReplicatedTopic.Nodes, Channels = 1, KafkaPort = 0 }),
+            ct);
         try
         {
             Console.WriteLine($"{Commits} commits of each size, with {StorageLatency.TotalMilliseconds} ms of added storage latency …");
             var topic = await ReplicatedTopic.CreateAsync(cluster, Spans[^1], ct);
             await topic.InSyncAsync(ct);
             using var producer = new ProducerBuilder<Null, byte[]>(
-                new ProducerConfig { BootstrapServers = topic.Bootstrap, TransactionalId = "bench" }).Build();
+                new ProducerConfig(topic.ClientConfig()) { TransactionalId = "bench" }).Build();
             producer.InitTransactions(Timeout);
             var budgets = new Budgets();
             foreach (var partitions in Spans)
@@ -60,6 +62,7 @@ internal static class TransactionsBench
             }
 
             budgets.Print();
+            Console.WriteLine($"{conditions}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
             return budgets.Missed;
         }
         finally

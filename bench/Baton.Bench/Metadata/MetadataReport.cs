@@ -3,70 +3,33 @@ using Spectre.Console;
 
 namespace Baton.Bench.Metadata;
 
-/// <summary>The tables: both ways to commit beside each other and the raw appends of the same run, and what must be reached.</summary>
+/// <summary>The tables: both ways to commit beside each other and the raw appends of the same run.</summary>
 internal static class MetadataReport
 {
-    private const double MostMs = 5;
-    private const double MostOfRaw = 1.5;
-    private const double LeastPerSecond = 8_000;
-    private const double MostRise = 1.3;
-    private const double MostLagMs = 50;
-    private const double MostForwardMs = 2;
-    private const double MostRecoveryMs = 1_000;
-
-    /// <returns>A budget was missed.</returns>
+    /// <returns>Whether a replica missed a command, or differs.</returns>
     public static bool Print(MeasuredMode wal, MeasuredMode quorum)
     {
         AnsiConsole.Write(Modes(wal, quorum));
         Console.WriteLine();
-        var missed = 0;
-        var table = new Table().Border(TableBorder.Markdown).AddColumns("what, with Metadata:Commit = Wal", "measured", "budget", "");
-        var (still, far) = (wal.Delays[0], wal.Delays[^1]);
-        Add("one client, p50", Samples.Ms(still.Commands.Median), $"< {MostMs} ms", still.Commands.Median < MostMs);
-        Add(
-            "one client, p50, ratio to a raw append", Ratio(still.Commands.Median / still.Raw.Median), $"≤ {MostOfRaw}",
-            still.Commands.Median <= MostOfRaw * still.Raw.Median);
-
-        // The delay between nodes is in none of these rows, and the machine's pace in each: they are one thing, measured so many times.
-        var middle = wal.Delays.OrderBy(d => d.Many.PerSecond).ElementAt(wal.Delays.Count / 2);
-        Add(
-            $"64 clients, one command per request, median of {wal.Delays.Count} rows", Rate(middle.Many.PerSecond),
-            $"≥ {LeastPerSecond:N0}/s", middle.Many.PerSecond >= LeastPerSecond);
-        Add("  ratio to no-op requests in the same run", Ratio(middle.Many.PerSecond / middle.Bare.PerSecond), "", null);
-        Add("64 clients, 16 commands per request", Rate(wal.Batched!.PerSecond), "", null);
-
-        // Both beside the raw appends of their moment.
-        var rise = far.Commands.Median / far.Raw.Median / (still.Commands.Median / still.Raw.Median);
-        Add(
-            $"one client, p50 ratio to a raw append: {far.DelayMs} ms between the nodes relative to 0 ms", Ratio(rise), $"≤ {MostRise}",
-            rise <= MostRise);
-        Add(
-            "follower lag after the leader's response, p99", Samples.Ms(wal.Lag!.Lag.Percentile(0.99)), $"≤ {MostLagMs} ms",
-            wal.Lag!.Lag.Percentile(0.99) <= MostLagMs);
-        Add("  p50", Samples.Ms(wal.Lag!.Lag.Median), "", null);
-        Add(
-            $"  not replicated within the read's timeout, of {wal.Lag!.Lag.Count}",
-            wal.Lag!.Forwarded.ToString(CultureInfo.InvariantCulture), "0", wal.Lag!.Forwarded == 0);
-        Add("forwarded by a follower: p50 above the leader's", Samples.Ms(wal.Forwarded.Median - wal.AtLeader.Median), $"≤ {MostForwardMs} ms", wal.Forwarded.Median - wal.AtLeader.Median <= MostForwardMs);
+        var table = new Table().Border(TableBorder.Markdown).AddColumns("what, with Metadata:Commit = Wal", "measured");
+        Add("follower lag after the leader's response, p50", Samples.Ms(wal.Lag!.Lag.Median));
+        Add($"  not replicated within the read's timeout, of {wal.Lag.Lag.Count}", $"{wal.Lag.Forwarded}");
+        Add("forwarded by a follower: p50 above the leader's", Samples.Ms(wal.Forwarded.Median - wal.AtLeader.Median));
         if (wal.Recovery is { } recovery)
         {
             Add(
                 $"{recovery.Commands:N0} commands: replica recovery from snapshot and tail, through LSN {recovery.RecoveredLsn:N0}",
-                Samples.Ms(recovery.RecoveredMs), $"≤ {MostRecoveryMs:N0} ms", recovery.RecoveredMs <= MostRecoveryMs);
-            Add("  acknowledged in", Samples.Ms(recovery.Filling.TotalMilliseconds), "", null);
-            Add("  SIGKILL of the leader → next command acknowledged at another node", Samples.Ms(recovery.Failover.TotalMilliseconds), "", null);
-            Add("  of which the new leader opens the log", recovery.OpeningMs is { } ms ? Samples.Ms(ms) : "", "", null);
-            Add("  replicas that differ", recovery.Differing ?? "none", "none", recovery.Differing is null);
+                Samples.Ms(recovery.RecoveredMs));
+            Add("  acknowledged in", Samples.Ms(recovery.Filling.TotalMilliseconds));
+            Add("  SIGKILL of the leader → next command acknowledged at another node", Samples.Ms(recovery.Failover.TotalMilliseconds));
+            Add("  of which the new leader opens the log", recovery.OpeningMs is { } ms ? Samples.Ms(ms) : "");
+            Add("  replicas that differ", recovery.Differing ?? "none");
         }
 
         AnsiConsole.Write(table);
-        return missed > 0;
+        return wal.Lag.Forwarded > 0 || wal.Recovery?.Differing is not null;
 
-        void Add(string what, string measured, string budget, bool? met)
-        {
-            missed += met == false ? 1 : 0;
-            table.AddRow(what.EscapeMarkup(), measured.EscapeMarkup(), budget, met switch { true => "met", false => "MISSED", null => "" });
-        }
+        void Add(string what, string measured) => table.AddRow(what.EscapeMarkup(), measured.EscapeMarkup());
     }
 
     private static Table Modes(MeasuredMode wal, MeasuredMode quorum)

@@ -4,6 +4,8 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Frames;
+using Baton.DevHost.Clusters;
+using Baton.Edge.Tls;
 
 namespace Baton.Bench.Node;
 
@@ -16,12 +18,21 @@ namespace Baton.Bench.Node;
 internal sealed record LoadPlan(int Producers, int Batch, int Rate, TimeSpan Duration, int FirstProducer = 0);
 
 /// <summary>Idempotent producers over HTTP, spread over the channels. A write is sent until it is acknowledged, always with the same sequence.</summary>
-internal sealed class Load(LoadPlan plan, IReadOnlyList<Uri> channels, string secret) : IDisposable
+internal sealed class Load(LoadPlan plan, IReadOnlyList<Uri> channels, LocalCluster cluster) : IDisposable
 {
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
     private const int MaxAttempts = 100;
 
-    private readonly HttpClient _http = new(new SocketsHttpHandler { MaxConnectionsPerServer = plan.Producers, PooledConnectionLifetime = Timeout.InfiniteTimeSpan }) { Timeout = Timeout.InfiniteTimeSpan };
+    private readonly HttpClient _http = new(new SocketsHttpHandler
+    {
+        MaxConnectionsPerServer = plan.Producers,
+        PooledConnectionLifetime = Timeout.InfiniteTimeSpan,
+        SslOptions = (cluster.Tls?.LoadTrust() ?? TlsTrust.Public).ClientOptions(),
+    })
+    {
+        Timeout = Timeout.InfiniteTimeSpan,
+    };
+
     private readonly long[] _acknowledged = new long[plan.Producers];
     private readonly long[] _lastLsn = new long[channels.Count];
     private readonly Samples[] _times = [.. Enumerable.Range(0, plan.Producers).Select(_ => new Samples())];
@@ -111,7 +122,7 @@ internal sealed class Load(LoadPlan plan, IReadOnlyList<Uri> channels, string se
             {
                 using var request = new HttpRequestMessage(HttpMethod.Post, channels[channel]) { Content = new ReadOnlyMemoryContent(body) };
                 request.Content.Headers.ContentType = new MediaTypeHeaderValue(AppendFrames.MediaType);
-                request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", secret);
+                request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Secrets.ClientSecret);
                 using var response = await _http.SendAsync(request, limit.Token);
                 var answer = await response.Content.ReadAsByteArrayAsync(limit.Token);
                 if (response.IsSuccessStatusCode)

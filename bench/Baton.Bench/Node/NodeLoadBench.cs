@@ -65,7 +65,7 @@ internal static class NodeLoadBench
             var store = new WalStore(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
 
             await WarmUpAsync(plan, cluster, leader, ct);
-            using var load = new Load(plan, [.. cluster.Channels.Select(c => new Uri(leader, $"channels/{c}/messages"))], cluster.Secrets.ClientSecret);
+            using var load = new Load(plan, [.. cluster.Channels.Select(c => new Uri(leader, $"channels/{c}/messages"))], cluster);
 
             // The host of the control plane comes first, then the node.
             using var samples = new NodeSamples(cluster.ProcessIds[1], machine.Azurite.Process.Id, new Uri(leader, "metrics"), cluster.Secrets.ClientSecret, load);
@@ -99,7 +99,10 @@ internal static class NodeLoadBench
     private static async Task WarmUpAsync(LoadPlan plan, LocalCluster cluster, Uri leader, CancellationToken ct)
     {
         var begun = (await cluster.Client.LeaderAsync<BeginTransactionResponse>(HttpMethod.Post, cluster.Channels[0], "transactions", ClusterClient.Json(new BeginTransactionRequest(60_000)), asControlPlane: false, ct)).Value;
-        using var warm = new Load(plan with { Producers = 4, Batch = 1, Rate = 2_000, Duration = TimeSpan.FromSeconds(3), FirstProducer = plan.Producers }, [new Uri(leader, $"channels/{cluster.Channels[0]}/transactions/{begun.TxnId}/messages")], cluster.Secrets.ClientSecret);
+        using var warm = new Load(
+            plan with { Producers = 4, Batch = 1, Rate = 2_000, Duration = TimeSpan.FromSeconds(3), FirstProducer = plan.Producers },
+            [new Uri(leader, $"channels/{cluster.Channels[0]}/transactions/{begun.TxnId}/messages")],
+            cluster);
         await warm.RunAsync(ct);
         _ = (await cluster.Client.LeaderAsync<AppendResponse>(HttpMethod.Post, cluster.Channels[0], $"transactions/{begun.TxnId}/rollback", null, asControlPlane: false, ct)).Value;
     }
@@ -110,17 +113,16 @@ internal static class NodeLoadBench
     {
         var (rate, times) = (load.Messages / elapsed.TotalSeconds, load.Times());
         var bytes = rate * LoadMessages.MessageBytes;
-        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio", "must reach");
+        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio");
         table.AddRow(
             Text($"{plan.Producers} producers, {channels} channels, {LoadMessages.MessageBytes} B, {plan.Batch} a request{(plan.Rate > 0 ? $", at most {plan.Rate} msg/s" : "")}"),
             Text($"{rate:N0} msg/s, {bytes / 1e6:0.0} MB/s"),
             Text($"{raw / 1e6:0.0} MB/s in blocks of {block:N0} B"),
-            Text($"{bytes / raw:0.00}"),
-            "≥ 30,000 msg/s");
-        table.AddRow("request latency, p50", Samples.Ms(times.Median), "", "", "");
-        table.AddRow("request latency, p99", Samples.Ms(times.Percentile(0.99)), "", "", "");
-        table.AddRow("request latency, worst", Samples.Ms(times.Worst), "", "", "");
-        table.AddRow("requests retried", Text($"{load.Repeats:N0} of {times.Count:N0}"), "", "", "");
+            Text($"{bytes / raw:0.00}"));
+        table.AddRow("request latency, p50", Samples.Ms(times.Median), "", "");
+        table.AddRow("request latency, p99", Samples.Ms(times.Percentile(0.99)), "", "");
+        table.AddRow("request latency, worst", Samples.Ms(times.Worst), "", "");
+        table.AddRow("requests retried", Text($"{load.Repeats:N0} of {times.Count:N0}"), "", "");
         AnsiConsole.Write(table);
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Headers;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Promotion;
@@ -51,11 +50,7 @@ internal sealed class CallCounter(LocalCluster cluster, string storageLog)
 
     private async Task<Dictionary<string, int>> RequestsAsync(CancellationToken ct)
     {
-        using var http = new HttpClient();
-        http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Secrets.ClientSecret);
-        var pages =
-            await Task.WhenAll(cluster.RunningNodes.Select(n => http.GetStringAsync(new Uri(cluster.NodeAddress(n), "metrics"), ct)));
-        var samples = from line in pages.SelectMany(p => p.Split('\n'))
+        var samples = from line in await NodeScraper.ScrapeAsync(cluster, ct)
                       where line.StartsWith(Sample, StringComparison.Ordinal)
                       let route = line.Split('"')[1]
                       where route != "/metrics"

@@ -27,7 +27,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
     /// <summary>Prints the figures. Returns whether a budget was missed.</summary>
-    public static async Task<bool> RunAsync(string folder, int partitions, StorageProfile? profile, CancellationToken ct)
+    public static async Task<bool> RunAsync(string folder, int partitions, Conditions conditions, CancellationToken ct)
     {
         var storageLog = Path.Combine(folder, "requests");
         Environment.SetEnvironmentVariable(Idle.IdleBench.StorageLogVariable, storageLog);
@@ -35,9 +35,10 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
         try
         {
             await using var machine = await LocalMachine.StartAsync(
-                Path.Combine(folder, "mirror"), ["a", "b"], keepData: false, profile, ct);
-            var a = await machine.StartClusterAsync("a", o => Behind(links, Options(o)), ct);
-            var scale = new MirrorScale(a, await machine.StartClusterAsync("b", Options, ct), storageLog);
+                Path.Combine(folder, "mirror"), ["a", "b"], keepData: false, conditions.Storage, ct);
+            var a = await machine.StartClusterAsync("a", o => Behind(links, Options(conditions.Apply(machine, o))), ct);
+            var b = await machine.StartClusterAsync("b", o => Options(conditions.Apply(machine, o)), ct);
+            var scale = new MirrorScale(a, b, storageLog);
             var (rate, calls) = await scale.ThroughputAsync(links, ct);
             var few = await scale.CountAsync("few", Few, ct);
             return Print(partitions, few, await scale.CountAsync("many", partitions - Few - 1, ct), rate, calls);
@@ -59,7 +60,10 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
 
     private static LocalClusterOptions Behind(TcpRelay[] links, LocalClusterOptions options) => options with
     {
-        NodeSettingsOf = i => new Dictionary<string, string>(StringComparer.Ordinal) { ["Node__Endpoint"] = links[i].Address.ToString() },
+        NodeSettingsOf = i => new Dictionary<string, string>(StringComparer.Ordinal)
+        {
+            ["Node__Endpoint"] = $"{(options.Tls is null ? "http" : "https")}://{links[i].Address.Authority}/",
+        },
         NodeStarted = (i, address) => links[i].Aim(address),
     };
 
@@ -101,8 +105,7 @@ internal sealed class MirrorScale(LocalCluster a, LocalCluster b, string storage
     {
         Console.WriteLine($"Writing {BacklogBytes / 1_000_000} MB to one partition …");
         var channel = (await Topics.CreateAsync(a, $"{Prefix}-large", 1, 1, 1, Deadline, ct))[0];
-        using var load = new Load(
-            new LoadPlan(8, 200, 0, Deadline), [new Uri(a.Gateway, $"channels/{channel}/messages")], a.Secrets.ClientSecret);
+        using var load = new Load(new LoadPlan(8, 200, 0, Deadline), [new Uri(a.Gateway, $"channels/{channel}/messages")], a);
         var writing = load.RunAsync(ct);
         await ClusterClient.UntilAsync(
             "the backlog is written", () => Task.FromResult(writing.IsCompleted || Bytes(load.Messages) >= BacklogBytes), Deadline, ct);

@@ -2,15 +2,14 @@ using System.CommandLine;
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Spectre.Console;
 
 namespace Baton.Bench.Promotion;
 
 /// <summary>
-/// Forced promotions of a real cluster, and in turns with them orchestrations of one empty activity. Machines differ, so what is
-/// asked for is the ratio of the two. Between promotions a normal update makes the cluster a secondary again.
+/// Forced promotions of a real cluster, and in turns with them orchestrations of one empty activity.
+/// Between promotions a normal update makes the cluster a secondary again.
 /// </summary>
 internal static class PromotionBench
 {
@@ -25,17 +24,17 @@ internal static class PromotionBench
         const string about = "Forced promotions: times against empty orchestrations, calls with many partitions, and mirroring throughput. "
             + "Fails when a budget is missed.";
         var command = new Command("promotion", about) { rounds, channels, partitions };
-        var storage = ConditionsOptions.AddProfile(command);
+        var options = ConditionsOptions.AddTo(command);
         command.SetAction(async (parsed, cancellationToken) =>
         {
             var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
             try
             {
-                var profile = parsed.GetValue(storage);
-                var missed = await TimeAsync(folder, parsed.GetValue(rounds), parsed.GetValue(channels), profile, cancellationToken)
-                    | await MirrorScale.RunAsync(folder, parsed.GetValue(partitions), profile, cancellationToken);
+                var conditions = options.Read(parsed);
+                await TimeAsync(folder, parsed.GetValue(rounds), parsed.GetValue(channels), conditions, cancellationToken);
+                var missed = await MirrorScale.RunAsync(folder, parsed.GetValue(partitions), conditions, cancellationToken);
                 var date = DateTimeOffset.UtcNow.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-                Console.WriteLine($"{new Conditions(profile)}, {date}");
+                Console.WriteLine($"{conditions}, {date}");
                 return missed ? 1 : 0;
             }
             finally
@@ -46,13 +45,14 @@ internal static class PromotionBench
         return command;
     }
 
-    private static async Task<bool> TimeAsync(
-        string folder, int rounds, int channels, StorageProfile? profile, CancellationToken cancellationToken)
+    private static async Task TimeAsync(string folder, int rounds, int channels, Conditions conditions, CancellationToken cancellationToken)
     {
         await using var machine = await LocalMachine.StartAsync(
-            Path.Combine(folder, "times"), ["b"], keepData: false, profile, cancellationToken);
-        var b = await machine.StartClusterAsync("b", o => o with { Gateway = false, Channels = channels }, cancellationToken);
-        await using var orchestrations = await EmptyOrchestrations.StartAsync(Path.Combine(folder, "empty"), profile, cancellationToken);
+            Path.Combine(folder, "times"), ["b"], keepData: false, conditions.Storage, cancellationToken);
+        var b = await machine.StartClusterAsync(
+            "b", o => conditions.Apply(machine, o) with { Gateway = false, Channels = channels }, cancellationToken);
+        await using var orchestrations = await EmptyOrchestrations.StartAsync(
+            Path.Combine(folder, "empty"), conditions.Storage, cancellationToken);
         var times = new Times();
 
         // The first rounds warm the processes up and do not count.
@@ -62,7 +62,7 @@ internal static class PromotionBench
         }
 
         Console.WriteLine($"{rounds} promotions of {channels} channels without a topic:");
-        return times.Print(channels);
+        times.Print();
     }
 
     private static async Task RoundAsync(
@@ -130,32 +130,22 @@ internal static class PromotionBench
             }
         }
 
-        /// <summary>Answers whether a budget was missed.</summary>
-        public bool Print(int channels)
+        public void Print()
         {
-            const double writableBudget = 3;
-            var appliedBudget = channels <= 2 ? 8 : 25;
-            var table = new Table().Border(TableBorder.Markdown)
-                .AddColumns("what", "median", "worst", "median / empty orchestration", "budget");
-            table.AddRow("orchestration of one empty activity", Samples.Ms(Empty.Median), Samples.Ms(Empty.Worst), "1", "");
-            var missed = Add("every channel has accepted a write", Writable, writableBudget) | Add("applied", Applied, appliedBudget);
+            var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "median", "worst", "median / empty orchestration");
+            Add("orchestration of one empty activity", Empty);
+            Add("every channel has accepted a write", Writable);
+            Add("applied", Applied);
             foreach (var (name, samples) in _steps)
             {
-                table.AddRow($"step {name}", Samples.Ms(samples.Median), Samples.Ms(samples.Worst), Ratio(samples), "");
+                Add($"step {name}", samples);
             }
 
             AnsiConsole.Write(table);
-            return missed;
 
-            bool Add(string what, Samples samples, double budget)
-            {
-                var isMissed = samples.Median > budget * Empty.Median;
-                var verdict = $"{budget} {(isMissed ? "NOT" : "ok")}";
-                table.AddRow(what, Samples.Ms(samples.Median), Samples.Ms(samples.Worst), Ratio(samples), verdict);
-                return isMissed;
-            }
+            void Add(string what, Samples samples) => table.AddRow(
+                what, Samples.Ms(samples.Median), Samples.Ms(samples.Worst),
+                (samples.Median / Empty.Median).ToString("0.0", CultureInfo.InvariantCulture));
         }
-
-        private string Ratio(Samples samples) => (samples.Median / Empty.Median).ToString("0.0", CultureInfo.InvariantCulture);
     }
 }

@@ -21,9 +21,13 @@ internal static class ManySessions
     private const double SessionMs = 600_000;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(20);
 
-    public static async Task MeasureAsync(LocalMachine machine, int replicas, Budgets budgets, Action<string> say, CancellationToken cancellationToken)
+    public static async Task MeasureAsync(
+        LocalMachine machine, Conditions conditions, int replicas, Budgets budgets, Action<string> say, CancellationToken cancellationToken)
     {
-        var cluster = await machine.StartClusterAsync("a", o => o with { Gateway = false, Channels = replicas, ReplicationFactor = 2, StartTimeout = TimeSpan.FromMinutes(10) }, cancellationToken);
+        var cluster = await machine.StartClusterAsync(
+            "a",
+            o => conditions.Apply(machine, o) with { Gateway = false, Channels = replicas, ReplicationFactor = 2, StartTimeout = Patience },
+            cancellationToken);
         var client = cluster.Client;
         await ClusterClient.UntilAsync("all replicas are ready", () => SessionLog.AreReadyAsync(client, _ => true, 1, cancellationToken), Patience, cancellationToken);
         say($"{replicas} channels with a replica each");

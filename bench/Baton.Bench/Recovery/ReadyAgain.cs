@@ -17,9 +17,13 @@ internal static class ReadyAgain
     private const double AllWorstMs = 30_000;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
-    public static async Task MeasureAsync(LocalMachine machine, int failovers, Budgets budgets, Action<string> say, CancellationToken cancellationToken)
+    public static async Task MeasureAsync(
+        LocalMachine machine, Conditions conditions, int failovers, Budgets budgets, Action<string> say,
+        CancellationToken cancellationToken)
     {
-        var cluster = await machine.StartClusterAsync("a", o => o with { Nodes = Nodes, Channels = Channels, ReplicationFactor = Nodes }, cancellationToken);
+        var cluster = await machine.StartClusterAsync(
+            "a", o => conditions.Apply(machine, o) with { Nodes = Nodes, Channels = Channels, ReplicationFactor = Nodes },
+            cancellationToken);
         var client = cluster.Client;
         var (left, all) = (new Samples(), new Samples());
         await ReadyAsync(_ => true, Nodes - 1);

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Recovery;
@@ -21,15 +20,15 @@ internal static class RecoveryBench
             DefaultValueFactory = _ => Path.GetTempPath(),
         };
         var command = new Command("recovery", "Recovery sessions: speed, many at once, and readiness after a failover.") { mib, rounds, replicas, failovers, folder };
-        var profile = ConditionsOptions.AddProfile(command);
+        var conditions = ConditionsOptions.AddTo(command);
         command.SetAction((parsed, cancellationToken) => RunAsync(
             parsed.GetValue(mib), parsed.GetValue(rounds), parsed.GetValue(replicas), parsed.GetValue(failovers), parsed.GetValue(folder)!,
-            parsed.GetValue(profile), cancellationToken));
+            conditions.Read(parsed), cancellationToken));
         return command;
     }
 
     private static async Task<int> RunAsync(
-        int mib, int rounds, int replicas, int failovers, string folder, StorageProfile? profile, CancellationToken cancellationToken)
+        int mib, int rounds, int replicas, int failovers, string folder, Conditions conditions, CancellationToken cancellationToken)
     {
         var scratch = Directory.CreateDirectory(Path.Combine(folder, $"baton-bench-{Guid.NewGuid():N}")).FullName;
         var clock = Stopwatch.StartNew();
@@ -38,15 +37,17 @@ internal static class RecoveryBench
         try
         {
             // One part after the other, each on a machine of its own: what one has stored is no load on the next.
-            await OnMachineAsync("speed", machine => SessionSpeed.MeasureAsync(machine, Path.Combine(scratch, "speed"), mib, rounds, budgets, Say, cancellationToken));
-            await OnMachineAsync("many", machine => ManySessions.MeasureAsync(machine, replicas, budgets, Say, cancellationToken));
-            await OnMachineAsync("ready", machine => ReadyAgain.MeasureAsync(machine, failovers, budgets, Say, cancellationToken));
+            var speed = Path.Combine(scratch, "speed");
+            await OnMachineAsync(
+                "speed", m => SessionSpeed.MeasureAsync(m, conditions, speed, mib, rounds, budgets, Say, cancellationToken));
+            await OnMachineAsync("many", m => ManySessions.MeasureAsync(m, conditions, replicas, budgets, Say, cancellationToken));
+            await OnMachineAsync("ready", m => ReadyAgain.MeasureAsync(m, conditions, failovers, budgets, Say, cancellationToken));
         }
         finally
         {
             Console.WriteLine();
             budgets.Print();
-            Console.WriteLine($"{new Conditions(profile)}, {clock.Elapsed.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
+            Console.WriteLine($"{conditions}, {clock.Elapsed.TotalSeconds:0} s, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
         }
 
         Directory.Delete(scratch, recursive: true);
@@ -55,7 +56,7 @@ internal static class RecoveryBench
         async Task OnMachineAsync(string part, Func<LocalMachine, Task> measure)
         {
             await using var machine = await LocalMachine.StartAsync(
-                Path.Combine(scratch, part), ["a"], keepData: false, profile, cancellationToken);
+                Path.Combine(scratch, part), ["a"], keepData: false, conditions.Storage, cancellationToken);
             await measure(machine);
         }
     }

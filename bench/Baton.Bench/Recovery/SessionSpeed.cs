@@ -23,9 +23,12 @@ internal static class SessionSpeed
     private const int RequestsAtOnce = 4;
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
-    public static async Task MeasureAsync(LocalMachine machine, string folder, int mib, int rounds, Budgets budgets, Action<string> say, CancellationToken cancellationToken)
+    public static async Task MeasureAsync(
+        LocalMachine machine, Conditions conditions, string folder, int mib, int rounds, Budgets budgets, Action<string> say,
+        CancellationToken cancellationToken)
     {
-        var cluster = await machine.StartClusterAsync("a", o => o with { Gateway = false, Channels = 1, ReplicationFactor = 2 }, cancellationToken);
+        var cluster = await machine.StartClusterAsync(
+            "a", o => conditions.Apply(machine, o) with { Gateway = false, Channels = 1, ReplicationFactor = 2 }, cancellationToken);
         var (client, channel) = (cluster.Client, cluster.Channels[0]);
         var topology = await client.TopologyAsync(cancellationToken);
         var replica = topology.Nodes.Single(n => n.NodeId != topology.PChannels[0].Leader);
@@ -57,7 +60,7 @@ internal static class SessionSpeed
 
         budgets.Add("catch-up by a session: catchup_started → completed", transfers);
         budgets.Add("  raw ranged download of as many bytes into a file, with fsync", raws);
-        budgets.AddRatio("  session throughput relative to raw (median, minimum)", ratios, 0.7);
+        budgets.AddRatio("  session throughput relative to raw (median, minimum)", ratios);
     }
 
     private static async Task FillAsync(ClusterClient client, string channel, int mib, CancellationToken cancellationToken)

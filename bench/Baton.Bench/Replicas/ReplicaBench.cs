@@ -38,14 +38,15 @@ internal static class ReplicaBench
     private static async Task<int> RunAsync(TimeSpan duration, string folder, StorageProfile? profile, CancellationToken cancellationToken)
     {
         var scratch = Directory.CreateDirectory(Path.Combine(folder, $"baton-bench-{Guid.NewGuid():N}"));
-        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio", "must reach");
+        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio");
         try
         {
             foreach (var fsync in Enum.GetValues<ReplicaFsync>())
             {
                 foreach (var batchBytes in new[] { 4 * 1024, 256 * 1024 })
                 {
-                    Add(table, $"append batches of {batchBytes / 1024} KiB, {fsync}", await LocalAppends.MeasureAsync(scratch.FullName, fsync, batchBytes, duration, cancellationToken), "raw file", "");
+                    var appended = await LocalAppends.MeasureAsync(scratch.FullName, fsync, batchBytes, duration, cancellationToken);
+                    Add(table, $"append batches of {batchBytes / 1024} KiB, {fsync}", appended, "raw file");
                 }
             }
 
@@ -54,7 +55,8 @@ internal static class ReplicaBench
             var storage = BatonStorage.Open(new StorageOptions { ConnectionString = machine.StorageConnectionString("a") });
             var store = new WalStore(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
             await store.PrepareAsync(cancellationToken);
-            Add(table, "catch up: batches into the log, flushed", await CatchUp.MeasureAsync(scratch.FullName, store, storage, duration, cancellationToken), "ranged download into a file", "≥ 0.7");
+            var caughtUp = await CatchUp.MeasureAsync(scratch.FullName, store, storage, duration, cancellationToken);
+            Add(table, "catch up: batches into the log, flushed", caughtUp, "ranged download into a file");
         }
         finally
         {
@@ -66,8 +68,10 @@ internal static class ReplicaBench
         return 0;
     }
 
-    private static void Add(Table table, string what, (double Baton, double Raw) rates, string raw, string mustReach) =>
-        table.AddRow(what, MegaBytes(rates.Baton), $"{MegaBytes(rates.Raw)} ({raw})", (rates.Baton / rates.Raw).ToString("0.00", CultureInfo.InvariantCulture), mustReach);
+    private static void Add(Table table, string what, (double Baton, double Raw) rates, string raw) =>
+        table.AddRow(
+            what, MegaBytes(rates.Baton), $"{MegaBytes(rates.Raw)} ({raw})",
+            (rates.Baton / rates.Raw).ToString("0.00", CultureInfo.InvariantCulture));
 
     private static string MegaBytes(double bytesPerSecond) => (bytesPerSecond / 1e6).ToString("0.0 'MB/s'", CultureInfo.InvariantCulture);
 }

@@ -6,7 +6,6 @@ using Baton.Bench.Idle;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
 using Baton.Bench.Recovery;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 
 namespace Baton.Bench.Scale;
@@ -27,15 +26,14 @@ internal static partial class ScaleBench
     {
         var partitions = WholeNumber.List(
             "--partitions", "Partitions of the topic, one cluster for each number", 3, 10_000, [10, 100, 1_000, 5_000]);
-        var pace = WholeNumber.Option("--pace", "Wal:PaceMs of the nodes", 0, 1_000, () => LocalClusterOptions.DeployedPaceMs);
-        var command = new Command("scale", "Storage calls, connections and orchestrations by partition count.") { partitions, pace };
-        var profile = ConditionsOptions.AddProfile(command);
+        var command = new Command("scale", "Storage calls, connections and orchestrations by partition count.") { partitions };
+        var conditions = ConditionsOptions.AddTo(command, LocalClusterOptions.DeployedPaceMs);
         command.SetAction(async (parsed, ct) =>
         {
             var hasMissed = false;
             foreach (var count in parsed.GetValue(partitions)!)
             {
-                hasMissed |= await RunAsync(count, parsed.GetValue(pace), parsed.GetValue(profile), ct);
+                hasMissed |= await RunAsync(count, conditions.Read(parsed).Paced(), ct);
             }
 
             return hasMissed ? 1 : 0;
@@ -44,19 +42,20 @@ internal static partial class ScaleBench
     }
 
     /// <returns>Whether a goal was missed.</returns>
-    private static async Task<bool> RunAsync(int partitions, int paceMs, StorageProfile? profile, CancellationToken ct)
+    private static async Task<bool> RunAsync(int partitions, Conditions conditions, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("baton-bench-").FullName;
         try
         {
             var storageLog = Path.Combine(folder, "requests");
             Environment.SetEnvironmentVariable(IdleBench.StorageLogVariable, storageLog);
-            await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, profile, ct);
-            var cluster = await ReplicatedTopic.StartClusterAsync(machine, "a", paceMs, ct);
+            await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, conditions.Storage, ct);
+            var cluster = await ReplicatedTopic.StartClusterAsync(machine, "a", conditions, ct);
             var budgets = new Budgets();
-            await MeasureAsync(cluster, new CallCounter(cluster, storageLog), partitions, paceMs, budgets, ct);
+            await MeasureAsync(cluster, new CallCounter(cluster, storageLog), partitions, conditions.PaceMs ?? 0, budgets, ct);
             await cluster.KillEverythingAsync();
             budgets.Print();
+            Console.WriteLine($"{conditions}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
             return budgets.Missed;
         }
         finally

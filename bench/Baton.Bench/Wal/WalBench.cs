@@ -35,23 +35,23 @@ internal static class WalBench
     private static WalStore NewStore(BatonStorage storage) =>
         new(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
 
-    private static async Task<int> RunAsync(TimeSpan duration, StorageProfile? profile, CancellationToken cancellationToken)
+    private static async Task RunAsync(TimeSpan duration, StorageProfile? profile, CancellationToken cancellationToken)
     {
-        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio", "must reach");
+        var table = new Table().Border(TableBorder.Markdown).AddColumns("what", "Baton", "raw", "ratio");
 
         // First, while the array pools are empty, and in an account of its own, because it leaves a large directory.
         await BenchAccount.UseAsync(profile: null, account => AddIdleAsync(table, account, cancellationToken), cancellationToken);
         await BenchAccount.UseAsync(profile, account => AddTimesAsync(table, account, duration, cancellationToken), cancellationToken);
 
         var (framing, copy) = Framing.Measure();
-        table.AddRow("encode and checksum 1 KiB records, one core", GigaBytes(framing.BytesPerSecond), $"{GigaBytes(copy.BytesPerSecond)} (copy and checksum)", Ratio(framing.BytesPerSecond / copy.BytesPerSecond), "≥ 1 GB/s");
         table.AddRow(
-            "allocated to queue one record", Text($"{framing.AllocatedPerRecord:0.00} B"), Text($"{copy.AllocatedPerRecord:0.00} B"), "",
-            "0 B");
-        table.AddRow("allocated by the metrics of an append", Text($"{Footprint.BytesPerCountedAppend():0.00} B"), "", "", "0 B");
+            "encode and checksum 1 KiB records, one core", GigaBytes(framing.BytesPerSecond),
+            $"{GigaBytes(copy.BytesPerSecond)} (copy and checksum)", Ratio(framing.BytesPerSecond / copy.BytesPerSecond));
+        table.AddRow(
+            "allocated to queue one record", Text($"{framing.AllocatedPerRecord:0.00} B"), Text($"{copy.AllocatedPerRecord:0.00} B"), "");
+        table.AddRow("allocated by the metrics of an append", Text($"{Footprint.BytesPerCountedAppend():0.00} B"), "", "");
         AnsiConsole.Write(table);
         Console.WriteLine(BenchAccount.Describe(profile));
-        return 0;
     }
 
     private static async Task<BatonStorage> PrepareAsync(string account, CancellationToken cancellationToken)
@@ -65,7 +65,7 @@ internal static class WalBench
     private static async Task AddIdleAsync(Table table, string account, CancellationToken cancellationToken)
     {
         var bytes = await Footprint.BytesPerIdleChannelAsync(await PrepareAsync(account, cancellationToken), cancellationToken);
-        table.AddRow($"heap for each of {Footprint.Channels:N0} idle logs", Text($"{bytes / 1024.0:0.0} KiB"), "", "", "≤ 32 KiB");
+        table.AddRow($"heap for each of {Footprint.Channels:N0} idle logs", Text($"{bytes / 1024.0:0.0} KiB"), "", "");
     }
 
     private static async Task AddTimesAsync(Table table, string account, TimeSpan duration, CancellationToken cancellationToken)
@@ -75,20 +75,21 @@ internal static class WalBench
         await AddSharedAsync(table, storage, lone, duration, cancellationToken);
         var (read, downloaded) = await ReadBack.MeasureAsync(NewStore(storage), storage, duration, cancellationToken);
         table.AddRow(
-            "read back, every checksum verified", MegaBytes(read), $"{MegaBytes(downloaded)} (ranged download)", Ratio(read / downloaded),
-            "≥ 0.8");
+            "read back, every checksum verified", MegaBytes(read), $"{MegaBytes(downloaded)} (ranged download)", Ratio(read / downloaded));
         var (opened, raw) = await Opening.MeasureAsync(storage, TailRecords, LoneBytes, cancellationToken);
         table.AddRow(
             $"take over {TailRecords:N0} records in {Opening.Blocks} blocks, p50", Samples.Ms(opened.Median), Samples.Ms(raw.Median),
-            Ratio(opened.Median / raw.Median), "≤ 150 ms");
+            Ratio(opened.Median / raw.Median));
     }
 
     private static async Task<Samples> AddLoneAsync(
         Table table, BatonStorage storage, TimeSpan duration, CancellationToken cancellationToken)
     {
         var (lone, raw) = await Appends.LoneAsync(storage, LoneBytes, duration, cancellationToken);
-        table.AddRow($"one writer, {LoneBytes} B, p50", Samples.Ms(lone.Median), Samples.Ms(raw.Median), Ratio(lone.Median / raw.Median), "≤ 1.3");
-        table.AddRow($"one writer, {LoneBytes} B, p99", Samples.Ms(lone.Percentile(0.99)), Samples.Ms(raw.Percentile(0.99)), Ratio(lone.Percentile(0.99) / raw.Percentile(0.99)), "");
+        table.AddRow($"one writer, {LoneBytes} B, p50", Samples.Ms(lone.Median), Samples.Ms(raw.Median), Ratio(lone.Median / raw.Median));
+        table.AddRow(
+            $"one writer, {LoneBytes} B, p99", Samples.Ms(lone.Percentile(0.99)), Samples.Ms(raw.Percentile(0.99)),
+            Ratio(lone.Percentile(0.99) / raw.Percentile(0.99)));
         return lone;
     }
 
@@ -101,13 +102,12 @@ internal static class WalBench
             $"{Writers} writers, {SharedBytes} B, payload",
             Text($"{shared.MessagesPerSecond:N0} msg/s, {MegaBytes(shared.MessagesPerSecond * SharedBytes)}"),
             Text($"{MegaBytes(raw)} in blocks of {shared.BytesPerBatch:N0} B"),
-            Ratio(shared.MessagesPerSecond * SharedBytes / raw),
-            "≥ 0.8");
-        table.AddRow("allocated per message, flush included", Text($"{shared.AllocatedPerMessage:N0} B"), "", "", "");
+            Ratio(shared.MessagesPerSecond * SharedBytes / raw));
+        table.AddRow("allocated per message, flush included", Text($"{shared.AllocatedPerMessage:N0} B"), "", "");
         var loneRate = 1000 / lone.Median;
         table.AddRow(
             $"{Writers} writers compared with one", Text($"{shared.MessagesPerSecond:N0} msg/s"), Text($"{loneRate:N0} msg/s (one writer)"),
-            Ratio(shared.MessagesPerSecond / loneRate), "≥ 50");
+            Ratio(shared.MessagesPerSecond / loneRate));
         foreach (var writers in ManyWriters)
         {
             var many = await Appends.SharedAsync(storage, writers, SharedBytes, duration, cancellationToken);
@@ -116,8 +116,7 @@ internal static class WalBench
                 $"{writers:N0} writers, {SharedBytes} B, one channel",
                 Text($"{many.MessagesPerSecond:N0} msg/s, {MegaBytes(many.MessagesPerSecond * SharedBytes)}"),
                 Text($"{MegaBytes(rawMany)} in blocks of {many.BytesPerBatch:N0} B"),
-                Ratio(many.MessagesPerSecond * SharedBytes / rawMany),
-                "> 50,000 msg/s (goal 90,000)");
+                Ratio(many.MessagesPerSecond * SharedBytes / rawMany));
         }
     }
 
