@@ -26,7 +26,13 @@ internal static class ManySessions
     {
         var cluster = await machine.StartClusterAsync(
             "a",
-            o => conditions.Apply(machine, o) with { Gateway = false, Channels = replicas, ReplicationFactor = 2, StartTimeout = Patience },
+            o => conditions.Apply(machine, o) with
+            {
+                Gateway = false,
+                Channels = replicas,
+                ReplicationFactor = 2,
+                StartTimeout = TimeSpan.FromMinutes(10),
+            },
             cancellationToken);
         var client = cluster.Client;
         await ClusterClient.UntilAsync("all replicas are ready", () => SessionLog.AreReadyAsync(client, _ => true, 1, cancellationToken), Patience, cancellationToken);
