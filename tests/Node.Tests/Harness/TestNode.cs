@@ -166,7 +166,10 @@ internal sealed class TestNode : IAsyncDisposable
         OkAsync<AppendResponse>(PostAsync($"channels/{channel}/messages", new AppendRequest([.. messages.Select(m => new MessageBody(Encoding.UTF8.GetBytes(m)))])));
 
     public Task<ReadResponse> ReadAsync(string channel, string isolation = "committed", long from = 1, int max = 1000, int waitMs = 0) =>
-        OkAsync<ReadResponse>(Client.GetAsync($"channels/{channel}/messages?from={from}&max={max}&waitMs={waitMs}&isolation={isolation}"));
+        OkAsync<ReadResponse>(SendReadAsync(channel, isolation, from, max, waitMs));
+
+    public Task<HttpResponseMessage> SendReadAsync(string channel, string isolation, long from, int max, int waitMs = 0) =>
+        Client.GetAsync($"channels/{channel}/messages?from={from}&max={max}&waitMs={waitMs}&isolation={isolation}");
 
     /// <summary>Moves the journalled records of all its channels from memory to their own segments.</summary>
     public Task FlushAsync() =>

@@ -112,8 +112,7 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
             return null;
         }
 
-        var path = $"channels/{Channel}/messages?isolation={NameOf(isolation)}&from={from}&max={max}";
-        var response = await Other.Node!.Client.GetAsync(path);
+        var response = await Other.Node!.SendReadAsync(Channel, NameOf(isolation), from, max);
         if (response.StatusCode != HttpStatusCode.MisdirectedRequest)
         {
             return await TestNode.OkAsync<ReadResponse>(Task.FromResult(response));

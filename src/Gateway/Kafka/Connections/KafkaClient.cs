@@ -25,6 +25,9 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
     /// <summary>Its library, by its ApiVersions request.</summary>
     public ClientLibrary Library { get; set; }
 
+    /// <summary>It is librdkafka, or a library that is not known by name and may be built on it.</summary>
+    public bool MayBeLibrdkafka => Library is ClientLibrary.Librdkafka or ClientLibrary.Other;
+
     /// <summary>The leader epoch that its library needs in Metadata.</summary>
     public int LeaderEpoch { get; set; }
 

@@ -66,7 +66,7 @@ internal sealed class TransactionRequests(
             if (request is EndTxnRequest or AddOffsetsToTxnRequest)
             {
                 var step = call.Client.NextTransactionStep();
-                if (request is AddOffsetsToTxnRequest added && call.Client.Library is ClientLibrary.Librdkafka or ClientLibrary.Other)
+                if (request is AddOffsetsToTxnRequest added && call.Client.MayBeLibrdkafka)
                 {
                     _ = CloseIfStuckAsync(added, call.Client, step, call.Aborted);
                 }
