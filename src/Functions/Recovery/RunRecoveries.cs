@@ -26,7 +26,6 @@ internal sealed class RunRecoveries(
 {
     // With the grace for the last releases, well below the time after which an attempt counts as lost (OperationSweep.FirstSilence).
     private static readonly TimeSpan Length = TimeSpan.FromSeconds(8);
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     // A new session waits no longer for the backoff of the others.
@@ -44,7 +43,6 @@ internal sealed class RunRecoveries(
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         stop.CancelAfter(Length);
-        abort.CancelAfter(Length + Grace);
         var sessions = new Sessions();
         try
         {
@@ -56,7 +54,7 @@ internal sealed class RunRecoveries(
         }
         finally
         {
-            // After a failure: no session outlives its activity.
+            // No session or request outlives its activity.
             await stop.CancelAsync();
             await abort.CancelAsync();
             await sessions.AllAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -40,6 +40,7 @@ internal sealed class SessionRunner
 {
     private static readonly ExponentialBackoff NoResponse = new(FirstMs: 200, MaxMs: 5_000);
     private static readonly TimeSpan BetweenPolls = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ReleaseGrace = TimeSpan.FromSeconds(3);
 
     // How often a transfer stores its progress, and how often a waiting step checks its deadline and whether its session has ended.
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
@@ -97,7 +98,7 @@ internal sealed class SessionRunner
 
                 if (Run.IsOver)
                 {
-                    await _shared.Actions.ReleaseAsync(Run, _shared.Calls, ct);
+                    await ReleaseAsync(ct);
                     return null;
                 }
 
@@ -123,6 +124,15 @@ internal sealed class SessionRunner
                 await Task.Delay(BetweenPolls, _shared.Time, ct);
             }
         }
+    }
+
+    // A replica that misses its release follows nobody until its idle timeout. So the grace also applies when the last write has ended
+    // long after the slice.
+    private async Task ReleaseAsync(CancellationToken ct)
+    {
+        var release = _shared.Actions.ReleaseAsync(Run, _shared.Calls, ct);
+        await release.WaitAsync(_shared.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (release.IsCompleted ? release : await Task.WhenAny(release, Task.Delay(ReleaseGrace, _shared.Time, ct)));
     }
 
     private async Task StepAsync()

@@ -54,6 +54,20 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
         Assert.Single(await plane.EventsAsync("p3"), e => e.Event == RecoveryEvents.SessionCreated);
     }
 
+    [LongFact]
+    public async Task A_replica_is_released_even_if_the_last_write_of_its_session_ends_long_after_the_slice()
+    {
+        await using var plane = await azurite.StartRecoveriesAsync();
+        plane.Replica().Holding(100);
+        plane.Storage.Before = call => call == "PUT Recovery" ? Task.Delay(TimeSpan.FromSeconds(12)) : Task.CompletedTask;
+
+        await plane.RecoverAsync();
+
+        Assert.Single(plane.Storage.Calls, "PUT Recovery");
+        Assert.True((await plane.SenderAsync())!.IsInSync);
+        await plane.AssertSoundAsync();
+    }
+
     [Fact]
     public async Task A_node_without_the_bulk_route_gets_each_step_on_its_own_route()
     {
