@@ -8,7 +8,8 @@ namespace Baton.Testing;
 /// </summary>
 public sealed class AzuriteFixture : IAsyncLifetime
 {
-    private const int AccountCount = 800;
+    // TRAP: Azurite gets them in one environment variable, which on Linux holds about 1,300.
+    private const int AccountCount = 1_200;
 
     // One service has one thread: with a single one, classes that run beside each other would wait for it.
     private const int ServerCount = 2;
