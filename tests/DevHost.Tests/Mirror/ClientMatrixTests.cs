@@ -103,6 +103,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     {
         _pair = await TwoClusters.StartAsync(
             _folder,
+            PacedPair.DeployedWithoutTls,
             o => o with
             {
                 Nodes = 1,

@@ -6,7 +6,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Running clients of Confluent.Kafka and kafkajs while their clusters change roles. The output has the times.</summary>
 [Collection(nameof(RunsAlone))]
-public sealed class ClientsFollowTests(SlowTestsPair pair, ITestOutputHelper output) : IClassFixture<SlowTestsPair>
+public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output) : IClassFixture<PacedPair>
 {
     [LongFact]
     [Trait("Gate", "true")]

@@ -19,11 +19,14 @@ public class MirroredPair : IAsyncLifetime
 
     public LocalCluster Secondary { get; private set; } = null!;
 
+    protected virtual Conditions Conditions => Conditions.Plain;
+
     public virtual async Task InitializeAsync()
     {
         var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
         _clusters = await TwoClusters.StartAsync(
             _folder,
+            Conditions,
             o => o with
             {
                 Nodes = 1,
@@ -89,7 +92,15 @@ public class MirroredPair : IAsyncLifetime
 }
 
 /// <summary>For a class of slow tests: xunit starts a fixture even if it skips them all.</summary>
-public sealed class SlowTestsPair : MirroredPair
+public class SlowTestsPair : MirroredPair
 {
     public override Task InitializeAsync() => Sampled.All ? base.InitializeAsync() : Task.CompletedTask;
+}
+
+/// <summary>With Azure's latencies and pacing, for the slow tests whose times the manual gives. Their clients use no TLS.</summary>
+public sealed class PacedPair : SlowTestsPair
+{
+    internal static Conditions DeployedWithoutTls { get; } = Conditions.Deployed with { UsesTls = false };
+
+    protected override Conditions Conditions => DeployedWithoutTls;
 }

@@ -11,7 +11,7 @@ namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>A pair with a witness and 1,000 partitions. The output has the times.</summary>
 [Collection(nameof(RunsAlone))]
-public sealed class WitnessScaleTests(SlowTestsPair pair, ITestOutputHelper output) : IClassFixture<SlowTestsPair>, IDisposable
+public sealed class WitnessScaleTests(PacedPair pair, ITestOutputHelper output) : IClassFixture<PacedPair>, IDisposable
 {
     private const int Partitions = 1_000;
 
