@@ -5,10 +5,10 @@ namespace Baton.Bench.Failover;
 /// <summary>What one run of the benchmark is to measure.</summary>
 internal sealed record FailoverRun
 {
-    /// <summary>Leaders of a topic's partitions killed, frozen and black-holed under a Kafka client, beside etcd.</summary>
     /// <summary>The goal for the median outage, when a leader dies or goes silent.</summary>
     public const double GoalMs = 1_000;
 
+    /// <summary>Leaders of a topic's partitions killed, frozen and black-holed under a Kafka client, beside etcd.</summary>
     public const string OnlyPartitions = "partitions";
 
     /// <summary>One leader killed in each of several new clusters. No other run includes it.</summary>
