@@ -9,6 +9,6 @@ public static class ProgramVersion
     public static string Full { get; } =
         typeof(ProgramVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
 
-    /// <summary>The number alone, such as 0.4.0.</summary>
+    /// <summary>The number alone, such as 0.5.0.</summary>
     public static string Number { get; } = Full.Split('+')[0];
 }
