@@ -19,7 +19,7 @@ fi
 dotnet run --project "$writer" -p:RunAnalyzers=false -- "$commit" "$work/data"
 
 # Azurite stores the path of each database in it, and does not read it back.
-perl -pi -e 's|^\{"filename":"[^"]*/|{"filename":"|' "$work"/data/clusters/azurite/*.json
+perl -pi -e 's|^\{"filename":"[^"]*/|{"filename":"|' $(find "$work/data/clusters" -path '*/azurite/*.json')
 if grep -rlF --exclude-dir=logs "$work" "$work/data"; then
   echo "These files contain a path of this machine." >&2
   exit 1
@@ -27,7 +27,7 @@ fi
 
 # Logs are for people, and the lock is of the process that had the folder.
 mkdir -p "$here/$commit"
-tar -C "$work/data/clusters" --exclude=./logs --exclude=./lock --exclude='./azurite/debug.log' --sort=name --owner=0 --group=0 --numeric-owner -c . |
-  gzip -9n >"$here/$commit/clusters.tar.gz"
+tar -C "$work/data/clusters" --exclude=./logs --exclude=./lock --exclude=./witness/lock --exclude=debug.log \
+  --sort=name --owner=0 --group=0 --numeric-owner -c . | gzip -9n >"$here/$commit/clusters.tar.gz"
 cp "$work/data/clusters.json" "$here/$commit/clusters.json"
 ls -l "$here/$commit"

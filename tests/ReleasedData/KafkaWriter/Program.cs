@@ -1,4 +1,6 @@
+#if !WITNESS
 using Baton.DevHost.Clusters;
+#endif
 using Baton.ReleasedData;
 
 if (args is not [var commit, var folder])
@@ -9,14 +11,18 @@ if (args is not [var commit, var folder])
 
 Directory.CreateDirectory(folder);
 var data = Path.Combine(folder, "clusters");
-await using var machine = await LocalMachine.StartAsync(data, ["a", "b"], keepData: true, CancellationToken.None);
 var scribe = new Scribe();
+#if WITNESS
+await WitnessScenario.WriteAsync(scribe, data);
+#else
+await using var machine = await LocalMachine.StartAsync(data, ["a", "b"], keepData: true, CancellationToken.None);
 #if MIRRORING
 var clusters = await PromotedPair.StartAsync(machine, nodesOfB: 1);
 await new PromotionScenario(scribe, clusters[0], clusters[1]).RunAsync();
 #else
 var clusters = await KafkaPair.StartAsync(machine);
 await new KafkaScenario(scribe, clusters[0], clusters[1]).RunAsync();
+#endif
 #endif
 await scribe.WriteAsync(data + ".json", commit);
 return 0;

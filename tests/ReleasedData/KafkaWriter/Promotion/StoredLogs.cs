@@ -39,8 +39,13 @@ internal sealed class StoredLogs(LocalCluster cluster)
         $"{cluster.ClusterId} needs no earlier journal",
         async () => (await DirectoryAsync())["channels"]!.AsObject().All(tenures => tenures.Value!.AsArray().Count == 1));
 
-    private async Task<JsonNode> DirectoryAsync() => LargeValue.Read<JsonNode>(
-        (await _storage.Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>("__journals", "directory")).Value)!;
+    /// <summary>The directory of the journals.</summary>
+    public async Task<JsonNode> DirectoryAsync()
+    {
+        var row = (await _storage.Tables.GetTableClient("WalManifests").GetEntityAsync<TableEntity>("__journals", "directory")).Value;
+        return (row.ContainsKey("TableEncoding") ? LargeValue.Read<JsonNode>(row, "Table") : LargeValue.Read<JsonNode>(row))!;
+    }
 
-    private WalVerifier NewVerifier() => new(_storage, new WalOptions(), TimeProvider.System);
+    /// <summary>A reader of logs that has read no journal yet.</summary>
+    public WalVerifier NewVerifier() => new(_storage, new WalOptions(), TimeProvider.System);
 }
