@@ -9,18 +9,22 @@ using Confluent.Kafka;
 namespace Baton.DevHost.Tests.ReleasedData;
 
 /// <summary>Today's programs on the data of cdb49c6: cluster a with Kafka topics, and its secondary b.</summary>
-public sealed class ReleasedKafkaPair() : ReleasedPair("cdb49c6", KafkaPair.FirstPort + 2, KafkaPair.StartAsync);
+public sealed class ReleasedKafkaPair() : ReleasedPair("cdb49c6", KafkaPair.FirstPort + 2)
+{
+    protected override Task<LocalCluster[]> StartAsync(LocalMachine machine) => KafkaPair.StartAsync(machine);
+}
 
 /// <summary>Today's programs on the data of bea6c7c: the promoted cluster b, and its secondary a.</summary>
-public sealed class ReleasedPromotedPair() : ReleasedPair("bea6c7c", PromotedPair.FirstPort + 4, m => PromotedPair.StartAsync(m, 2))
+public sealed class ReleasedPromotedPair() : ReleasedPair("bea6c7c", PromotedPair.FirstPort + 4)
 {
     public override Task InitializeAsync() => Sampled.All ? base.InitializeAsync() : Task.CompletedTask;
+
+    protected override Task<LocalCluster[]> StartAsync(LocalMachine machine) => PromotedPair.StartAsync(machine, nodesOfB: 2);
 }
 
 /// <summary>Two clusters with Kafka listeners on the data of a release.</summary>
-public abstract class ReleasedPair(string release, int lockPort, Func<LocalMachine, Task<LocalCluster[]>> startAsync) : IAsyncLifetime
+public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetime
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("baton-released-kafka-").FullName;
     private LocalCluster[] _clusters = [];
     private LocalMachine? _machine;
     private TcpListener? _portLock;
@@ -33,19 +37,22 @@ public abstract class ReleasedPair(string release, int lockPort, Func<LocalMachi
     /// <summary>What the clusters returned when the data was written.</summary>
     public Manifest Manifest => _manifest ?? throw new InvalidOperationException("The fixture has not started.");
 
+    /// <summary>Where the data is unpacked.</summary>
+    protected string Folder { get; } = Directory.CreateTempSubdirectory("baton-released-kafka-").FullName;
+
     /// <summary>What a Kafka consumer read when the data was written.</summary>
     public IReadOnlyList<KafkaRecord> Recorded(LocalCluster cluster, TopicPartition partition) =>
         Manifest.Facts[KafkaPair.RecordsFact(cluster, partition)].Deserialize<List<KafkaRecord>>(BatonJson.Options)!;
 
     public virtual async Task InitializeAsync()
     {
-        _manifest = await ReleasedArchive.UnpackAsync(release, _folder);
+        _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
         _portLock = await ReleasedArchive.LockPortsAsync(lockPort);
-        _machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: true, CancellationToken.None);
-        _clusters = await startAsync(_machine);
+        _machine = await LocalMachine.StartAsync(Folder, ["a", "b"], keepData: true, CancellationToken.None);
+        _clusters = await StartAsync(_machine);
     }
 
-    public async Task DisposeAsync()
+    public virtual async Task DisposeAsync()
     {
         await Task.WhenAll(_clusters.Select(c => c.KillEverythingAsync()));
         if (_machine is not null)
@@ -54,6 +61,9 @@ public abstract class ReleasedPair(string release, int lockPort, Func<LocalMachi
         }
 
         _portLock?.Dispose();
-        Directory.Delete(_folder, recursive: true);
+        Directory.Delete(Folder, recursive: true);
     }
+
+    /// <summary>Starts a and b.</summary>
+    protected abstract Task<LocalCluster[]> StartAsync(LocalMachine machine);
 }

@@ -11,13 +11,22 @@ using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
-/// <summary>
-/// A paced cluster of bea6c7c is upgraded in the documented order: control plane, nodes, gateway. Kafka applications run through its
-/// gateway and through one of today's, so each version of the gateway meets each version of the node.
-/// </summary>
 [Collection(nameof(RunsAlone))]
 [Trait("Gate", "true")]
-public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
+public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests("bea6c7c", "unknown", hasConsumerProtocol: false);
+
+[Collection(nameof(RunsAlone))]
+[Trait("Gate", "true")]
+public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
+
+/// <summary>
+/// A paced cluster of a release is upgraded in the documented order: control plane, nodes, gateway. Kafka applications run through its
+/// gateway and through one of today's, so each version of the gateway meets each version of the node.
+/// </summary>
+/// <param name="release">The released commit.</param>
+/// <param name="old">Its version as <c>baton status</c> shows it.</param>
+/// <param name="hasConsumerProtocol">Whether it has KIP-848. A group of that protocol reads from the moment that it is advertised.</param>
+public abstract class PacedRollingUpgradeTests(string release, string old, bool hasConsumerProtocol) : OneCluster("paced-upgrade")
 {
     private static readonly string[] Channels = ["old-0", "old-1", "new-0", "new-1"];
 
@@ -36,7 +45,13 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         var newGateway = await Cluster.KafkaOfAsync(gateway, default);
         await StartApplicationsAsync(viaNew, $"{newGateway}");
         var someone = await ConnectAsync();
-        await ContinuesAsync("control plane unknown; nodes unknown (2); gateway unknown");
+        await using var group = new ConsumerProtocolGroup("kip-848", new() { BootstrapServers = $"{newGateway}" }, viaNew.Topic);
+        if (hasConsumerProtocol)
+        {
+            await JoinGroupAsync();
+        }
+
+        await ContinuesAsync($"control plane {old}; nodes {old} (2); gateway {old}");
 
         await Cluster.KillControlPlaneAsync();
         await Cluster.StartControlPlaneAsync(null, default);
@@ -45,16 +60,15 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         // Each version now leads a partition of each topic, and follows the other version.
         await MoveAsync("old-0", Cluster.NodeId(0));
         await MoveAsync("new-0", Cluster.NodeId(0));
-        await ContinuesAsync($"control plane {today}; nodes {today} (1), unknown (1); gateway unknown");
-        Assert.False(await AdvertisesConsumerProtocolAsync());
+        var mixed = string.Join(", ", new[] { today, old }.Order(StringComparer.Ordinal).Select(version => $"{version} (1)"));
+        await ContinuesAsync($"control plane {today}; nodes {mixed}; gateway {old}");
+        Assert.Equal(hasConsumerProtocol, await AdvertisesConsumerProtocolAsync());
 
         await UpgradeNodeAsync(1);
-        await ContinuesAsync($"control plane {today}; nodes {today} (2); gateway unknown");
-        await ClusterClient.UntilAsync("KIP-848 is advertised", AdvertisesConsumerProtocolAsync, Patience, default);
-        await using (var group = new ConsumerProtocolGroup("kip-848", new() { BootstrapServers = $"{newGateway}" }, viaNew.Topic))
+        await ContinuesAsync($"control plane {today}; nodes {today} (2); gateway {old}");
+        if (!hasConsumerProtocol)
         {
-            group.Join();
-            await group.UntilAsync("a member of the consumer protocol reads", () => !group.Consumed.IsEmpty);
+            await JoinGroupAsync();
         }
 
         viaOld.AllowDisconnects();
@@ -62,6 +76,9 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         await Cluster.StartGatewayAsync(default);
         await ContinuesAsync($"control plane {today}; nodes {today} (2); gateway {today}");
 
+        var consumed = group.Consumed.Count;
+        await group.UntilAsync("the member of the consumer protocol still reads", () => group.Consumed.Count > consumed);
+        Assert.Equal(0, group.Revocations);
         await Task.WhenAll(viaOld.FinishAsync(), viaNew.FinishAsync());
         foreach (var reader in viaOld.Readers.Concat(viaNew.Readers))
         {
@@ -73,6 +90,13 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         await AssertVersionIsLoggedAsync("a-control-plane", "control plane");
         await AssertVersionIsLoggedAsync(Cluster.NodeId(0), "node");
         await AssertVersionIsLoggedAsync("a-gateway", "gateway");
+
+        async Task JoinGroupAsync()
+        {
+            await ClusterClient.UntilAsync("KIP-848 is advertised", AdvertisesConsumerProtocolAsync, Patience, default);
+            group.Join();
+            await group.UntilAsync("a member of the consumer protocol reads", () => !group.Consumed.IsEmpty);
+        }
 
         async Task<bool> AdvertisesConsumerProtocolAsync()
         {
@@ -97,7 +121,7 @@ public sealed class PacedRollingUpgradeTests() : OneCluster("paced-upgrade")
         foreach (var program in new[] { BuiltApps.FunctionApp, BuiltApps.Node, BuiltApps.Gateway })
         {
             var folder = Path.Combine(Folder, Path.GetFileNameWithoutExtension(program));
-            _released[program] = (await ReleasedProgram.PutTogetherAsync(program, folder, "bea6c7c")).AssemblyPath;
+            _released[program] = (await ReleasedProgram.PutTogetherAsync(program, folder, release)).AssemblyPath;
         }
 
         await base.StartAsync();
