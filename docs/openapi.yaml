@@ -3863,6 +3863,7 @@ components:
         isSuperseded: {type: boolean}
         isAttaching: {type: boolean}
         epoch: {type: integer, format: int64}
+        lineage: {type: string, format: uuid}
         promotedFrom: {type: string}
         servesConsumerProtocol: {type: boolean, description: Every node supports Kafka's consumer protocol (KIP-848).}
     MirrorRoute:

@@ -164,6 +164,9 @@ public sealed record MirrorRoleView(
     /// <summary>See <see cref="MirrorState.Epoch"/>.</summary>
     public long Epoch { get; init; }
 
+    /// <summary>See <see cref="MirrorState.Lineage"/>. Versions before 0.5.0 send none.</summary>
+    public Guid? Lineage { get; init; }
+
     /// <summary>Every node knows the consumer group protocol (KIP-848), so gateways advertise it.</summary>
     public bool ServesConsumerProtocol { get; init; }
 
@@ -172,6 +175,20 @@ public sealed record MirrorRoleView(
     /// overtaken does not count, although a node may name it until its next heartbeat.
     /// </summary>
     public bool HasReplaced(string primary, long epoch) => PromotedFrom == primary && Epoch > epoch;
+
+    /// <summary>The same by the role and state of <paramref name="primary"/>. False while that has yet to begin its epoch.</summary>
+    public bool HasReplaced(string primary, MirrorStanding role, MirrorState? state)
+    {
+        ArgumentNullException.ThrowIfNull(role);
+        if ((state?.Version ?? 0) < role.PrimarySince)
+        {
+            return false;
+        }
+
+        // A secondary that was promoted before its first metadata counts its epochs on its own.
+        var isUnrelated = Lineage is { } lineage && state is not null && lineage != state.Lineage && role.Peer(ClusterId) is not null;
+        return isUnrelated ? PromotedFrom == primary : HasReplaced(primary, state?.Epoch ?? 0);
+    }
 }
 
 /// <summary>Another cluster as a Kafka broker.</summary>

@@ -116,6 +116,11 @@ internal sealed partial class CdcRunner
     private async Task<TargetAnswer> SendAsync(IReadOnlyList<ReadMessage> messages, CancellationToken ct)
     {
         var answer = await _target.ReplicateAsync(messages, messages.Count == 0 ? Followed?.Position : null, ct);
+        if (answer.Outcome == TargetOutcome.Departed && _around.Role.DoubtsPromotionOf(_task.TargetCluster))
+        {
+            answer = TargetAnswer.Refused("refused", $"cluster {_task.TargetCluster} is not a secondary of this cluster yet");
+        }
+
         if (answer.Outcome != TargetOutcome.Taken)
         {
             _around.Metrics.Cdc.SetBack(answer.Kind);

@@ -1,5 +1,6 @@
 using Baton.Core.Retries;
 using Baton.Node.Leadership;
+using Baton.Node.Mirror;
 using Baton.Node.Status;
 using Microsoft.Extensions.Options;
 
@@ -9,6 +10,7 @@ namespace Baton.Node.Cdc;
 /// <param name="Http">Connections to other clusters.</param>
 /// <param name="ControlPlane">Takes what they learn.</param>
 /// <param name="Early">Asks for a heartbeat, which tells the control plane how they stand.</param>
+/// <param name="Role">Knows whether a target has replaced this cluster.</param>
 /// <param name="Options">Their settings.</param>
 /// <param name="Metrics">The numbers.</param>
 /// <param name="Time">The clock.</param>
@@ -17,6 +19,7 @@ internal sealed record CdcSurroundings(
     TargetHttp Http,
     ControlPlaneClient ControlPlane,
     EarlyBeat Early,
+    MirrorRole Role,
     IOptions<CdcSettings> Options,
     NodeMetrics Metrics,
     TimeProvider Time,

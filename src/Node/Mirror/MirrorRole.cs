@@ -173,7 +173,9 @@ internal sealed class MirrorRole(
         $"channel {channel} belongs to a retired topic: `baton salvage` reads it, and /metadata/topics names the new ones");
 
     /// <summary>The secondaries have been asked whether one was promoted: see <see cref="PromotionWatch"/>.</summary>
-    public void Checked(long version, string? promoted)
+    /// <param name="version">The configuration version under which they were asked.</param>
+    /// <param name="promoted">The response of one that names this cluster as its former primary.</param>
+    public void Checked(long version, MirrorRoleView? promoted)
     {
         _promoted = promoted is null ? null : new Promoted(version, promoted);
         _checked.TrySetResult();
@@ -183,8 +185,22 @@ internal sealed class MirrorRole(
     public string? PromotedUnder(ReplicateStanding standing) =>
         standing.Superseded is not null ? null
         : standing.Mirror is { Witness.HasLost: true, Peers: [var winner] } ? winner.ClusterId
-        : _promoted is { } promoted && promoted.Version == standing.Version ? promoted.ClusterId
-        : null;
+        : PromotionUnder(standing)?.ClusterId;
+
+    /// <summary>The response of a cluster that was promoted in this one's place; null if there was none under this configuration.</summary>
+    public MirrorRoleView? PromotionUnder(ReplicateStanding standing) =>
+        _promoted is { } promoted && promoted.Version == standing.Version && standing.Mirror is { } mirror
+        && promoted.View.HasReplaced(ClusterId, mirror, copy.State.Mirror)
+            ? promoted.View
+            : null;
+
+    /// <summary>
+    /// Whether a channel of <paramref name="target"/> that reports a promotion may mean an earlier one. It reports the last until it is a
+    /// secondary again, and this cluster may have been promoted since. Only the epochs tell.
+    /// </summary>
+    public bool DoubtsPromotionOf(string target) => heard.Now is { Mirror: { Topics: not null, Source: null } mirror } standing
+        && (mirror.Peer(target) is not null || mirror.PromotedFrom == target)
+        && (standing.Superseded?.By ?? PromotedUnder(standing)) != target;
 
     /// <summary>
     /// The configuration, once it is of <paramref name="version"/> or later. An older one where that is not heard in time.
@@ -237,6 +253,7 @@ internal sealed class MirrorRole(
             IsAttaching = mirror.Source is { } source && state?.BrokerIdOf(source) is null,
             PromotedFrom = mirror.PromotedFrom,
             Epoch = state?.Epoch ?? 0,
+            Lineage = state?.Lineage,
             ServesConsumerProtocol = ServesConsumerProtocol,
         };
     }
@@ -267,5 +284,5 @@ internal sealed class MirrorRole(
     /// </summary>
     private bool MayStillMirror(MetadataState state) => IsBehind(state) || (Mirror is not null && state.Mirror is { IsCopy: true });
 
-    private sealed record Promoted(long Version, string ClusterId);
+    private sealed record Promoted(long Version, MirrorRoleView View);
 }

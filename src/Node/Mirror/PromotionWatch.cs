@@ -24,6 +24,8 @@ internal sealed class PromotionWatch(
     /// <summary>A secondary that is away must not keep a starting node from taking writes for longer.</summary>
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(4);
 
+    private (long Version, string? Successor) _reconnected;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
@@ -32,17 +34,8 @@ internal sealed class PromotionWatch(
             var changed = role.Changed;
             if (role.Standing is { Mirror: not { IsRedacted: true } } standing)
             {
-                var silent = (standing.Superseded is null ? standing.Mirror?.Secondaries : null)
-                    ?.Where(s => !(fetches.SilenceOf(s.ClusterId) < Every));
-                var said = await Task.WhenAll((silent ?? []).Select(s => PromotedAsync(s, standing, stoppingToken)));
-                var promoted = said.FirstOrDefault(p => p is not null);
-                role.Checked(standing.Version, promoted);
-
-                // The senders of the channels without a topic then learn it too, and have the control plane record it.
-                foreach (var led in promoted is null ? [] : channels.Held())
-                {
-                    await led.Cdc.ReconnectAsync(promoted!, cdc);
-                }
+                await CheckAsync(standing, stoppingToken);
+                await ReconnectSendersAsync(standing);
             }
 
             await Waits.ForAnyAsync(
@@ -50,20 +43,43 @@ internal sealed class PromotionWatch(
         }
     }
 
-    private async Task<string?> PromotedAsync(MirrorPeer secondary, ReplicateStanding standing, CancellationToken stopping)
+    private async Task CheckAsync(ReplicateStanding standing, CancellationToken stopping)
+    {
+        var watched = (standing.Superseded is null ? standing.Mirror?.Secondaries : null) ?? [];
+        var silent = watched.Where(peer => !(fetches.SilenceOf(peer.ClusterId) < Every));
+        var views = await Task.WhenAll(silent.Select(peer => AskAsync(peer, standing, stopping)));
+        role.Checked(standing.Version, views.Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch));
+    }
+
+    private async Task<MirrorRoleView?> AskAsync(MirrorPeer peer, ReplicateStanding standing, CancellationToken stopping)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
         limit.CancelAfter(AskWithin);
         try
         {
-            var view = await peers.AskAnyNodeAsync<MirrorRoleView>(secondary, "mirror/role", limit.Token);
-            return view.HasReplaced(role.ClusterId, role.View().Epoch) ? secondary.ClusterId : null;
+            return await peers.AskAnyNodeAsync<MirrorRoleView>(peer, "mirror/role", limit.Token);
         }
         catch (Exception e) when (e is PeerException or OperationCanceledException && !stopping.IsCancellationRequested)
         {
             // The status names a secondary that does not fetch.
-            log.LogDebug("Failed to ask cluster {Secondary} for its role, retrying: {Reason}", secondary.ClusterId, e.Message);
-            return role.PromotedUnder(standing) == secondary.ClusterId ? secondary.ClusterId : null;
+            log.LogDebug("Failed to ask cluster {Peer} for its role, retrying: {Reason}", peer.ClusterId, e.Message);
+            return role.PromotionUnder(standing) is { } known && known.ClusterId == peer.ClusterId ? known : null;
+        }
+    }
+
+    // An idle sender of a channel without a topic would never learn where the promotion left it. Another node may have seen it first.
+    private async Task ReconnectSendersAsync(ReplicateStanding standing)
+    {
+        if ((standing.Superseded?.By ?? role.PromotionUnder(standing)?.ClusterId) is not { } successor
+            || _reconnected == (standing.Version, successor))
+        {
+            return;
+        }
+
+        _reconnected = (standing.Version, successor);
+        foreach (var led in channels.Held())
+        {
+            await led.Cdc.ReconnectAsync(successor, cdc);
         }
     }
 }

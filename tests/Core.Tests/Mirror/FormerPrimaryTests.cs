@@ -34,4 +34,24 @@ public sealed class FormerPrimaryTests
         Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, null)?.Primary);
         Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, AsPrimary with { Slots = ["a"] })?.Primary);
     }
+
+    [Fact]
+    public void A_cluster_that_has_yet_to_begin_its_epoch_is_not_replaced_by_the_one_that_it_replaces()
+    {
+        var view = new MirrorRoleView("b", "a", 2, "b", []) { PromotedFrom = "a", Epoch = 1, Lineage = AsPrimary.Lineage };
+        var role = new MirrorStanding(TopicFilter.All, null, []);
+
+        Assert.True(view.HasReplaced("a", role, AsPrimary));
+        Assert.False(view.HasReplaced("a", role with { PrimarySince = 5 }, AsPrimary));
+    }
+
+    [Fact]
+    public void A_secondary_that_was_promoted_before_its_first_metadata_counts_whatever_its_epoch()
+    {
+        var view = new MirrorRoleView("b", "b", 1, "b", []) { PromotedFrom = "a", Epoch = 8, Lineage = Guid.AllBitsSet };
+        var role = new MirrorStanding(TopicFilter.All, null, [new("b", "https://b.example", null, null)]);
+
+        Assert.True(view.HasReplaced("a", role, AsPrimary with { Epoch = 16 }));
+        Assert.False((view with { Lineage = AsPrimary.Lineage }).HasReplaced("a", role, AsPrimary with { Epoch = 16 }));
+    }
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Node.Tests.Harness;
@@ -79,6 +80,27 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
         scene.Door.Decides = _ => Fate.Through;
 
         await Eventually.HoldsAsync(() => scene.SourcePlane.Reports.Any(r => r.Report.Salvage is { Count: 1 }), "the record is listed");
+    }
+
+    [Fact]
+    public async Task A_promoted_cluster_waits_for_a_former_primary_that_still_reports_its_own_earlier_promotion()
+    {
+        await using var scene = await CdcScene.SetAsync(fixture);
+        await scene.ConfigureTargetAsync(scene.ToB);
+        await scene.ConfigureTargetAsync(scene.AloneB, forced: true);
+        var configLsn = (await scene.ConfigureSourceAsync(scene.ToB)).Ack.Lsn;
+        scene.SourcePlane.CdcTasks = [scene.TaskAs(CdcTaskState.Running) with { ConfigLsn = configLsn }];
+        MirrorPeer[] peers = [new("b", $"{scene.TargetPlane.Address}", TestNode.ControlSecret, null)];
+        scene.SourcePlane.Replication = new ReplicateStanding(1, Replicates: true)
+        {
+            Mirror = new(TopicFilter.All, null, peers) { PromotedFrom = "b" },
+        };
+
+        await scene.StandsAsync(CdcPhase.Refused);
+        await scene.ConfigureTargetAsync(scene.ToB);
+
+        await scene.StandsAsync(CdcPhase.Shipping);
+        Assert.Empty(scene.SourcePlane.Reports);
     }
 
     private static ReplicateConfiguration ToA(CdcScene scene) =>
