@@ -47,7 +47,7 @@ public sealed partial class ChannelMachine
 
         // A primary that has jumped no longer keeps the small gap's bound.
         var hasJumped = _epochs is [.., var last] && last != EpochGap;
-        var lsn = isSmall && !hasJumped ? SmallGap.EndAfter(LastLsn) : LastLsn + ((epoch - Epoch) * LogGap.LsnsPerEpoch);
+        var lsn = isSmall && !hasJumped ? SmallGap.EndAfter(LastLsn) : End.LargeGapEnd(epoch);
         var (keptLsn, open) = cut ?? new(LastLsn, OpenKafkaTransactions);
         var gap = new LogGap(keptLsn, [.. _epochs, new EpochStart(epoch, keptLsn, lsn)]) { Open = open.Count > 0 ? open : null };
         return Append(

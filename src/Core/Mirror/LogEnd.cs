@@ -11,6 +11,27 @@ public sealed record LogEnd(long Lsn, long TimeTick, IReadOnlyList<EpochStart> E
     public long Epoch => Epochs.Count == 0 ? 0 : Epochs[^1].Epoch;
 
     /// <summary>
+    /// The last LSN of the large gap with which this log begins <paramref name="epoch"/>. It makes up for earlier small gaps. So the log is
+    /// then beyond every log of a lower epoch, also one that forked from it and has had only large gaps.
+    /// </summary>
+    public long LargeGapEnd(long epoch)
+    {
+        var (previous, skipped) = (0L, 0L);
+        foreach (var start in Epochs)
+        {
+            // A jump begins no epoch, and a gap may span a void tail too.
+            if (start.Epoch > previous)
+            {
+                skipped = Math.Min(start.Epoch, skipped + ((start.Lsn - start.PreviousLsn) / LogGap.LsnsPerEpoch));
+            }
+
+            previous = start.Epoch;
+        }
+
+        return Lsn + ((epoch - skipped) * LogGap.LsnsPerEpoch);
+    }
+
+    /// <summary>
     /// The last LSN of the large gaps with which the log begins, or will begin; 0 if it has none. A small gap does not count: readers can
     /// step through it, and some take a start that has passed their position for lost data.
     /// </summary>
@@ -18,7 +39,7 @@ public sealed record LogEnd(long Lsn, long TimeTick, IReadOnlyList<EpochStart> E
     public long LeadingGapLsn(long nextEpoch)
     {
         var lsn = Epochs.Aggregate(0L, (at, e) => e.PreviousLsn == at && e.Lsn - at >= LogGap.LsnsPerEpoch ? e.Lsn : at);
-        return lsn == Lsn && nextEpoch > Epoch ? lsn + ((nextEpoch - Epoch) * LogGap.LsnsPerEpoch) : lsn;
+        return lsn == Lsn && nextEpoch > Epoch ? LargeGapEnd(nextEpoch) : lsn;
     }
 
     /// <summary>The last LSN through which this log and <paramref name="other"/> hold the same records.</summary>

@@ -108,7 +108,7 @@ internal sealed class ChannelMirror(LedChannel led, ChannelMachine machine, IWal
     {
         var place = around.Mirror.PlaceOf(led.Name);
         var end = DurableEnd;
-        var nextLsn = end.Lsn + ((place.Epoch - end.Epoch) * LogGap.LsnsPerEpoch) + 1;
+        var nextLsn = (place.Epoch > end.Epoch ? end.LargeGapEnd(place.Epoch) : end.Lsn) + 1;
         return place.Kind == ChannelKind.Unknown
             || (place.Kind == ChannelKind.Mirrored && (around.Mirror.CheckWrite(place.State) is not null || lsn <= nextLsn));
     }

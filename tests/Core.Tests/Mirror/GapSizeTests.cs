@@ -59,4 +59,21 @@ public sealed class GapSizeTests
 
         Assert.Equal(9_000, Assert.Single(index.Ranges).FirstAppendMs);
     }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(7)]
+    public void Clusters_that_replace_each_other_without_a_failback_each_begin_beyond_the_other(long lossless)
+    {
+        var (ahead, behind) = (new Model.ModelLog("b", "t"), new Model.ModelLog("a", "t"));
+        ahead.Put(ahead.Machine.PrepareEpoch(lossless, isSmall: true)!);
+
+        for (var turn = 0; turn < 6; turn++)
+        {
+            behind.Put(behind.Machine.PrepareEpoch(behind.Machine.Epoch + MirrorState.MaxClusters)!);
+
+            Assert.InRange(behind.Machine.LastLsn - ahead.Machine.LastLsn, Large - (2 * Span), MirrorState.MaxClusters * Large);
+            (ahead, behind) = (behind, ahead);
+        }
+    }
 }
