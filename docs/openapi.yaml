@@ -4713,6 +4713,7 @@ components:
         forceUpdateTimestamp: {type: string, format: date-time}
         superseded: {$ref: '#/components/schemas/Supersession'}
         readOnlyCopyOf: {type: string, description: The primary that detached this cluster as read-only.}
+        replacedBy: {$ref: '#/components/schemas/ReplicateCluster'}
     ReplicateDeparture:
       description: >-
         A channel's position in its source at a forced promotion. Records up to that position are here; later ones are

@@ -126,10 +126,10 @@ internal static class AttachCommand
             var consent = (follows ? new UpdateReplicateConfigurationRequest(theirs.View.Configuration) : request) with { Discard = true };
             if (mine.View.Superseded is { By: var successor })
             {
-                // Only a configuration without the successor ends the supersession.
+                // Only a configuration without the successor ends the supersession. It overrides the witness, which names that cluster.
                 await theirs.Api.ConfigureAsync(consent with { DryRun = true }, ct);
                 var alone = DetachCommand.Without(mine.View.Configuration!, mine.Id, successor);
-                await ConfigurationChange.ApplyAsync(asked, new(alone) { IgnoreWitness = request.IgnoreWitness }, ct);
+                await ConfigurationChange.ApplyAsync(asked, new(alone) { IgnoreWitness = true }, ct);
             }
 
             await ConfigurationChange.ApplyAsync(there, consent, ct);

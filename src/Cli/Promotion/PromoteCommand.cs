@@ -14,7 +14,7 @@ namespace Baton.Cli.Promotion;
 internal sealed record PromotionPlan(
     string ClusterId, string? Source, IReadOnlyList<Precondition> Preconditions, PromotionReport? Expected);
 
-/// <summary><c>promote</c>: the primary is gone, and this secondary takes over.</summary>
+/// <summary><c>promote</c>: the primary is gone, and this secondary takes over, or this former primary takes its place back.</summary>
 internal static class PromoteCommand
 {
     /// <summary>With <c>--force</c> the probe decides nothing, and must not delay the promotion.</summary>
@@ -51,7 +51,8 @@ internal static class PromoteCommand
 
     public static Command Create() => ClusterCommand.Create(
         "promote",
-        "Promote this secondary because its primary is down. Writes that were not replicated are lost. "
+        "Promote this secondary because its primary is down, or this former primary because its successor is. "
+        + "Writes that were not replicated are lost. "
         + "If both clusters are up, use `baton switchover`, which loses nothing.",
         RunAsync,
         Force,
@@ -89,13 +90,17 @@ internal static class PromoteCommand
         }
 
         var witness = plan.Preconditions.FirstOrDefault(p => p.What == PromotionChecks.WitnessAllows);
-        var source = plan.Source ?? "its primary";
+        var (source, isFormerPrimary) = (plan.Source ?? "its primary", configuration.Role != ClusterRole.Secondary);
         var failed = plan.Preconditions.Where(p => !p.Passed && !(p.Forcible && asked.Parsed.GetValue(Force))).ToList();
         if (!asked.Json)
         {
             asked.Output.Console.MarkupLine($"[bold]Promoting {Printable.Cell(id)} in place of {Printable.Cell(source)}[/]");
             Preconditions.Print(asked.Output, plan.Preconditions);
-            if (witness is { Passed: true } && IsLossless(plan.Expected))
+            if (isFormerPrimary && plan.Source is not null)
+            {
+                asked.Output.Line(SuccessorLoss(source));
+            }
+            else if (witness is { Passed: true } && IsLossless(plan.Expected))
             {
                 asked.Output.Line(NoLoss(source));
             }
@@ -129,7 +134,17 @@ internal static class PromoteCommand
         try
         {
             var answer = await ConfigurationChange.ApplyAsync(asked, order, cancellationToken);
-            asked.Print(answer, () => Print(asked, answer, source, hasWonWitness: witness is not null));
+            asked.Print(answer, () =>
+            {
+                if (isFormerPrimary)
+                {
+                    PrintTakenBack(asked, id, source);
+                }
+                else
+                {
+                    Print(asked, answer, source, hasWonWitness: witness is not null);
+                }
+            });
         }
         catch (RefusedException) when (hasWitness)
         {
@@ -150,6 +165,7 @@ internal static class PromoteCommand
     {
         var how = view switch
         {
+            { ReplacedBy: not null } => null,
             { Role: not ClusterRole.Secondary, ForceUpdated: true } => $"at {InWords.Time(view.ForceUpdateTimestamp ?? default)}",
 
             // After a promotion through the witness, the former primary is put back into the configuration at once.
@@ -172,6 +188,23 @@ internal static class PromoteCommand
     private static string NoLoss(string source) =>
         Printable.Plain($"Mode: lossless. No write that {source} acknowledged is lost. Kafka transactions and consumer groups continue.");
 
+    private static string SuccessorLoss(string successor) => Printable.Plain(
+        $"Data loss: all that {successor} has acknowledged since its promotion. If it comes back, `baton salvage` lists that there. "
+        + "Open Kafka transactions are aborted, and groups rewind.");
+
+    /// <summary>The cluster that has replaced this primary. With the override, its secondary may have: the control plane decides.</summary>
+    private static async Task<ReplicateCluster?> SuccessorAsync(
+        Asked asked, ReplicateConfigurationView view, UpdateReplicateConfigurationRequest order, CancellationToken ct)
+    {
+        if (view is { ReplacedBy: null, Configuration: { Witness: not null } pair } && order.IgnoreWitness
+            && (await Preconditions.OfDryRunAsync(asked.Cluster, order, ct)).Item1.Passed)
+        {
+            return pair.Clusters!.First(c => c!.ClusterId != view.ClusterId);
+        }
+
+        return view.ReplacedBy;
+    }
+
     private static async Task<PromotionPlan> PlanAsync(
         Asked asked,
         ReplicateConfigurationView configuration,
@@ -182,13 +215,15 @@ internal static class PromoteCommand
             "this cluster is a secondary",
             configuration.Role == ClusterRole.Secondary,
             $"it is {configuration.Role.ToString().ToLowerInvariant()}");
-        if (!isSecondary.Passed)
+        var source = isSecondary.Passed
+            ? configuration.Configuration!.Find(ReplicateRoles.SourceOf(configuration.Configuration, configuration.ClusterId))
+            : await SuccessorAsync(asked, configuration, order, cancellationToken);
+        if (source is null)
         {
             return new PromotionPlan(configuration.ClusterId, null, [isSecondary], null);
         }
 
         // The probe comes first: it may take long, and the rest must be current when the operator confirms.
-        var source = configuration.Configuration!.Find(ReplicateRoles.SourceOf(configuration.Configuration, configuration.ClusterId))!;
         var seconds = asked.Parsed.GetValue(PrimaryTimeout)
             ?? (asked.Parsed.GetValue(Force) ? ForcedTimeoutSeconds : PrimaryProbe.DefaultTimeoutSeconds);
         var (isGone, finding) = await PrimaryProbe.RunAsync(asked, source, TimeSpan.FromSeconds(seconds), cancellationToken);
@@ -199,7 +234,7 @@ internal static class PromoteCommand
             configuration.ClusterId,
             source.ClusterId,
             [
-                isSecondary,
+                isSecondary.Passed ? isSecondary : new Precondition("this cluster was replaced", true, $"by {source.ClusterId}"),
                 taken,
                 .. witness is null ? Array.Empty<Precondition>() : [witness],
                 new Precondition("the primary is gone", isGone, finding, Forcible: true),
@@ -207,6 +242,17 @@ internal static class PromoteCommand
             ],
             expected);
     }
+
+    private static void PrintTakenBack(Asked asked, string id, string successor)
+    {
+        asked.Output.Console.MarkupLine($"[green]{Printable.Cell(id)} accepts writes.[/]");
+        asked.Output.Line(SuccessorLoss(successor));
+        asked.Output.Line(Printable.Plain($"{successor} rejects writes once it is back. Then `baton attach` it to {id}."));
+        asked.Output.Line(Printable.Plain(ClientsSwitch(id)));
+    }
+
+    private static string ClientsSwitch(string id) =>
+        $"Kafka clients that have {id} in bootstrap.servers switch automatically. Point other writers at {id}.";
 
     private static void Print(Asked asked, UpdateReplicateConfigurationResponse answer, string source, bool hasWonWitness)
     {
@@ -248,8 +294,6 @@ internal static class PromoteCommand
 
         var id = answer.Meta.ClusterId;
         output.Line(losesNothing ? Printable.Plain($"{source} becomes the secondary when it is back.") : PartitionLoss.Exact(source));
-        output.Line(Printable.Plain(answer.Promotion?.Topics is null
-            ? $"Point writers at {id}."
-            : $"Kafka clients that have {id} in bootstrap.servers switch automatically. Point other writers at {id}."));
+        output.Line(Printable.Plain(answer.Promotion?.Topics is null ? $"Point writers at {id}." : ClientsSwitch(id)));
     }
 }

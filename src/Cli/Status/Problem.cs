@@ -80,7 +80,7 @@ internal sealed record Problem(string What, string Fix)
                 sight.Mirror?.Witness?.Record?.IsClaimedBy(by.By, sight.Configuration.ClusterId) == true
                     ? $"It becomes the secondary of {by.By} automatically."
                     : "`baton salvage` lists what only this cluster has. "
-                        + $"Then `baton attach` it to {by.By}, or keep it with `baton detach`.");
+                        + AfterSalvage(sight, by.By));
         }
 
         if (sight.Configuration.ReadOnlyCopyOf is { } former)
@@ -99,6 +99,15 @@ internal sealed record Problem(string What, string Fix)
                     : "If it is gone, `baton promote --dry-run` shows what a promotion may lose.");
         }
     }
+
+    // A witness's own problem names the override.
+    private static string AfterSalvage(ClusterSight sight, string successor) => sight switch
+    {
+        { Mirror.Witness: not null } => $"Then `baton attach` it to {successor}.",
+        { Configuration.ReplacedBy: null } => $"Then `baton attach` it to {successor}, or keep it with `baton detach`.",
+        _ => $"Then `baton attach` it to {successor}, or keep it with `baton detach`. "
+            + $"If {successor} is lost too, `baton promote` this one.",
+    };
 
     private static IEnumerable<Problem> OfNodes(ClusterSight sight)
     {

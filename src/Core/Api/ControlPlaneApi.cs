@@ -82,6 +82,9 @@ public sealed record ReplicateConfigurationView(
 {
     /// <summary>The primary that detached this cluster as read-only.</summary>
     public string? ReadOnlyCopyOf { get; init; }
+
+    /// <summary>The id and the address of the cluster that was promoted in this one's place, also if only the witness says so.</summary>
+    public ReplicateCluster? ReplacedBy { get; init; }
 }
 
 /// <summary>What an operator must know of a forced promotion. In the answer to a dry run: as it would be now, without steps.</summary>

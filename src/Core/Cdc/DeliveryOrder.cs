@@ -143,6 +143,12 @@ public sealed class DeliveryOrder(DeliveryTerms terms, TargetHistory target, int
             return Nothing;
         }
 
+        // It would drop a target that still follows, which then accepts writes too.
+        if (content.Message.AlterReplicateConfig is { Forced: true, Ignored: false } && record.Source is null)
+        {
+            return new Delivery([], Ends: true);
+        }
+
         // A target that took it before everything else knows it by now, and would not move on for it.
         return lsn == terms.ConfigLsn
             ? new Delivery([Show(lsn, record), Mark(lsn, record.TimeTick, new SourceMark(Taken: target.HereBefore(lsn)))])

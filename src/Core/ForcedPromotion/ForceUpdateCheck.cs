@@ -14,11 +14,13 @@ public static class ForceUpdateCheck
     /// <param name="meta">The one stored.</param>
     /// <param name="clusterId">This cluster.</param>
     /// <param name="enabled">Whether the setting allows force updates.</param>
+    /// <param name="isReplaced">The cluster is a primary that was replaced, and so may be promoted like a secondary.</param>
     public static ForceUpdateDecision Check(
         ReplicateConfiguration? configuration,
         ReplicateConfigurationMeta meta,
         string clusterId,
-        bool enabled)
+        bool enabled,
+        bool isReplaced = false)
     {
         ArgumentNullException.ThrowIfNull(meta);
         if (!enabled)
@@ -26,7 +28,7 @@ public static class ForceUpdateCheck
             return new ForceUpdateDecision.Refused(new ApiError(ApiErrorCode.FeatureDisabled, "force_update is disabled by configuration"));
         }
 
-        if (ReplicateRoles.RoleOf(meta.Configuration, clusterId) != ClusterRole.Secondary)
+        if (ReplicateRoles.RoleOf(meta.Configuration, clusterId) != ClusterRole.Secondary && !isReplaced)
         {
             // The one exception to the order: a retry of a promotion that has succeeded finds its own work, not an error.
             return configuration is not null && meta.ForceUpdated && ReplicateEquality.Same(configuration, meta.Configuration)
@@ -44,7 +46,7 @@ public static class ForceUpdateCheck
             return Refuse(wrong);
         }
 
-        if (ReplicateEquality.Same(configuration, meta.Configuration))
+        if (ReplicateEquality.Same(configuration, meta.Configuration) && !isReplaced)
         {
             return new ForceUpdateDecision.Unchanged();
         }

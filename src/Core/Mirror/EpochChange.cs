@@ -4,7 +4,7 @@ using Baton.Core.Transactions;
 namespace Baton.Core.Mirror;
 
 /// <summary>
-/// How a secondary becomes the primary of a new epoch.
+/// How a secondary, or a primary that was replaced, becomes the primary of a new epoch.
 /// <code>
 /// step                                 written by             a crash behind it leaves
 /// groups lose their members, if lossy  the metadata leader    a secondary with the same cut; the next leader repeats it
@@ -44,9 +44,12 @@ public static class EpochChange
 
         // The primary of a detached cluster goes on, and its promise ends.
         var asked = standing.PromoteAs ?? (standing.PromotedFrom is null ? PromotionMode.Cut : PromotionMode.Lossless);
-        var mode = asked > state.BestMode() ? asked : state.BestMode();
-        var promotion = mode == PromotionMode.KeepAll || state.Cut is not { } cut ? null : new EpochPromotion(
-            mode, cutAt > cut.At ? cutAt : cut.At, mode == PromotionMode.Lossless && cut.IsOnlySecondary ? mirror.Epoch : null);
+        var best = IsOwnCut(state) ? PromotionMode.Cut : state.BestMode();
+        var mode = asked > best ? asked : best;
+        var promotion = mode == PromotionMode.KeepAll ? null : new EpochPromotion(
+            mode,
+            state.Cut is null ? null : cutAt > state.Cut.At ? cutAt : state.Cut.At,
+            mode == PromotionMode.Lossless && state.Cut!.IsOnlySecondary ? mirror.Epoch : null);
         var begin = new SetMirrorState(next with { Promotion = promotion, Sync = next.Sync is null ? null : SyncState.Off });
         return
         [
@@ -55,6 +58,9 @@ public static class EpochChange
             begin,
         ];
     }
+
+    // A former primary has every record of its own state. Its clients have been at its successor since, and must return to that state.
+    private static bool IsOwnCut(MetadataState state) => state.Mirror is { IsCopy: false } && (state.IsRecovered() || state.IsCutting());
 
     private static IEnumerable<MetadataCommand> FenceModernGroups(MetadataState state) =>
         state.Groups.Values.Where(g => g.Modern is not null)

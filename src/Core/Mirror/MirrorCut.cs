@@ -24,7 +24,7 @@ public sealed record MirrorCut(DateTimeOffset At, bool IsSynchronous, bool IsOnl
 
 /// <summary>How a cluster's epoch began.</summary>
 /// <param name="Mode">The promotion's mode.</param>
-/// <param name="CutAt">The time of its cut; null if it used none.</param>
+/// <param name="CutAt">The time of its cut; null if it returned to the cluster's own state.</param>
 /// <param name="SmallGapAfter">Logs in this cluster epoch get a <see cref="SmallGap"/>; null if none does.</param>
 public sealed record EpochPromotion(PromotionMode Mode, DateTimeOffset? CutAt = null, long? SmallGapAfter = null);
 

@@ -33,7 +33,7 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     [JsonIgnore]
     public bool WantsRpoZero => MaxLagMs == 0 || Witness?.Phase == WitnessPhase.Alone;
 
-    /// <summary>The configuration version at which the cluster last stopped being a secondary; 0 where it never was one.</summary>
+    /// <summary>The configuration version at which the cluster last stopped being a secondary or a replaced primary; else 0.</summary>
     public long PrimarySince { get; init; }
 
     /// <summary>That was by a switchover, so the cluster has everything that its source had, and the epoch goes on.</summary>
@@ -115,6 +115,26 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
 
     /// <summary>The other cluster with this id, or null.</summary>
     public MirrorPeer? Peer(string? clusterId) => Peers.FirstOrDefault(p => p.ClusterId == clusterId);
+
+    /// <summary>The cluster that was promoted in this primary's place, by its own word or the witness's; null if none was.</summary>
+    public MirrorPeer? ReplacedBy(Supersession? superseded)
+    {
+        if (Source is not null)
+        {
+            return null;
+        }
+
+        return superseded is not null ? Peer(superseded.By) : Witness is { HasLost: true } ? Peers.ElementAtOrDefault(0) : null;
+    }
+
+    /// <summary>
+    /// A replaced primary's standing as the input of <see cref="After"/>, when it accepts writes again. It begins an epoch, since its
+    /// successor has used the offsets that would follow, and clients may hold them.
+    /// </summary>
+    /// <param name="version">The next configuration's version.</param>
+    /// <param name="successor">The cluster whose place it takes back; null if it leaves the pair to that one.</param>
+    public MirrorStanding InNewEpoch(long version, string? successor) =>
+        this with { PrimarySince = version, TookOver = false, PromotedFrom = successor, PromoteAs = null };
 
     /// <summary>A secondary's standing as the input of <see cref="After"/>, which then leaves it read-only if it is detached.</summary>
     public MirrorStanding ReadOnlyIfDetached() => Peer(Source) is { } primary

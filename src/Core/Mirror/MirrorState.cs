@@ -10,6 +10,7 @@ namespace Baton.Core.Mirror;
 /// secondary of S                any                S's state, with Source = S            partitions that fetch nothing yet
 /// primary after a switchover    Source = S         Source = null, the same epoch         writes that wait; the next leader does it
 /// primary by force, or dropped  Source = S or old  Source = null, the next epoch         the same
+/// replaced, and primary again   old                the next epoch                        the same
 /// </code>
 /// </summary>
 /// <param name="Lineage">

@@ -68,6 +68,8 @@ public abstract record WitnessStep
 ///             the pair's configuration, reversed       an operation, which resumes
 /// return      row: Replaced                            a former primary that sends its clients to the other cluster
 ///             the same configuration                   an operation, which resumes
+/// take back   row: Diverged, unless it has lost        a former primary that stays out, whatever the witness says
+///  (override) blob: next epoch; the promotion          an operation, which resumes. The successor diverges when it returns
 /// switch      row: paused; blob: successor             a primary that hands over or resumes. The name means nothing to a secondary
 ///  over       the configuration; blob: next epoch      a new primary that waits until it has taken the witness
 /// release     blob: unlisted at v; row v: Unlisted     as "go alone". For `rpo off`, `detach`, other topics, another witness or none

@@ -53,9 +53,11 @@ public sealed record WitnessStatus(string Uri, long DelayMs, bool IsProtected)
         {
             not { Witness: not null } => null,
             { Peers: [] } => "this cluster is adding its former primary as the secondary. If this lasts, run `baton attach`",
-            { Witness.Phase: WitnessPhase.Replaced } => $"{other} has promoted itself. This cluster follows it once it can reach it",
+            { Witness.Phase: WitnessPhase.Replaced } =>
+                $"{other} has promoted itself. This cluster follows it once it can reach it. {IfLostToo(other)}",
             { Witness.Phase: var phase } when phase == WitnessPhase.Diverged || standing.Superseded is not null =>
-                $"{other} was promoted, and may lack writes of this cluster. If this lasts, run `baton salvage`, then `baton attach`",
+                $"{other} was promoted, and may lack writes of this cluster. If this lasts, run `baton salvage`, then `baton attach`. "
+                + IfLostToo(other),
             { WantsRpoZero: false } => "the witness needs RPO 0. Run `baton rpo 0`",
             { Witness.Phase: WitnessPhase.Alone } =>
                 $"this cluster acknowledges writes without {other}, which is listed again when it has caught up",
@@ -64,4 +66,6 @@ public sealed record WitnessStatus(string Uri, long DelayMs, bool IsProtected)
         };
         return reason is null ? null : $"{Unprotected}: {reason}.";
     }
+
+    private static string IfLostToo(string? successor) => $"If {successor} is lost too, run `baton promote --ignore-witness` here";
 }

@@ -22,6 +22,9 @@ internal sealed record Fenced(long BroadcastId, BroadcastMessage Message, bool M
 {
     /// <summary>It has won the witness, so the pair is restored afterwards.</summary>
     public bool HasWitness { get; init; }
+
+    /// <summary>The cluster is no secondary, but a primary that was replaced.</summary>
+    public bool WasReplaced { get; init; }
 }
 
 /// <summary>What became of fencing in. None of these: there is nothing left but to finish.</summary>
@@ -116,7 +119,8 @@ internal sealed class FenceIn(
             return new FenceState();
         }
 
-        switch (ForceUpdateCheck.Check(await asked, (await read).Meta, cluster.Id, forceUpdate.Enabled))
+        var isReplaced = await witness.IsReplacedAsync(await read, promotion.IgnoreWitness, cancellationToken);
+        switch (ForceUpdateCheck.Check(await asked, (await read).Meta, cluster.Id, forceUpdate.Enabled, isReplaced))
         {
             case ForceUpdateDecision.Refused(var error):
                 return new FenceState(Refused: error);
@@ -137,10 +141,11 @@ internal sealed class FenceIn(
                     await operations.KeepNoteAsync(id, AutomaticOperations.PairNote, pair, cancellationToken);
                 }
 
-                var message = ConfigurationMessage.Forced(state, await asked, left.Topics is not null);
+                var mirrorsTopics = left.Topics is not null || isReplaced;
+                var message = ConfigurationMessage.Forced(state, await asked, mirrorsTopics);
                 var broadcastId = await broadcasts.AllocateIdAsync(cancellationToken);
-                return new FenceState(
-                    Fenced: new Fenced(broadcastId, message, left.Topics is not null, left.MaxLagMs) { HasWitness = hasWitness });
+                var fenced = new Fenced(broadcastId, message, mirrorsTopics, isReplaced ? null : left.MaxLagMs);
+                return new FenceState(Fenced: fenced with { HasWitness = hasWitness, WasReplaced = isReplaced });
         }
     }
 }

@@ -4,9 +4,11 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Functions.Broadcasts;
+using Baton.Functions.Cdc;
 using Baton.Functions.Operations;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Settings;
+using Baton.Functions.Tables;
 using Baton.Functions.Witness;
 
 namespace Baton.Functions.ForcedPromotion;
@@ -21,6 +23,7 @@ internal sealed class PersistForcedConfig(
     OperationStore operations,
     BroadcastStore broadcasts,
     ReplicateConfigurationStore configurations,
+    CdcTaskStore tasks,
     WitnessGuard witness,
     ClusterOptions cluster,
     TimeProvider time,
@@ -46,6 +49,11 @@ internal sealed class PersistForcedConfig(
             throw failure.ToException();
         }
 
+        if (fenced.WasReplaced)
+        {
+            await ConditionalWrite.RunAsync("the CDC tasks", ct => EndTasksAsync(fenced, ct), cancellationToken);
+        }
+
         var stored = await configurations.ApplyAsync(
             operationId,
             current => current.OwnBroadcastId >= fenced.BroadcastId
@@ -58,17 +66,46 @@ internal sealed class PersistForcedConfig(
                         configuration, current.Meta.Version, ForceUpdated: true, now, LeftBy(appended, current.Meta)),
                     OwnBroadcastId = fenced.BroadcastId,
                     Superseded = null,
-                    Mirror = current.Mirror is not { } mirror ? null : mirror with
-                    {
-                        PromoteAs = promoteAs,
-                        Witness = fenced.HasWitness && mirror.Witness is { } won
-                            ? won with { Phase = WitnessPhase.Alone, PromotionId = operationId }
-                            : null,
-                    },
+                    Mirror = RoleBefore(current, operationId, fenced, promoteAs),
                 },
             cancellationToken);
         logger.LogInformation(
             "Promotion {OperationId}: applied configuration version {Version} (forceUpdate=true)", operationId, stored.Meta.Version);
+    }
+
+    private static MirrorStanding? RoleBefore(StoredConfiguration current, string operationId, Fenced fenced, PromotionMode? promoteAs)
+    {
+        if (current.Mirror is not { } mirror)
+        {
+            return null;
+        }
+
+        if (current.ReplacedBy is { } successor)
+        {
+            mirror = mirror.InNewEpoch(current.Meta.Version + 1, successor.ClusterId);
+        }
+
+        return mirror with
+        {
+            PromoteAs = promoteAs,
+            Witness = fenced.HasWitness && mirror.Witness is { } won
+                ? won with { Phase = WitnessPhase.Alone, PromotionId = operationId }
+                : null,
+        };
+    }
+
+    // They would hold the channels' logs for the lost successor. They are read first: a later attach changes them before the configuration.
+    private async Task<bool> EndTasksAsync(Fenced fenced, CancellationToken ct)
+    {
+        var rows = await tasks.ListAsync(ct);
+        var isDue = ((await configurations.ReadAsync(ct)).OwnBroadcastId ?? 0) < fenced.BroadcastId;
+        if (isDue)
+        {
+            var open = rows.Where(r => r.Task.State != CdcTaskState.Ended);
+            await tasks.WriteAsync(rows, [.. open.Select(r => r.Task with { State = CdcTaskState.Ended })], ct);
+        }
+
+        return isDue;
     }
 
     // The source by the channels' own account where they have one: a configuration may have arrived here since.

@@ -110,7 +110,7 @@ internal sealed class BeginAlter(
         }
 
         var refusal = MirrorConfiguration.SuccessorIn(meta.Configuration, wanted, cluster.Id) is { } successor
-            && stored.Superseded?.By != successor
+            && stored.ReplacedBy?.ClusterId != successor
             ? await HandOverAsync(input.OperationId, successor, wanted.Topics == meta.Configuration!.Topics, cancellationToken)
             : null;
         refusal ??= await witness.PrepareAsync(input, wanted, cancellationToken);

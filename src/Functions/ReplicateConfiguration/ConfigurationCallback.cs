@@ -1,4 +1,5 @@
 using Baton.Core.Broadcasts;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Cdc;
@@ -135,15 +136,28 @@ internal sealed class ConfigurationCallback(
     }
 
     // What is known of an earlier force is kept: what is older than it stays refused.
-    private static StoredConfiguration Accept(StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change, bool arrived) => stored with
+    private StoredConfiguration Accept(
+        StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change, bool arrived) => stored with
     {
         Meta = stored.Meta with { Configuration = change.Configuration, ForceUpdated = false, ForceUpdateTimestamp = null },
         ArrivedFrom = arrived ? broadcast.SourceClusterId : stored.ArrivedFrom,
         ArrivedBroadcastId = arrived ? broadcast.Task.BroadcastId : stored.ArrivedBroadcastId,
         OwnBroadcastId = arrived ? stored.OwnBroadcastId : broadcast.Task.BroadcastId,
         Superseded = null,
-        Mirror = change.ReadOnly ? stored.Mirror?.ReadOnlyIfDetached() : stored.Mirror,
+        Mirror = RoleBefore(stored, change),
     };
+
+    private MirrorStanding? RoleBefore(StoredConfiguration stored, AlterReplicateConfig change)
+    {
+        if (stored.ReplacedBy is { ClusterId: var successor } && change.Configuration.Find(successor) is null
+            && ReplicateRoles.SourceOf(change.Configuration, cluster.Id) is null)
+        {
+            // With a witness it gets here only by the override, which has taken the witness from the successor.
+            return stored.Mirror!.InNewEpoch(stored.Meta.Version + 1, stored.Mirror.Witness is null ? null : successor);
+        }
+
+        return change.ReadOnly ? stored.Mirror?.ReadOnlyIfDetached() : stored.Mirror;
+    }
 
     private Task AddEntryAsync(string kind, BroadcastTask task, string summary, CancellationToken cancellationToken) =>
         timeline.AddAsync(new TimelineEntry($"{kind}-{task.BroadcastId}", kind, time.GetUtcNow(), summary, BroadcastViews.OperationId(task.BroadcastId)), cancellationToken);

@@ -26,6 +26,9 @@ internal sealed record StoredConfiguration(
 {
     /// <summary>The role of the cluster's topics. It follows from each change of the configuration.</summary>
     public MirrorStanding? Mirror { get; init; }
+
+    /// <summary>See <see cref="MirrorStanding.ReplacedBy"/>.</summary>
+    public MirrorPeer? ReplacedBy => Mirror?.ReplacedBy(Superseded);
 }
 
 /// <summary>Table <c>ReplicateConfig</c>: one row, one conditional write a change.</summary>

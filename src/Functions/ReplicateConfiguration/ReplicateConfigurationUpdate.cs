@@ -75,7 +75,8 @@ internal sealed class ReplicateConfigurationUpdate(
         var wanted = MirrorConfiguration.Kept(update.Configuration, stored.Meta.Configuration);
         update = WithOverride(update with { Configuration = ReplicateTokens.Kept(wanted, stored.Meta.Configuration) }, stored);
         var unchanged = update.ForceUpdate
-            ? IsForceUnchanged(update.Configuration, stored.Meta)
+            ? IsForceUnchanged(
+                update.Configuration, stored.Meta, await witness.IsReplacedAsync(stored, update.IgnoreWitness, cancellationToken))
             : await IsUnchangedAsync(update, stored, cancellationToken);
         if (!unchanged && await witness.CheckAsync(update, cancellationToken) is { } refusal)
         {
@@ -98,7 +99,9 @@ internal sealed class ReplicateConfigurationUpdate(
                 : answers.Of(
                     UpdateOutcome.Validated,
                     stored,
-                    update.ForceUpdate ? await expected.LookAsync(stored.Meta.Configuration!, update.PromoteAs, cancellationToken) : null,
+                    update.ForceUpdate && ReplicateRoles.SourceOf(stored.Meta.Configuration, cluster.Id) is not null
+                        ? await expected.LookAsync(stored.Meta.Configuration!, update.PromoteAs, cancellationToken)
+                        : null,
                     operationId: null);
             return Results.Json(answer with { Hook = allowed }, BatonJson.Options);
         }
@@ -118,9 +121,9 @@ internal sealed class ReplicateConfigurationUpdate(
             ? update with { Configuration = wanted with { Witness = null } }
         : update;
 
-    private bool IsForceUnchanged(Configuration? configuration, ReplicateConfigurationMeta meta)
+    private bool IsForceUnchanged(Configuration? configuration, ReplicateConfigurationMeta meta, bool isReplaced)
     {
-        var decision = ForceUpdateCheck.Check(configuration, meta, cluster.Id, forceUpdate.Enabled);
+        var decision = ForceUpdateCheck.Check(configuration, meta, cluster.Id, forceUpdate.Enabled, isReplaced);
         if (decision is ForceUpdateDecision.Refused(var error))
         {
             logger.LogWarning("Rejected a force update: {Reason} (forceUpdate=true)", error.Detail);

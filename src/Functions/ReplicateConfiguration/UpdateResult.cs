@@ -30,5 +30,6 @@ internal static class ConfigurationViews
         stored.Superseded)
     {
         ReadOnlyCopyOf = stored.Mirror?.ReadOnlyCopyOf?.ClusterId,
+        ReplacedBy = stored.ReplacedBy is { } successor ? new ReplicateCluster(successor.ClusterId, successor.Uri, null) : null,
     };
 }

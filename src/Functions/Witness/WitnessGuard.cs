@@ -29,7 +29,11 @@ internal sealed class WitnessGuard(
         async stored =>
         {
             var wanted = update.Configuration!;
-            if (update.ForceUpdate)
+            if (IsTakingBack(stored, wanted))
+            {
+                CheckTakingBack(stored, wanted, update.IgnoreWitness);
+            }
+            else if (update.ForceUpdate)
             {
                 await (stored.Mirror?.Witness is null || update.IgnoreWitness ? Task.CompletedTask : ReadClaimAsync(stored, ct));
             }
@@ -45,9 +49,43 @@ internal sealed class WitnessGuard(
         },
         ct);
 
+    /// <summary>
+    /// Whether a force update may take this primary of a pair for replaced. With the override that includes one that has not read the
+    /// witness yet, or cannot: its listed secondary may have promoted itself.
+    /// </summary>
+    public async Task<bool> IsReplacedAsync(StoredConfiguration stored, bool ignoresWitness, CancellationToken ct)
+    {
+        // Further secondaries would go on following it, or its successor.
+        if (stored.ReplacedBy is not null)
+        {
+            return stored.Mirror!.Peers.Count <= 1;
+        }
+
+        if (!ignoresWitness || stored.Mirror is not { Source: null, Witness: { } witness, Peers.Count: 1 })
+        {
+            return false;
+        }
+
+        var isReplaced = witness.MayBeListed;
+        var failure = await RunAsync(
+            async row =>
+            {
+                isReplaced = row.Mirror is { Source: null, Witness: not null }
+                    && WitnessRules.OwnedBy((await store.ReadAsync(row, ct)).Record, cluster.Id, row.Meta.Version) is null;
+            },
+            ct);
+        if (failure is not null)
+        {
+            logger.LogWarning("Failed to read whether this primary was replaced; the override assumes so: {Reason}", failure.Detail);
+        }
+
+        return isReplaced;
+    }
+
     /// <summary>Writes what a primary owes the witness before it broadcasts <paramref name="wanted"/>. Null if it may.</summary>
     public async Task<ApiError?> PrepareAsync(AlterInput input, Configuration wanted, CancellationToken ct) =>
-        await RunAsync(stored => CreateAsync(stored, wanted, ct), ct)
+        await RunAsync(stored => TakeBackAsync(stored, wanted, input.IgnoreWitness, ct), ct)
+        ?? await RunAsync(stored => CreateAsync(stored, wanted, ct), ct)
         ?? await ReleaseAsync(input.OperationId, wanted, input.IgnoreWitness, ct)
         ?? await RunAsync(stored => HandOverAsync(stored, input.OperationId, wanted, ct), ct);
 
@@ -55,17 +93,12 @@ internal sealed class WitnessGuard(
     public Task<ApiError?> ReleaseAsync(string operationId, Configuration wanted, bool ignoresWitness, CancellationToken ct) => RunAsync(
         async stored =>
         {
-            if (stored is not { Superseded: null, Mirror: { Source: null, Witness: { } witness, Peers: [var peer] } standing })
+            if (stored is not { ReplacedBy: null, Mirror: { Source: null, Witness: { } witness, Peers: [var peer] } standing })
             {
                 return;
             }
 
             var keepsSecondary = CdcTaskRules.HasEdge(wanted, cluster.Id, peer.ClusterId);
-            if (witness.HasLost && !ignoresWitness && keepsSecondary)
-            {
-                throw Replaced(peer.ClusterId);
-            }
-
             if (!WitnessRules.NeedsRelease(stored.Meta.Configuration, wanted) || (witness.HeldBy == operationId && !witness.MayBeListed))
             {
                 return;
@@ -89,21 +122,29 @@ internal sealed class WitnessGuard(
         },
         ct);
 
-    /// <summary>Wins the witness for this secondary. Null if it may be promoted; with the override, always.</summary>
+    /// <summary>Wins the witness for this cluster. Null if it may be promoted; with the override, always.</summary>
     public async Task<ApiError?> ClaimAsync(bool ignoresWitness, CancellationToken ct)
     {
         var refusal = await RunAsync(
             async stored =>
             {
-                if (stored.Mirror is not { Source: not null, Witness: not null })
+                if (stored.Mirror is not { Witness: not null } standing || (standing.Source is null && !ignoresWitness))
                 {
                     throw ApiError.Conflict("The configuration changed as the promotion began: see `baton status`.").ToException();
+                }
+
+                if (standing.Source is null && stored.ReplacedBy is null)
+                {
+                    // Once the witness names it again, a primary that has not noted its loss would go on alone in its old epoch.
+                    var diverged = stored with { Mirror = standing.InPhase(WitnessPhase.Diverged) };
+                    await configurations.RaiseAsync(stored.ChangeId, stored, diverged, ct);
+                    stored = await configurations.ReadAsync(ct);
                 }
 
                 var snapshot = ignoresWitness ? await store.ReadAsync(stored, ct) : await ReadClaimAsync(stored, ct);
                 var claimed = ignoresWitness
                     ? snapshot.Record.TakenBy(cluster.Id, snapshot.Version)
-                    : snapshot.Record.ClaimedBy(cluster.Id, stored.Mirror.Source, snapshot.Version)!;
+                    : snapshot.Record.ClaimedBy(cluster.Id, standing.Source!, snapshot.Version)!;
                 await snapshot.WriteAsync(claimed, ct);
             },
             ct);
@@ -129,7 +170,8 @@ internal sealed class WitnessGuard(
         ct);
 
     private static ApiException Replaced(string primary) => ApiError.Conflict(
-        $"The witness names {primary} as the primary: send the request there. `baton status` shows this cluster's role.").ToException();
+        $"Cluster {primary} was promoted in place of this one: send the request there. If {primary} is lost too, "
+        + $"`baton promote --ignore-witness` makes this cluster the primary, without what {primary} has acknowledged.").ToException();
 
     private static ApiException WentOnAlone(string secondary) => ApiError.Conflict(
         $"This cluster has gone on without {secondary}, which may know that only from the witness. Wait until it is back, or "
@@ -164,6 +206,29 @@ internal sealed class WitnessGuard(
         catch (ApiException e)
         {
             return e.Error;
+        }
+    }
+
+    /// <summary>Whether a replaced primary with a witness is asked for anything but to become a secondary.</summary>
+    private bool IsTakingBack(StoredConfiguration stored, Configuration wanted) =>
+        stored is { ReplacedBy: not null, Mirror.Witness: not null } && ReplicateRoles.SourceOf(wanted, cluster.Id) is null;
+
+    // A configuration that keeps the successor as the secondary would end the witness or RPO 0, and with them what stops this cluster.
+    private void CheckTakingBack(StoredConfiguration stored, Configuration wanted, bool ignoresWitness)
+    {
+        var successor = stored.ReplacedBy!.ClusterId;
+        if (!ignoresWitness || CdcTaskRules.HasEdge(wanted, cluster.Id, successor))
+        {
+            throw Replaced(successor);
+        }
+    }
+
+    private async Task TakeBackAsync(StoredConfiguration stored, Configuration wanted, bool ignoresWitness, CancellationToken ct)
+    {
+        if (IsTakingBack(stored, wanted))
+        {
+            CheckTakingBack(stored, wanted, ignoresWitness);
+            await ClaimAsync(ignoresWitness, ct);
         }
     }
 

@@ -95,6 +95,8 @@ internal sealed class MetadataMirror(
         {
             if (next.Epoch > state?.Epoch)
             {
+                // A primary that was replaced still has the members of its last epoch in memory.
+                groups.EndAll();
                 groups.Promoting(led);
             }
 

@@ -111,6 +111,18 @@ public sealed class DeliveryOrderTests
     }
 
     [Fact]
+    public void The_promotion_of_a_former_primary_ends_its_direction_and_is_not_sent()
+    {
+        var source = SourceLog.Fresh();
+        source.Configure(SourceLog.Alone, forced: true);
+
+        var batch = Assert.Single(source.Batches(source.ConfigLsn, Roomy, 1_000));
+
+        Assert.Equal([2L, 2L], batch.Messages.Select(m => m.Lsn));
+        Assert.True(batch.Ends);
+    }
+
+    [Fact]
     public void A_record_larger_than_a_request_may_be_goes_alone()
     {
         var source = SourceLog.Fresh();

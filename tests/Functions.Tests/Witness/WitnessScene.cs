@@ -96,8 +96,8 @@ internal sealed class WitnessScene : IAsyncDisposable
     public async Task<WitnessStatus> StatusAsync() =>
         (await Plane.CallAsync<MirrorRead>((f, r) => f.RunAsync(r, default))).Read<MirrorStatus>().Witness!;
 
-    public Task<Answer> UpdateAsync(UpdateReplicateConfigurationRequest update) =>
-        Plane.CallAsync<ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, Plane.Engine, default), update with { WaitMs = 60_000 });
+    public Task<Answer> UpdateAsync(UpdateReplicateConfigurationRequest update, int waitMs = 60_000) =>
+        Plane.CallAsync<ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, Plane.Engine, default), update with { WaitMs = waitMs });
 
     /// <summary>Delivers a report on the urgent queue, and waits for what it starts.</summary>
     public async Task ReportAsync()

@@ -1,0 +1,28 @@
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+
+namespace Baton.Core.Tests.Mirror;
+
+/// <summary>Cluster a was replaced by b, and accepts writes again without having followed it.</summary>
+public sealed class ReplacedPrimaryTests
+{
+    private static readonly MirrorState AsPrimary = new(Guid.Empty, "a", ["a", "b"], TopicFilter.All);
+    private static readonly MirrorStanding Alone = new(TopicFilter.All, null, []);
+
+    [Fact]
+    public void It_returns_to_its_own_state_with_a_large_gap_and_its_groups_lose_their_members()
+    {
+        var state = new Transactions.TestCoordinator().State;
+        var membership = new GroupMembership(4, "consumer", "range", "m", [new("m", null, "client", "host", 10_000, 10_000, [], [])]);
+        MetadataCommand[] history = [new SetMirrorState(AsPrimary), new SetGroupMembership("billing", "billing", membership)];
+        state = history.Aggregate(state, (s, command) => s.Apply(s.LastLsn + 1, DateTimeOffset.UnixEpoch, command));
+        var standing = Alone.InNewEpoch(version: 5, successor: "b");
+
+        var commands = EpochChange.Commands(state, MirrorState.Leading(AsPrimary, standing, "a", Guid.Empty)!, standing);
+
+        var begun = Assert.IsType<SetMirrorState>(commands[^1]).State;
+        Assert.Equal((8, new EpochPromotion(PromotionMode.Cut)), (begun.Epoch, begun.Promotion));
+        Assert.Empty(Assert.Single(commands.OfType<SetGroupMembership>()).Membership.Members);
+    }
+}
