@@ -690,6 +690,23 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/CdcTaskView'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /api/supersession:
+    post:
+      operationId: reportSupersession
+      summary: Reports that another cluster was promoted in this one's place. For nodes.
+      description: A report under another configuration version changes nothing.
+      tags: [replication]
+      security: [functionKey: []]
+      requestBody:
+        description: Up to 1 KiB.
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SupersessionReport'}}}
+      responses:
+        '200':
+          description: The report was read.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SupersessionReport'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /api/witness/reports:
     post:
       operationId: reportToWitness
@@ -3865,6 +3882,7 @@ components:
         epoch: {type: integer, format: int64}
         lineage: {type: string, format: uuid}
         promotedFrom: {type: string}
+        promotionBroadcastId: {type: integer, format: int64}
         servesConsumerProtocol: {type: boolean, description: Every node supports Kafka's consumer protocol (KIP-848).}
     MirrorRoute:
       type: object
@@ -3884,6 +3902,8 @@ components:
         primarySince: {type: integer, format: int64}
         tookOver: {type: boolean}
         promotedFrom: {type: string}
+        promotionBroadcastId: {type: integer, format: int64}
+        formerPrimary: {$ref: '#/components/schemas/MirrorPeer'}
         handingOverTo: {type: string}
         handoverId: {type: string}
         detachedFrom: {type: string}
@@ -5140,6 +5160,13 @@ components:
         at: {type: string, format: date-time, description: When this cluster learnt of it (UTC).}
         refusesWrites: {type: boolean, description: 'Whether client writes are rejected until an operator reattaches this cluster or
             keeps it.'}
+    SupersessionReport:
+      type: object
+      required: [version, by, broadcastId]
+      properties:
+        version: {type: integer, format: int64}
+        by: {type: string}
+        broadcastId: {type: integer, format: int64}
     SwitchoverView:
       type: object
       properties:

@@ -82,6 +82,7 @@ internal static class Composition
 
         services.AddSingleton<ReplicateConfigurationStore>();
         services.AddSingleton<ConfigurationCallback>();
+        services.AddSingleton<Supersessions>();
         services.AddSingleton<UpdateAnswers>();
         services.AddSingleton<CdcTaskStore>();
         services.AddSingleton<TargetStandings>();

@@ -104,6 +104,7 @@ internal sealed record Problem(string What, string Fix)
     private static string AfterSalvage(ClusterSight sight, string successor) => sight switch
     {
         { Mirror.Witness: not null } => $"Then `baton attach` it to {successor}.",
+        { Configuration.ForceUpdated: true } => $"Then `baton attach` it to {successor}. If that is lost too, `baton promote` this one.",
         { Configuration.ReplacedBy: null } => $"Then `baton attach` it to {successor}, or keep it with `baton detach`.",
         _ => $"Then `baton attach` it to {successor}, or keep it with `baton detach`. "
             + $"If {successor} is lost too, `baton promote` this one.",

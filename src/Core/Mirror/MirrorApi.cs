@@ -161,6 +161,9 @@ public sealed record MirrorRoleView(
     /// <summary>See <see cref="MirrorStanding.PromotedFrom"/>.</summary>
     public string? PromotedFrom { get; init; }
 
+    /// <summary>See <see cref="MirrorStanding.PromotionBroadcastId"/>.</summary>
+    public long? PromotionBroadcastId { get; init; }
+
     /// <summary>See <see cref="MirrorState.Epoch"/>.</summary>
     public long Epoch { get; init; }
 
@@ -190,6 +193,12 @@ public sealed record MirrorRoleView(
         return isUnrelated ? PromotedFrom == primary : HasReplaced(primary, state?.Epoch ?? 0);
     }
 }
+
+/// <summary><c>POST /api/supersession</c>: a node has seen that another cluster was promoted in place of its own.</summary>
+/// <param name="Version">The configuration version under which it saw that.</param>
+/// <param name="By">The promoted cluster.</param>
+/// <param name="BroadcastId">The broadcast that forced it.</param>
+public sealed record SupersessionReport(long Version, string By, long BroadcastId) : IRequestBody;
 
 /// <summary>Another cluster as a Kafka broker.</summary>
 public sealed record MirrorBroker(string ClusterId, int BrokerId, KafkaAddress Address);

@@ -42,6 +42,12 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <summary>The primary that this cluster replaced by force, until it is a secondary again.</summary>
     public string? PromotedFrom { get; init; }
 
+    /// <summary>The broadcast that forced that promotion; null for one before version 0.5.0.</summary>
+    public long? PromotionBroadcastId { get; init; }
+
+    /// <summary>That primary, while the forced configuration is in force. It may be promoted in this cluster's place in turn.</summary>
+    public MirrorPeer? FormerPrimary { get; init; }
+
     /// <summary>The mode that the operator chose for that promotion; null for the best that is possible.</summary>
     public PromotionMode? PromoteAs { get; init; }
 
@@ -72,6 +78,10 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <summary>The secondaries, where this cluster is their primary.</summary>
     [JsonIgnore]
     public IReadOnlyList<MirrorPeer> Secondaries => Source is null ? Peers : [];
+
+    /// <summary>The clusters that may be promoted in this one's place.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<MirrorPeer> Candidates => FormerPrimary is { } former ? [former] : Secondaries;
 
     /// <summary>The standing once <paramref name="after"/> replaces <paramref name="before"/>.</summary>
     /// <param name="standing">The standing under <paramref name="before"/>.</param>
@@ -109,12 +119,17 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
                 ? standing?.TookOver == true
                 : !after.ForceUpdated && mirrors && MirrorConfiguration.SuccessorIn(before, configuration!, left) == clusterId,
             PromotedFrom = source is not null ? null : left is not null && after.ForceUpdated ? left : standing?.PromotedFrom,
+            PromotionBroadcastId = source is null ? standing?.PromotionBroadcastId : null,
+            FormerPrimary = after.ForceUpdated ? standing?.FormerPrimary : null,
             PromoteAs = source is null ? standing?.PromoteAs : null,
         };
     }
 
     /// <summary>The other cluster with this id, or null.</summary>
     public MirrorPeer? Peer(string? clusterId) => Peers.FirstOrDefault(p => p.ClusterId == clusterId);
+
+    /// <summary>The one of the <see cref="Candidates"/> with this id, or null.</summary>
+    public MirrorPeer? Candidate(string clusterId) => Candidates.FirstOrDefault(p => p.ClusterId == clusterId);
 
     /// <summary>The cluster that was promoted in this primary's place, by its own word or the witness's; null if none was.</summary>
     public MirrorPeer? ReplacedBy(Supersession? superseded)
@@ -124,7 +139,7 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
             return null;
         }
 
-        return superseded is not null ? Peer(superseded.By) : Witness is { HasLost: true } ? Peers.ElementAtOrDefault(0) : null;
+        return superseded is not null ? Candidate(superseded.By) : Witness is { HasLost: true } ? Peers.ElementAtOrDefault(0) : null;
     }
 
     /// <summary>
@@ -152,6 +167,7 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     public MirrorStanding Redacted() => this with
     {
         Peers = [.. Peers.Select(p => p with { Token = null })],
+        FormerPrimary = FormerPrimary is null ? null : FormerPrimary with { Token = null },
         Witness = Witness is null ? null : Witness with { Token = null },
         MaxLagMs = WantsRpoZero && Peers.Count > 0 ? 0 : MaxLagMs,
         IsRedacted = true,
@@ -163,6 +179,7 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
         && (Topics, Source, MaxLagMs, PrimarySince) == (other.Topics, other.Source, other.MaxLagMs, other.PrimarySince)
         && (DetachedFrom, ReadOnlyCopyOf, DiscardVersion) == (other.DetachedFrom, other.ReadOnlyCopyOf, other.DiscardVersion)
         && (PromotedFrom, HandoverId, IsRedacted) == (other.PromotedFrom, other.HandoverId, other.IsRedacted)
+        && (PromotionBroadcastId, FormerPrimary) == (other.PromotionBroadcastId, other.FormerPrimary)
         && (HandingOverTo, TookOver, PromoteAs, Witness) == (other.HandingOverTo, other.TookOver, other.PromoteAs, other.Witness);
 
     /// <inheritdoc/>

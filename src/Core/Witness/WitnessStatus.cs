@@ -48,11 +48,12 @@ public sealed record WitnessStatus(string Uri, long DelayMs, bool IsProtected)
     public static string? ProblemOf(ReplicateStanding standing)
     {
         ArgumentNullException.ThrowIfNull(standing);
-        var other = standing.Mirror?.Peers.ElementAtOrDefault(0)?.ClusterId;
+        var other = standing.Superseded?.By ?? standing.Mirror?.Peers.ElementAtOrDefault(0)?.ClusterId;
         var reason = standing.Mirror switch
         {
             not { Witness: not null } => null,
-            { Peers: [] } => "this cluster is adding its former primary as the secondary. If this lasts, run `baton attach`",
+            { Peers: [] } when standing.Superseded is null =>
+                "this cluster is adding its former primary as the secondary. If this lasts, run `baton attach`",
             { Witness.Phase: WitnessPhase.Replaced } =>
                 $"{other} has promoted itself. This cluster follows it once it can reach it. {IfLostToo(other)}",
             { Witness.Phase: var phase } when phase == WitnessPhase.Diverged || standing.Superseded is not null =>

@@ -1,4 +1,3 @@
-using System.Diagnostics.Metrics;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Functions.Access;
@@ -7,7 +6,6 @@ using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Requests;
 using Baton.Functions.Settings;
 using Baton.Functions.Tables;
-using Baton.Functions.Timeline;
 
 namespace Baton.Functions.Cdc;
 
@@ -27,17 +25,11 @@ internal sealed class CdcReportReceive(
     ClusterAccess access,
     CdcTaskStore tasks,
     ReplicateConfigurationStore configurations,
-    TimelineStore timeline,
-    ReplicationOptions replication,
+    Supersessions supersessions,
     ClusterOptions cluster,
-    TimeProvider time,
     ILogger<CdcReportReceive> logger)
 {
     private const int MaxBodyBytes = 512 * 1024;
-
-    private static readonly Meter Meter = new("Baton.Cdc");
-    private static readonly Counter<long> Supersessions = Meter.CreateCounter<long>(
-        "baton_superseded_total", description: "Times that this cluster learned that another was promoted in its place.");
 
     /// <summary>Takes the report.</summary>
     [Function("CdcReport")]
@@ -48,25 +40,12 @@ internal sealed class CdcReportReceive(
         access.RequireNode(request);
         var (channel, target) = (request.RouteId("channel"), request.RouteId("targetCluster"));
         var report = await RequestBody.ReadAsync<CdcReport>(request, MaxBodyBytes, cancellationToken);
-        var (task, superseded) = await ConditionalWrite.RunAsync(
+        var task = await ConditionalWrite.RunAsync(
             $"the CDC task for channel {channel} and cluster {target}", ct => TakeAsync(channel, target, report, ct), cancellationToken);
-        if (superseded is not null)
-        {
-            await timeline.AddAsync(
-                new TimelineEntry(
-                    $"{TimelineKinds.Superseded}-{superseded.By}-{superseded.BroadcastId}",
-                    TimelineKinds.Superseded,
-                    superseded.At,
-                    $"Cluster {superseded.By} was promoted in place of this one. Replication to it has stopped"
-                    + $"{(superseded.RefusesWrites ? ", and client writes are rejected," : ", and client writes continue,")} "
-                    + "until an operator attaches or detaches this cluster. GET /api/salvage lists the unreplicated records."),
-                cancellationToken);
-        }
-
         return Results.Json(task.ToView(), BatonJson.Options);
     }
 
-    private async Task<(CdcTask Task, Supersession? Superseded)> TakeAsync(string channel, string target, CdcReport report, CancellationToken cancellationToken)
+    private async Task<CdcTask> TakeAsync(string channel, string target, CdcReport report, CancellationToken cancellationToken)
     {
         var configuration = await configurations.ReadAsync(cancellationToken);
         var stored = await tasks.ReadAsync(channel, target, cancellationToken)
@@ -92,29 +71,13 @@ internal sealed class CdcReportReceive(
                 task.State);
         }
 
-        return (task, task.State == CdcTaskState.Superseded && report.Departure is { } departure ? await SupersedeAsync(configuration, departure, cancellationToken) : null);
-    }
-
-    private async Task<Supersession?> SupersedeAsync(StoredConfiguration configuration, ReplicateDeparture departure, CancellationToken cancellationToken)
-    {
-        // Several targets may have left, one after the other: the first is what the operator has to deal with, and the others show in their tasks.
-        if (configuration.Superseded is { } known)
+        // A cluster that is no target by the configuration in force supersedes nothing: its tasks are about to be ended.
+        if (task.State == CdcTaskState.Superseded && report.Departure is { } departure
+            && (configuration.Superseded is not null || CdcTaskRules.HasEdge(configuration.Meta.Configuration, cluster.Id, departure.By)))
         {
-            return known;
+            await supersessions.RecordAsync(configuration, departure.By, departure.BroadcastId, cancellationToken);
         }
 
-        // No longer a target by the configuration in force: its superseded tasks are about to be ended.
-        if (!CdcTaskRules.HasEdge(configuration.Meta.Configuration, cluster.Id, departure.By))
-        {
-            return null;
-        }
-
-        var superseded = new Supersession(departure.By, departure.BroadcastId, time.GetUtcNow(), replication.RefuseWritesWhenSuperseded);
-        await configurations.SupersedeAsync(configuration, superseded, cancellationToken);
-        Supersessions.Add(1);
-        logger.LogWarning(
-            "Cluster {By} was promoted in place of this one (broadcast {BroadcastId}); rejecting client writes: {RefusesWrites}",
-            superseded.By, superseded.BroadcastId, superseded.RefusesWrites);
-        return superseded;
+        return task;
     }
 }

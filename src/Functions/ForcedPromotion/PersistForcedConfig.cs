@@ -88,6 +88,8 @@ internal sealed class PersistForcedConfig(
         return mirror with
         {
             PromoteAs = promoteAs,
+            PromotionBroadcastId = fenced.BroadcastId,
+            FormerPrimary = current.ReplacedBy ?? mirror.Peer(mirror.Source),
             Witness = fenced.HasWitness && mirror.Witness is { } won
                 ? won with { Phase = WitnessPhase.Alone, PromotionId = operationId }
                 : null,

@@ -144,16 +144,17 @@ internal sealed class ConfigurationCallback(
         ArrivedBroadcastId = arrived ? broadcast.Task.BroadcastId : stored.ArrivedBroadcastId,
         OwnBroadcastId = arrived ? stored.OwnBroadcastId : broadcast.Task.BroadcastId,
         Superseded = null,
-        Mirror = RoleBefore(stored, change),
+        Mirror = RoleBefore(stored, broadcast.Task.BroadcastId, change),
     };
 
-    private MirrorStanding? RoleBefore(StoredConfiguration stored, AlterReplicateConfig change)
+    private MirrorStanding? RoleBefore(StoredConfiguration stored, long broadcastId, AlterReplicateConfig change)
     {
         if (stored.ReplacedBy is { ClusterId: var successor } && change.Configuration.Find(successor) is null
             && ReplicateRoles.SourceOf(change.Configuration, cluster.Id) is null)
         {
             // With a witness it gets here only by the override, which has taken the witness from the successor.
-            return stored.Mirror!.InNewEpoch(stored.Meta.Version + 1, stored.Mirror.Witness is null ? null : successor);
+            var role = stored.Mirror!.InNewEpoch(stored.Meta.Version + 1, stored.Mirror.Witness is null ? null : successor);
+            return role with { PromotionBroadcastId = role.PromotedFrom is null ? null : broadcastId };
         }
 
         return change.ReadOnly ? stored.Mirror?.ReadOnlyIfDetached() : stored.Mirror;

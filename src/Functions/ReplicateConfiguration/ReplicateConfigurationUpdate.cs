@@ -160,7 +160,12 @@ internal sealed class ReplicateConfigurationUpdate(
         var configuration = update.Configuration;
         if (configuration is not null && ReplicateEquality.Same(configuration, stored.Meta.Configuration))
         {
-            return true;
+            // Only another configuration ends a supersession, and a promoted cluster has no secondary to drop.
+            return stored is { ReplacedBy.ClusterId: var successor, Mirror.Peers: [] }
+                ? throw ApiError.Conflict(
+                    $"Cluster {successor} was promoted in place of this one. Run `baton attach {cluster.Id} --cluster {successor}`, "
+                    + $"or `baton promote` if {successor} is lost.").ToException()
+                : true;
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;

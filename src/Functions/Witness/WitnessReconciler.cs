@@ -83,7 +83,11 @@ internal sealed class WitnessReconciler(
 
         if (witness.PromotionId is { } promotionId)
         {
-            await automatic.RestorePairAsync(client, stored, promotionId, ct);
+            if (stored.Superseded is null)
+            {
+                await automatic.RestorePairAsync(client, stored, promotionId, ct);
+            }
+
             return false;
         }
 

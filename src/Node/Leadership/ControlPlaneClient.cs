@@ -88,6 +88,13 @@ internal sealed class ControlPlaneClient
         using var answer = await CountedAsync("cdc-report", SendAsync(HttpMethod.Post, $"{CdcPath}/{channel}/{targetCluster}/report", report, limit.Token, ct));
     }
 
+    /// <summary>Reports that another cluster was promoted in this one's place. Repeating it changes nothing.</summary>
+    public async Task ReportSupersessionAsync(Core.Mirror.SupersessionReport report, CancellationToken ct)
+    {
+        using var limit = Limit(_timeout, ct);
+        using var response = await CountedAsync("supersession", SendAsync(HttpMethod.Post, "api/supersession", report, limit.Token, ct));
+    }
+
     private static bool AreWhole(IReadOnlyList<Assignment>? assignments) => assignments?.All(a => a is { Channel: not null, Role: not null }) == true;
 
     private async Task<T> CountedAsync<T>(string name, Task<T> call)

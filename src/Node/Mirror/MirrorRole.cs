@@ -252,6 +252,7 @@ internal sealed class MirrorRole(
             IsSuperseded = promoted is not null,
             IsAttaching = mirror.Source is { } source && state?.BrokerIdOf(source) is null,
             PromotedFrom = mirror.PromotedFrom,
+            PromotionBroadcastId = mirror.PromotionBroadcastId,
             Epoch = state?.Epoch ?? 0,
             Lineage = state?.Lineage,
             ServesConsumerProtocol = ServesConsumerProtocol,

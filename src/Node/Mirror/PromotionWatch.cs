@@ -2,13 +2,15 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Node.Cdc;
 using Baton.Node.Channels;
+using Baton.Node.Leadership;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>
 /// On a primary, asks a secondary that has stopped fetching whether it was promoted. A promotion does not contact the old primary, so one
 /// that lives on, or comes back, would otherwise acknowledge writes that no other cluster gets. A node that has just started takes no write
-/// to a mirrored topic before it has asked once.
+/// to a mirrored topic before it has asked once. A promoted cluster asks its former primary in the same way: that may have been promoted in
+/// turn, while this one was away.
 /// </summary>
 internal sealed class PromotionWatch(
     MirrorRole role,
@@ -16,6 +18,7 @@ internal sealed class PromotionWatch(
     FetchHandler fetches,
     ChannelTable channels,
     CdcSurroundings cdc,
+    ControlPlaneClient controlPlane,
     TimeProvider time,
     ILogger<PromotionWatch> log) : BackgroundService
 {
@@ -36,16 +39,17 @@ internal sealed class PromotionWatch(
             {
                 await CheckAsync(standing, stoppingToken);
                 await ReconnectSendersAsync(standing);
+                await ReportAsync(standing, stoppingToken);
             }
 
             await Waits.ForAnyAsync(
-                [changed], role.Mirror is { Secondaries.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan, time, stoppingToken);
+                [changed], role.Mirror is { Candidates.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan, time, stoppingToken);
         }
     }
 
     private async Task CheckAsync(ReplicateStanding standing, CancellationToken stopping)
     {
-        var watched = (standing.Superseded is null ? standing.Mirror?.Secondaries : null) ?? [];
+        var watched = (standing.Superseded is null ? standing.Mirror?.Candidates : null) ?? [];
         var silent = watched.Where(peer => !(fetches.SilenceOf(peer.ClusterId) < Every));
         var views = await Task.WhenAll(silent.Select(peer => AskAsync(peer, standing, stopping)));
         role.Checked(standing.Version, views.Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch));
@@ -64,6 +68,24 @@ internal sealed class PromotionWatch(
             // The status names a secondary that does not fetch.
             log.LogDebug("Failed to ask cluster {Peer} for its role, retrying: {Reason}", peer.ClusterId, e.Message);
             return role.PromotionUnder(standing) is { } known && known.ClusterId == peer.ClusterId ? known : null;
+        }
+    }
+
+    // Without a broadcast id the cluster is older than 0.5.0, and only the senders' reports record its promotion.
+    private async Task ReportAsync(ReplicateStanding standing, CancellationToken stopping)
+    {
+        if (role.PromotionUnder(standing) is not { PromotionBroadcastId: { } broadcastId, ClusterId: var successor })
+        {
+            return;
+        }
+
+        try
+        {
+            await controlPlane.ReportSupersessionAsync(new SupersessionReport(standing.Version, successor, broadcastId), stopping);
+        }
+        catch (ControlPlaneException e)
+        {
+            log.LogWarning("Failed to report that cluster {Successor} was promoted, retrying: {Reason}", successor, e.Message);
         }
     }
 

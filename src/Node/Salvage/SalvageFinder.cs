@@ -27,7 +27,7 @@ internal sealed class SalvageFinder(
     public async Task<NodeSalvage> FindAsync(CancellationToken ct)
     {
         var (standing, metadata) = (await role.HeardAsync(version: 0, ct), copy.State);
-        var other = standing.Mirror?.Peer(standing.Superseded?.By ?? standing.Mirror.Source)
+        var other = standing.Mirror?.ReplacedBy(standing.Superseded) ?? standing.Mirror?.Peer(standing.Mirror.Source)
             ?? standing.Mirror?.Peers.ElementAtOrDefault(0);
         var partitions = channels.Held().Select(led => Describe(led, metadata, standing)).OfType<Partition>().ToList();
         var compared = await CompareAsync(other, [.. partitions.Where(p => p.MayHaveTail)], ct);

@@ -36,6 +36,7 @@ public sealed class RouteAccessTests(AzuriteFixture azurite) : IClassFixture<Azu
         [
             "PUT nodes/{nodeId}", "POST nodes/{nodeId}/heartbeat", "POST topics/channels", "DELETE topics/channels",
             "POST broadcasts/{id}/acks", "POST cdc-tasks/{channel}/{targetCluster}/report", "POST witness/reports",
+            "POST supersession",
         ],
         [Who.Operator] =
         [

@@ -44,6 +44,7 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
             """,
         ["POST gateway/nodes/n1/failed"] = """{"reason":"no response","observedBy":"gateway-1","eventId":"e1","incarnation":1}""",
         ["POST witness/reports"] = """{"reportedBy":"n1","isRoutine":true}""",
+        ["POST supersession"] = """{"version":1,"by":"a","broadcastId":5}""",
         ["POST nodes/n1/drill"] = """{"outageMs":5000,"dryRun":true}""",
         ["POST nodes/n1/repair"] = """{"id":"r1","scan":["ch1"],"apply":["ch1"]}""",
         ["PUT drills/drill-1"] = """

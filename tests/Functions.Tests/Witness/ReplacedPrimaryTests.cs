@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
+using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Tests.Looks;
@@ -119,6 +120,29 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
 
         var stored = await scene.Plane.Configurations.ReadAsync(default);
         Assert.Equal((stored.Meta.Version, replaced, null), (stored.Mirror!.PrimarySince, stored.Mirror.PromotedFrom, stored.Superseded));
+    }
+
+    [Fact]
+    public async Task A_promoted_cluster_is_superseded_by_its_former_primary_and_can_be_promoted_once_more()
+    {
+        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        Assert.Equal(200, (await scene.UpdateAsync(Override)).Status);
+        var first = await scene.StandingAsync();
+
+        await ReportAsync(new(first.PrimarySince - 1, "a", 9));
+        await ReportAsync(new(first.PrimarySince, "c", 9));
+        Assert.Null((await scene.Plane.Configurations.ReadAsync(default)).Superseded);
+        await ReportAsync(new(first.PrimarySince, "a", 9));
+
+        Assert.Equal(409, (await scene.UpdateAsync(Detach)).Status);
+        Assert.Equal(200, (await scene.UpdateAsync(Promotion)).Status);
+        await AssertTakenBackAsync(scene);
+        var second = await scene.StandingAsync();
+        Assert.Equal((first.PrimarySince + 1, first.FormerPrimary), (second.PrimarySince, second.FormerPrimary));
+        Assert.Equal(("token-of-a", null), (second.FormerPrimary!.Token, second.Redacted().FormerPrimary!.Token));
+
+        async Task ReportAsync(SupersessionReport report) =>
+            Assert.Equal(200, (await scene.Plane.CallAsync<SupersessionReceive>((f, r) => f.RunAsync(r, default), report)).Status);
     }
 
     private static async Task ClaimAsync(WitnessScene scene) => await scene.WriteAsync((await scene.RecordAsync()).ClaimedBy("a", "b", 3)!);
