@@ -52,6 +52,7 @@ internal sealed class MirrorRole(
 
     private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Promoted? _promoted;
+    private long _checkExpiresTicks = long.MaxValue;
 
     /// <summary>This cluster.</summary>
     public string ClusterId => settings.Value.Id;
@@ -85,6 +86,8 @@ internal sealed class MirrorRole(
 
     /// <summary>Moves when a partition led here has something new for the secondaries.</summary>
     public DurableProgress News { get; } = new();
+
+    private bool IsChecked => _checked.Task.IsCompleted && time.GetElapsedTime(0).Ticks < Volatile.Read(ref _checkExpiresTicks);
 
     /// <summary>What <paramref name="channel"/> is.</summary>
     public ChannelPlace PlaceOf(string channel)
@@ -122,7 +125,7 @@ internal sealed class MirrorRole(
 
         var refusal = MirrorAccess.CheckWrite(standing, state)
             ?? (PromotedUnder(standing) is { } promoted ? MirrorAccess.ToPrimary(promoted, "was promoted in place of this one") : null)
-            ?? (_checked.Task.IsCompleted ? null : MirrorAccess.Changing);
+            ?? (IsChecked ? null : MirrorAccess.Changing);
         if (refusal is not null && standing.Superseded is null)
         {
             // A client that was sent here may know of a switchover before this node does.
@@ -175,9 +178,11 @@ internal sealed class MirrorRole(
     /// <summary>The secondaries have been asked whether one was promoted: see <see cref="PromotionWatch"/>.</summary>
     /// <param name="version">The configuration version under which they were asked.</param>
     /// <param name="promoted">The response of one that names this cluster as its former primary.</param>
-    public void Checked(long version, MirrorRoleView? promoted)
+    /// <param name="expiresAt">The uptime from which writes wait for the next check; null if they never do.</param>
+    public void Checked(long version, MirrorRoleView? promoted, TimeSpan? expiresAt = null)
     {
         _promoted = promoted is null ? null : new Promoted(version, promoted);
+        Volatile.Write(ref _checkExpiresTicks, expiresAt?.Ticks ?? long.MaxValue);
         _checked.TrySetResult();
     }
 

@@ -8,9 +8,9 @@ namespace Baton.Node.Mirror;
 
 /// <summary>
 /// On a primary, asks a secondary that has stopped fetching whether it was promoted. A promotion does not contact the old primary, so one
-/// that lives on, or comes back, would otherwise acknowledge writes that no other cluster gets. A node that has just started takes no write
-/// to a mirrored topic before it has asked once. A promoted cluster asks its former primary in the same way: that may have been promoted in
-/// turn, while this one was away.
+/// that lives on, or comes back, would otherwise acknowledge writes that no other cluster gets. A node that has just started or resumed
+/// takes no write to a mirrored topic before it has asked once. A promoted cluster asks its former primary in the same way: that may have
+/// been promoted in turn, while this one was away.
 /// </summary>
 internal sealed class PromotionWatch(
     MirrorRole role,
@@ -26,6 +26,9 @@ internal sealed class PromotionWatch(
 
     /// <summary>A secondary that is away must not keep a starting node from taking writes for longer.</summary>
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(4);
+
+    /// <summary>More than two checks and the time between them. So only a process that was suspended has no valid check.</summary>
+    private static readonly TimeSpan ValidFor = TimeSpan.FromSeconds(12);
 
     private (long Version, string? Successor) _reconnected;
 
@@ -51,8 +54,11 @@ internal sealed class PromotionWatch(
     {
         var watched = (standing.Superseded is null ? standing.Mirror?.Candidates : null) ?? [];
         var silent = watched.Where(peer => !(fetches.SilenceOf(peer.ClusterId) < Every));
+
+        // Writes that wait for a secondary need no check: a promoted one confirms nothing.
+        TimeSpan? expiresAt = watched.Count > 0 && standing.Mirror!.MaxLagMs is null ? time.GetElapsedTime(0) + ValidFor : null;
         var views = await Task.WhenAll(silent.Select(peer => AskAsync(peer, standing, stopping)));
-        role.Checked(standing.Version, views.Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch));
+        role.Checked(standing.Version, views.Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch), expiresAt);
     }
 
     private async Task<MirrorRoleView?> AskAsync(MirrorPeer peer, ReplicateStanding standing, CancellationToken stopping)

@@ -191,6 +191,22 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Assert.Equal($"{start}:=m |{start + 1}", await _log.ConsumeAsync());
     }
 
+    [Fact]
+    public async Task A_primary_without_a_limit_that_was_suspended_asks_its_secondary_before_the_next_write()
+    {
+        await SetAsync(null, SyncPhase.Off);
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                _time.Skip(TimeSpan.FromMinutes(1));
+                return Role.CheckGroups() == MirrorAccess.Changing;
+            },
+            "writes wait after a suspension");
+
+        await Eventually.HoldsAsync(() => Role.CheckGroups() is null, "the secondary was asked");
+        Assert.Equal(1, (await AppendAsync()).LastLsn);
+    }
+
     private static async Task TimesOutAsync(Task call) =>
         Assert.Equal(ApiErrorCode.Unavailable, (await Assert.ThrowsAsync<ApiException>(() => call)).Error.Code);
 
