@@ -473,7 +473,7 @@ paths:
     get:
       operationId: readPrimaryHealth
       summary: Checks whether this cluster accepts writes, for load balancers.
-      description: 503 on a secondary.
+      description: 503 on a secondary, a read-only cluster, and a primary that was replaced.
       tags: [status]
       responses:
         '200': {description: The cluster accepts writes., content: {application/json: {schema: {$ref: '#/components/schemas/HealthView'}}}}

@@ -19,7 +19,7 @@ internal sealed class HealthRead(ReplicateConfigurationStore configurations, Clu
     public async Task<IResult> RunAsync(
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", "head", Route = "health")] HttpRequest request,
         CancellationToken cancellationToken) =>
-        Results.Json(new HealthView("healthy", cluster.Id, await RoleAsync(cancellationToken)), BatonJson.Options);
+        Results.Json(new HealthView("healthy", cluster.Id, RoleOf(await ReadAsync(cancellationToken))), BatonJson.Options);
 
     /// <summary><c>GET /api/health/primary</c>: 200 while this cluster takes writes, else 503: for load balancers.</summary>
     [Function("HealthPrimary")]
@@ -27,19 +27,28 @@ internal sealed class HealthRead(ReplicateConfigurationStore configurations, Clu
         [HttpTrigger(AuthorizationLevel.Anonymous, "get", "head", Route = "health/primary")] HttpRequest request,
         CancellationToken cancellationToken)
     {
-        var role = await RoleAsync(cancellationToken);
-        return role == ClusterRole.Secondary
-            ? throw new ApiException(ApiErrorCode.Unavailable, "This cluster is a secondary.") { RetryAfterSeconds = 1 }
-            : Results.Json(new HealthView("healthy", cluster.Id, role), BatonJson.Options);
+        var stored = await ReadAsync(cancellationToken);
+        var refusal = stored switch
+        {
+            _ when RoleOf(stored) == ClusterRole.Secondary => "This cluster is a secondary.",
+            { Superseded.RefusesWrites: true } or { Mirror.Witness.HasLost: true } => "Another cluster was promoted in place of this one.",
+            { Mirror.ReadOnlyCopyOf: not null } => "This cluster is read-only.",
+            _ => null,
+        };
+        return refusal is not null
+            ? throw new ApiException(ApiErrorCode.Unavailable, refusal) { RetryAfterSeconds = 1 }
+            : Results.Json(new HealthView("healthy", cluster.Id, RoleOf(stored)), BatonJson.Options);
     }
 
-    private async Task<ClusterRole> RoleAsync(CancellationToken cancellationToken)
+    private ClusterRole RoleOf(StoredConfiguration stored) => ReplicateRoles.RoleOf(stored.Meta.Configuration, cluster.Id);
+
+    private async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(StorageTimeout);
         try
         {
-            return ReplicateRoles.RoleOf((await configurations.ReadAsync(limit.Token)).Meta.Configuration, cluster.Id);
+            return await configurations.ReadAsync(limit.Token);
         }
         catch (Exception e) when (e is Azure.RequestFailedException or OperationCanceledException or AggregateException && !cancellationToken.IsCancellationRequested)
         {

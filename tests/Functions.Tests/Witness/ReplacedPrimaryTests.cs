@@ -145,6 +145,23 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
             Assert.Equal(200, (await scene.Plane.CallAsync<SupersessionReceive>((f, r) => f.RunAsync(r, default), report)).Status);
     }
 
+    [Fact]
+    public async Task A_load_balancer_is_told_that_it_accepts_writes_only_once_it_does_again()
+    {
+        await using var scene = await ReplacedAsync();
+        Assert.Equal(503, await ProbeAsync());
+
+        await scene.UpdateAsync(Override);
+        Assert.Equal(200, await ProbeAsync());
+
+        var superseded = new Supersession("a", 1, DateTimeOffset.UtcNow, RefusesWrites: true);
+        await scene.Plane.Configurations.SupersedeAsync(await scene.Plane.Configurations.ReadAsync(default), superseded, default);
+        Assert.Equal(503, await ProbeAsync());
+
+        async Task<int> ProbeAsync() =>
+            (await scene.Plane.CallAsync<Functions.Health.HealthRead>((f, r) => f.RunPrimaryAsync(r, default))).Status;
+    }
+
     private static async Task ClaimAsync(WitnessScene scene) => await scene.WriteAsync((await scene.RecordAsync()).ClaimedBy("a", "b", 3)!);
 
     private static async Task AssertTakenBackAsync(WitnessScene scene)
