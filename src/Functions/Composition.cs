@@ -89,6 +89,7 @@ internal static class Composition
         services.AddSingleton<MirrorNodes>();
         services.AddSingleton<AttachGuard>();
         services.AddSingleton<TopicHandover>();
+        services.AddSingleton<RpoWithdrawal>();
         services.AddSingleton<WitnessStore>();
         services.AddSingleton<WitnessGuard>();
         services.AddSingleton<WitnessHealth>();

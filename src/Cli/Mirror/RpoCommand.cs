@@ -46,6 +46,14 @@ internal static class RpoCommand
         ClusterCommand.Reason,
         Confirmation.Yes);
 
+    /// <summary>What applications notice when RPO 0 has ended without a secondary's knowledge.</summary>
+    public static IReadOnlyList<string> Unconfirmed { get; } =
+    [
+        "A secondary has not heard that RPO 0 is off. If you promote it before it is back, use `baton promote --rpo-was-off`.",
+        "Open Kafka transactions can commit what they have, but add nothing. Their producers must initialise again.",
+        "Consumer groups rebalance once. The offsets of a busy partition may jump.",
+    ];
+
     /// <summary>A bound for people.</summary>
     public static string InWords(long? maxLagMs) => maxLagMs switch
     {
@@ -117,12 +125,7 @@ internal static class RpoCommand
 
         return await MirrorWait.UntilAsynchronousAsync(asked, cancellationToken) switch
         {
-            SyncPhase.Unconfirmed =>
-            [
-                "A secondary has not heard that RPO 0 is off. If you promote it before it is back, use `baton promote --rpo-was-off`.",
-                "Open Kafka transactions can commit what they have, but add nothing. Their producers must initialise again.",
-                "Consumer groups rebalance once. The offsets of a busy partition may jump.",
-            ],
+            SyncPhase.Unconfirmed => [.. Unconfirmed],
             SyncPhase.On or SyncPhase.Ending => throw new RefusedException(
                 "The limit is set, but writes still wait: the metadata leader has not ended RPO 0. `baton status` says why."),
             _ => null,

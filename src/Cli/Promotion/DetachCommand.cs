@@ -1,9 +1,11 @@
 using System.CommandLine;
 using Baton.Cli.Clusters;
+using Baton.Cli.Mirror;
 using Baton.Cli.Operations;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 
 namespace Baton.Cli.Promotion;
@@ -83,6 +85,15 @@ internal static class DetachCommand
         foreach (var gone in asked.Parsed.GetValue(Gone) ? detached : [])
         {
             await asked.Cluster.AdminAsync<CdcTasksGivenUp>(HttpMethod.Delete, $"api/cdc-tasks/{gone}", null, cancellationToken);
+        }
+
+        if (view.Configuration.MaxLagMs == 0 && !asked.Json
+            && (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken)).Sync == SyncPhase.Unconfirmed)
+        {
+            foreach (var line in RpoCommand.Unconfirmed)
+            {
+                asked.Output.Line(Printable.Plain(line));
+            }
         }
 
         return Report(asked, answer, readOnly ? $"Read-only: {InWords.Few(detached)}. `baton detach` there allows writes." : warning);

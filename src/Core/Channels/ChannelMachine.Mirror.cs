@@ -29,6 +29,9 @@ public sealed partial class ChannelMachine
     public long VoidedByEpoch =>
         EpochGap is { } epoch && Voids is [.., var last] && last.LastLsn > epoch.PreviousLsn ? last.LastLsn - epoch.PreviousLsn : 0;
 
+    /// <summary>Whether the log has a <see cref="GapStep.Jump"/> in its last epoch.</summary>
+    public bool HasJumped => _epochs is [.., var last] && last != EpochGap;
+
     private long EpochStartLsn => EpochGap?.Lsn ?? 0;
 
     /// <summary>
@@ -46,8 +49,7 @@ public sealed partial class ChannelMachine
         }
 
         // A primary that has jumped no longer keeps the small gap's bound.
-        var hasJumped = _epochs is [.., var last] && last != EpochGap;
-        var lsn = isSmall && !hasJumped ? SmallGap.EndAfter(LastLsn) : End.LargeGapEnd(epoch);
+        var lsn = isSmall && !HasJumped ? SmallGap.EndAfter(LastLsn) : End.LargeGapEnd(epoch);
         var (keptLsn, open) = cut ?? new(LastLsn, OpenKafkaTransactions);
         var gap = new LogGap(keptLsn, [.. _epochs, new EpochStart(epoch, keptLsn, lsn)]) { Open = open.Count > 0 ? open : null };
         return Append(

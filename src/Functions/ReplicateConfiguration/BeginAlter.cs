@@ -37,6 +37,7 @@ internal sealed class BeginAlter(
     ReplicateConfigurationStore configurations,
     ClusterStateStore states,
     TopicHandover handover,
+    RpoWithdrawal withdrawal,
     WitnessGuard witness,
     ClusterOptions cluster,
     TimeProvider time)
@@ -151,6 +152,7 @@ internal sealed class BeginAlter(
     {
         var state = (await states.ReadAsync(cancellationToken)).State;
         var wanted = await WantedConfiguration.ReadAsync(operations, input.OperationId, cancellationToken);
+        await withdrawal.RunAsync(wanted, broadcastId, input.IgnoreWitness, cancellationToken);
         var message = ConfigurationMessage.Normal(state, wanted, cluster.Id, input.ReadOnly);
         await broadcasts.AddAsync(BroadcastRules.Create(broadcastId, message, time.GetUtcNow()), cancellationToken);
         return new AlterBegun(BroadcastId: broadcastId);

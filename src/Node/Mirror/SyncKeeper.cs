@@ -27,6 +27,12 @@ internal sealed class SyncKeeper(
             return null;
         }
 
+        // A secondary that was detached before it had heard never will.
+        if (mirror.Sync is { Phase: SyncPhase.Unconfirmed } && standing.Peers.Count == 0)
+        {
+            return null;
+        }
+
         if (mirror.Sync is null && await versions.CheckVersion04Async("consistent cuts", ct) is not null)
         {
             return UpgradePollEvery;

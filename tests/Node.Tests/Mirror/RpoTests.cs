@@ -207,6 +207,28 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Assert.Equal(1, (await AppendAsync()).LastLsn);
     }
 
+    [Fact]
+    public async Task The_precautions_outlast_the_detach_of_a_secondary_that_has_not_heard_and_a_partition_jumps_once()
+    {
+        var open = await (await new TestProducer(() => _scene.Leader).InitAsync()).BeginAsync(0);
+        await FillAsync((2 * SmallGap.Span) - 2);
+        await SetAsync(0, SyncPhase.On);
+        await SetAsync(null, SyncPhase.Unconfirmed);
+
+        _scene.Plane.Mirroring = new ReplicateStanding(++_version, Replicates: false) { Mirror = new(TopicFilter.All, null, []) };
+        await Eventually.HoldsAsync(() => Role.Standing?.Version == _version, "the secondary is detached");
+        await FailOverAsync();
+
+        Assert.Equal((2 * SmallGap.Span) - 1 + SmallGapBound.JumpLsns, (await AppendAsync(count: 3)).FirstLsn);
+        Assert.NotNull((await _log.SendAsync(open, "a=1")).Problem?.Primary);
+        await _scene.AddAsync("n3", _time);
+        await _scene.LoseAsync("n2");
+        _log = await TestProducer.PartitionAsync(_scene, 0);
+        await Eventually.HoldsAsync(() => _log.Led.Mirror.CheckRole() is null, "the next leader knows its role");
+        await FillAsync((4 * SmallGap.Span) + SmallGapBound.JumpLsns);
+        Assert.Equal(((4 * SmallGap.Span) + SmallGapBound.JumpLsns, SyncPhase.Unconfirmed), (_log.Led.LastDurableLsn, Role.Sync!.Phase));
+    }
+
     private static async Task TimesOutAsync(Task call) =>
         Assert.Equal(ApiErrorCode.Unavailable, (await Assert.ThrowsAsync<ApiException>(() => call)).Error.Code);
 

@@ -1,0 +1,56 @@
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Settings;
+using Baton.Functions.Tables;
+using Configuration = Baton.Core.Replication.ReplicateConfiguration;
+
+namespace Baton.Functions.Mirror;
+
+/// <summary>
+/// Ends RPO 0 before a primary drops its secondaries, as <c>baton rpo off</c> does. The metadata leader then knows whether they have heard
+/// of it. One that has not could be promoted as lossless, so the precautions of <see cref="SyncPhase.Unconfirmed"/> stay. The update has
+/// been decided by then, and a crash repeats both steps.
+/// </summary>
+internal sealed class RpoWithdrawal(
+    ReplicateConfigurationStore configurations, MirrorNodes nodes, ClusterOptions cluster, ILogger<RpoWithdrawal> logger)
+{
+    /// <summary>For a failover of the metadata leader, and the 2 s that it gives the secondaries.</summary>
+    private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(15);
+
+    /// <summary>Returns when <paramref name="wanted"/> may be broadcast.</summary>
+    public async Task RunAsync(Configuration wanted, long broadcastId, bool ignoresWitness, CancellationToken cancellationToken)
+    {
+        if (ReplicateAdmission.Replicates(wanted, cluster.Id)
+            || !await ConditionalWrite.RunAsync("the replicate configuration", LiftAsync, cancellationToken))
+        {
+            return;
+        }
+
+        if (!HasEnded(await nodes.WaitAsync(HasEnded, withPartitions: false, EndsWithin, cancellationToken)))
+        {
+            logger.LogWarning("The metadata leader has not ended RPO 0 before the detach. Promote a detached secondary with --rpo-was-off");
+        }
+
+        async Task<bool> LiftAsync(CancellationToken ct)
+        {
+            // A witness has unlisted the secondary by now, unless it was overridden.
+            var stored = await configurations.ReadAsync(ct);
+            if (stored is not { ReplacedBy: null, Meta.Configuration.MaxLagMs: 0, Mirror: { Secondaries.Count: > 0 } role }
+                || stored.OwnBroadcastId >= broadcastId || (role.Witness is not null && !ignoresWitness))
+            {
+                return false;
+            }
+
+            if (role.MaxLagMs is not null)
+            {
+                await configurations.RaiseAsync(stored.ChangeId, stored, stored with { Mirror = role with { MaxLagMs = null } }, ct);
+            }
+
+            return true;
+        }
+    }
+
+    // Nodes before 0.4.0 report no phase.
+    private static bool HasEnded(MirrorStatus status) => status is { TakesWrites: true, Sync: not (SyncPhase.On or SyncPhase.Ending) };
+}
