@@ -16,7 +16,7 @@ namespace Baton.Core.Mirror;
 /// <param name="Lineage">
 /// Drawn by the first primary. A cluster that is deployed anew under an old id draws another, so its empty metadata deletes nothing.
 /// </param>
-/// <param name="KafkaClusterId">The cluster id that all clusters report to Kafka clients: that of the first primary.</param>
+/// <param name="KafkaClusterId">The cluster id for Kafka clients: that of the first primary. A detached cluster takes a new one.</param>
 /// <param name="Slots">
 /// The clusters that have taken part. A cluster's index is its Kafka broker id minus 1, and the remainder of every epoch that it begins. So
 /// two secondaries that are promoted without knowing of each other begin different epochs.
@@ -82,6 +82,11 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
             var goesOn = standing.TookOver && next.IsCopy && next.Epoch == next.HighestEpoch;
             var epoch = goesOn ? next.Epoch : next.NextEpoch(clusterId);
             next = next with { Source = null, Version = standing.PrimarySince, Epoch = epoch, HighestEpoch = epoch };
+            if (state is not null && standing is { TookOver: false, PromotedFrom: null })
+            {
+                // It has left its pair without replacing the primary. Its own id may be the one that the pair goes on with.
+                next = next with { KafkaClusterId = $"{clusterId}-{epoch}" };
+            }
         }
 
         return next with { Topics = topics, BaseEpoch = standing.Peers.Count > 0 ? next.Epoch : next.BaseEpoch };

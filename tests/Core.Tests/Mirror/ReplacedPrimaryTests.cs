@@ -25,4 +25,17 @@ public sealed class ReplacedPrimaryTests
         Assert.Equal((8, new EpochPromotion(PromotionMode.Cut)), (begun.Epoch, begun.Promotion));
         Assert.Empty(Assert.Single(commands.OfType<SetGroupMembership>()).Membership.Members);
     }
+
+    [Theory]
+    [InlineData(null, null, false, "a-8")]
+    [InlineData("b", null, false, "a-8")]
+    [InlineData(null, "b", false, "a")]
+    [InlineData("b", "b", false, "a")]
+    [InlineData("b", null, true, "a")]
+    public void Only_a_detached_cluster_takes_a_new_kafka_cluster_id(string? source, string? promotedFrom, bool tookOver, string id)
+    {
+        var standing = Alone with { PrimarySince = 5, PromotedFrom = promotedFrom, TookOver = tookOver };
+
+        Assert.Equal(id, MirrorState.Leading(AsPrimary with { Source = source }, standing, "a", Guid.Empty)!.KafkaClusterId);
+    }
 }
