@@ -5594,6 +5594,7 @@ components:
         phase: {type: string, enum: [unlisted, joining, protected, alone, replaced, diverged]}
         record: {$ref: '#/components/schemas/WitnessRecord'}
         problem: {type: string, description: Why the pair is unprotected.}
+        isFailbackStuck: {type: boolean, description: The automatic failback was rejected. The problem says why.}
     WatchRules:
       description: The control plane's settings with which a node monitors other nodes.
       type: object

@@ -77,7 +77,8 @@ internal sealed record Problem(string What, string Fix)
         {
             yield return new(
                 $"Cluster {by.By} was promoted in place of this one{(by.RefusesWrites ? ", which now rejects writes" : "")}.",
-                sight.Mirror?.Witness?.Record?.IsClaimedBy(by.By, sight.Configuration.ClusterId) == true
+                sight.Mirror?.Witness is { IsFailbackStuck: false, Record: { } record }
+                    && record.IsClaimedBy(by.By, sight.Configuration.ClusterId)
                     ? $"It becomes the secondary of {by.By} automatically."
                     : "`baton salvage` lists what only this cluster has. "
                         + AfterSalvage(sight, by.By));

@@ -19,6 +19,12 @@ public sealed record WitnessStatus(string Uri, long DelayMs, bool IsProtected)
     /// <summary>Why the pair is unprotected, and what to do, as whole sentences; null if it is protected.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>The automatic failback has been rejected, and waits for an operator.</summary>
+    public bool IsFailbackStuck { get; init; }
+
+    /// <summary>This status for a cluster whose part of the failback is rejected. <paramref name="why"/> is whole sentences.</summary>
+    public WitnessStatus Stuck(string why) => this with { IsProtected = false, IsFailbackStuck = true, Problem = $"{Unprotected}. {why}" };
+
     /// <summary>The status of a cluster that has a witness.</summary>
     /// <param name="clusterId">The cluster.</param>
     /// <param name="standing">Its configuration.</param>

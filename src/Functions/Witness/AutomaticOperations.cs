@@ -83,27 +83,51 @@ internal sealed class AutomaticOperations(
         // A task that learns of the promotion after the change would stay superseded, and hold its channel's retention.
         if ((await tasks.ListAsync(ct)).All(row => row.Task.State != CdcTaskState.Running))
         {
-            var primary = stored.Superseded!.By;
-            await AlterAsync(client, stored, PlannedSwitchover.Turned(stored.Meta.Configuration!, primary), $"{primary} was promoted", ct);
+            await AlterAsync(client, stored, $"{stored.Superseded!.By} was promoted", ct);
         }
     }
 
     /// <summary>Puts the former primary back into the configuration of the promoted cluster, as its secondary.</summary>
-    public async Task RestorePairAsync(DurableTaskClient client, StoredConfiguration stored, string promotionId, CancellationToken ct)
-    {
-        if (await operations.ReadNoteAsync<Configuration>(promotionId, PairNote, ct) is { } pair)
-        {
-            await AlterAsync(client, stored, pair, "the former primary becomes the secondary", ct);
-        }
-    }
+    public Task RestorePairAsync(DurableTaskClient client, StoredConfiguration stored, CancellationToken ct) =>
+        AlterAsync(client, stored, "the former primary becomes the secondary", ct);
 
-    private async Task AlterAsync(
-        DurableTaskClient client, StoredConfiguration stored, Configuration wanted, string why, CancellationToken ct)
+    /// <summary>Why this cluster's part of the failback is rejected, and what to do; null if it is valid, or none is due.</summary>
+    public async Task<string?> FailbackObstacleAsync(StoredConfiguration stored, CancellationToken ct) =>
+        await FailbackAsync(stored, ct) is { } wanted ? (await CheckAsync(stored, wanted, ct))?.Detail : null;
+
+    /// <summary>The pair's configuration with the promoted cluster as the source; null unless this cluster is to apply it.</summary>
+    private async Task<Configuration?> FailbackAsync(StoredConfiguration stored, CancellationToken ct) => stored switch
+    {
+        { Superseded: null, Mirror.Witness.PromotionId: { } id } => await operations.ReadNoteAsync<Configuration>(id, PairNote, ct),
+        { Superseded.By: var by, Mirror.Witness.Phase: WitnessPhase.Replaced } => PlannedSwitchover.Turned(stored.Meta.Configuration!, by),
+        _ => null,
+    };
+
+    private async Task<ApiError?> CheckAsync(StoredConfiguration stored, Configuration wanted, CancellationToken ct)
     {
         var state = (await states.ReadAsync(ct)).State;
-        if (ReplicateConfigurationValidator.ValidateUpdate(wanted, stored.Meta, stored.Superseded, cluster.Id, state) is { } error)
+        if (ReplicateConfigurationValidator.ValidateUpdate(wanted, stored.Meta, stored.Superseded, cluster.Id, state) is not { } error)
         {
-            throw (error with { Detail = $"The pair cannot be restored; run `baton attach`: {error.Detail}" }).ToException();
+            return null;
+        }
+
+        var edge = wanted.Edges[0]!;
+        return error with
+        {
+            Detail = $"The automatic failback is rejected: {error.Detail}. Run `baton attach {edge.Target} --cluster {edge.Source}`.",
+        };
+    }
+
+    private async Task AlterAsync(DurableTaskClient client, StoredConfiguration stored, string why, CancellationToken ct)
+    {
+        if (await FailbackAsync(stored, ct) is not { } wanted)
+        {
+            return;
+        }
+
+        if (await CheckAsync(stored, wanted, ct) is { } error)
+        {
+            throw error.ToException();
         }
 
         Orders.Continue(new OrderNote(By, why));

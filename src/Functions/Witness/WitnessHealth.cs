@@ -10,7 +10,11 @@ namespace Baton.Functions.Witness;
 
 /// <summary>Checks the witness for <c>GET /api/mirror</c>.</summary>
 internal sealed class WitnessHealth(
-    WitnessStore store, ReplicateConfigurationStore configurations, ForceUpdateOptions forceUpdate, ClusterOptions cluster)
+    WitnessStore store,
+    ReplicateConfigurationStore configurations,
+    AutomaticOperations automatic,
+    ForceUpdateOptions forceUpdate,
+    ClusterOptions cluster)
 {
     /// <summary>The status; null without a witness.</summary>
     /// <param name="mirroring">The nodes' status, which is awaited only after the witness was read.</param>
@@ -40,7 +44,8 @@ internal sealed class WitnessHealth(
                     : null;
             }
 
-            return (WitnessStatus?)WitnessStatus.Of(cluster.Id, WitnessStore.StandingOf(stored), record, failure, evidence);
+            var status = WitnessStatus.Of(cluster.Id, WitnessStore.StandingOf(stored), record, failure, evidence);
+            return (WitnessStatus?)(await automatic.FailbackObstacleAsync(stored, ct) is { } obstacle ? status.Stuck(obstacle) : status);
         },
         cancellationToken);
 

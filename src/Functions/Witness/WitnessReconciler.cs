@@ -81,13 +81,9 @@ internal sealed class WitnessReconciler(
             return false;
         }
 
-        if (witness.PromotionId is { } promotionId)
+        if (witness.PromotionId is not null)
         {
-            if (stored.Superseded is null)
-            {
-                await automatic.RestorePairAsync(client, stored, promotionId, ct);
-            }
-
+            await automatic.RestorePairAsync(client, stored, ct);
             return false;
         }
 

@@ -162,6 +162,30 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
             (await scene.Plane.CallAsync<Functions.Health.HealthRead>((f, r) => f.RunPrimaryAsync(r, default))).Status;
     }
 
+    [Theory]
+    [InlineData(true, "baton attach b --cluster a")]
+    [InlineData(false, "baton attach a --cluster b")]
+    public async Task Either_cluster_says_why_its_part_of_the_failback_is_rejected(bool isFormerPrimary, string command)
+    {
+        await using var scene = await (isFormerPrimary ? ReplacedAsync() : WitnessScene.SecondaryAsync(azurite));
+        var created = await scene.Plane.CallAsync<Functions.Channels.ChannelCreate>(
+            (f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", "unlisted"));
+        Assert.True(created.Status < 300, created.Body);
+        Assert.False((await scene.StatusAsync()).IsFailbackStuck);
+
+        scene.Loss = "a is silent";
+        await scene.ReportAsync();
+        if (isFormerPrimary)
+        {
+            var superseded = new Supersession("a", 1, DateTimeOffset.UtcNow, RefusesWrites: true);
+            await scene.Plane.Configurations.SupersedeAsync(await scene.Plane.Configurations.ReadAsync(default), superseded, default);
+        }
+
+        var status = await scene.StatusAsync();
+        Assert.True(status.IsFailbackStuck);
+        Assert.All(["unlisted", command], text => Assert.Contains(text, status.Problem, StringComparison.Ordinal));
+    }
+
     private static async Task ClaimAsync(WitnessScene scene) => await scene.WriteAsync((await scene.RecordAsync()).ClaimedBy("a", "b", 3)!);
 
     private static async Task AssertTakenBackAsync(WitnessScene scene)
