@@ -14,6 +14,9 @@ namespace Baton.Node.Channels;
 /// <summary>What an opening makes of a log: the newest snapshot that can be taken, and every record behind it.</summary>
 internal sealed partial class ChannelRecovery(string clusterId, string channel, ILogger log)
 {
+    /// <summary>A larger record is not kept for its checksum: a takeover replays all channels side by side.</summary>
+    private const int MaxKeptBytes = 32 * 1024;
+
     private readonly List<PendingAck> _owed = [];
     private WalEntry? _last;
     private WalSeekIndex? _seekIndex;
@@ -105,6 +108,11 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
     {
         Apply(entry.Record, entry.Record.Payload.Length, ChannelTimeIndex.RangeOf(entry.Lsn, entry.Record));
         _last = entry;
+        if (entry.Record.Payload.Length > MaxKeptBytes)
+        {
+            (_storedLastRecord, _last) = (LastRecord, null);
+        }
+
         return ValueTask.CompletedTask;
     }
 

@@ -97,6 +97,9 @@ public sealed class WalOptions
     /// <summary>Blocks of a journal from one incremental checkpoint to the next. Not a setting: models lower it.</summary>
     internal int CheckpointBlocks { get; init; } = 24;
 
+    /// <summary>Bytes of batches that scans of journals keep. The rest is read again, a segment at a time. Models lower it.</summary>
+    internal long MaxScannedBytes { get => field > 0 ? field : MaxUnflushedBytes / 4; init; }
+
     /// <summary>Bytes that one call of a flush carries.</summary>
     internal long FlushBlockBytes => Math.Min(MaxBatchBytes, MaxSegmentBytes);
 

@@ -6,8 +6,9 @@ namespace Baton.Storage.Wal.Journals;
 /// <summary>Seals tenures that have ended, and reads them from the checkpoints of their journals.</summary>
 /// <param name="store">The storage.</param>
 /// <param name="directory">A revision that lists the tenures.</param>
+/// <param name="budget">The memory for the batches after the checkpoints.</param>
 /// <param name="ct">Gives up.</param>
-internal sealed class CheckpointReader(WalStore store, JournalDirectory directory, CancellationToken ct)
+internal sealed class CheckpointReader(WalStore store, JournalDirectory directory, BatchBudget budget, CancellationToken ct)
 {
     /// <summary>Reads one tenure of each channel, all journals at once.</summary>
     /// <param name="tenures">The tenures.</param>
@@ -56,7 +57,7 @@ internal sealed class CheckpointReader(WalStore store, JournalDirectory director
 
     private async Task<JournalTail[]> ScanAsync(List<(string Channel, Tenure Tenure)> tenures, JournalPlace? start)
     {
-        JournalTail[] tails = [.. tenures.Select(t => new JournalTail(t.Channel, [FromStart(t.Tenure)]))];
+        JournalTail[] tails = [.. tenures.Select(t => new JournalTail(t.Channel, [FromStart(t.Tenure)]) { Budget = budget })];
         if (await store.Journals.ScanAsync(tails, _ => start, skipsTrimmed: false, ct).ConfigureAwait(false) is { } damage)
         {
             store.Logger.LogWarning(damage, "Failed to read a part of a journal; channels that do not need it are opened");

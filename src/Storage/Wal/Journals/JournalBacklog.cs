@@ -100,7 +100,7 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
             load.Writer.Unflushed.Fill(tail.Batches);
             load.HasSkipped |= load.Missing?.FirstLsn < tail.Batches.LastOrDefault()?.LastLsn;
             load.Damaged ??= tail.HasDamage ? tail : null;
-            tail.Batches.Clear();
+            tail.DropBatches();
         }
     }
 
@@ -163,7 +163,7 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
                 tenures.Add(new Tenure(writer.Term, journal, first, last));
             }
 
-            _segments = tenures.FindAll(t => t.FirstSegment <= t.LastSegment);
+            _segments = tenures.FindAll(t => !t.IsEmpty());
         }
 
         public JournalledWriter Writer { get; }
@@ -186,7 +186,7 @@ internal sealed class JournalBacklog(Journal journal, WalStore store, JournalFlu
         {
             var next = _segments[0];
             _segments[0] = next with { FirstSegment = next.FirstSegment + 1 };
-            _segments.RemoveAll(t => t.FirstSegment > t.LastSegment);
+            _segments.RemoveAll(t => t.IsEmpty());
             var (afterLsn, beforeLsn) = Writer.Unflushed.Backlog.GetValueOrDefault();
             return new JournalTail(Writer.Channel, [next with { LastSegment = next.FirstSegment }], afterLsn, beforeLsn);
         }

@@ -35,11 +35,14 @@ internal sealed record JournalDirectory(
     {
         var listed = Journals.FirstOrDefault(j => j.OpenId == openId);
         var journal = listed ?? new JournalInfo(NextJournal, owner, openId);
-        var changed = Change(channels.Where(c => c.Term > TermOf(c.Channel)).Select(c =>
-            (c.Channel, (IReadOnlyList<Tenure>)[.. TenuresOf(c.Channel), new(c.Term, journal.Id, Math.Max(1, journal.LastSegment))])));
+        var changed = Change(channels.Where(c => c.Term > TermOf(c.Channel)).Select(c => (c.Channel, Extended(c.Channel, c.Term))));
         return ReferenceEquals(changed, this) || listed is not null
             ? changed
             : changed with { NextJournal = NextJournal + 1, Journals = [.. changed.Journals, journal] };
+
+        // Empty tenures are dropped, or each takeover that fails would add one.
+        IReadOnlyList<Tenure> Extended(string channel, long term) =>
+            [.. TenuresOf(channel).Where(t => !t.IsEmpty()), new(term, journal.Id, Math.Max(1, journal.LastSegment))];
     }
 
     /// <summary>Lists a journal's next segment.</summary>
@@ -81,6 +84,15 @@ internal sealed record JournalDirectory(
     /// <summary>Ends tenures whose writers have failed, so that they do not keep the journal's later segments.</summary>
     public JournalDirectory Abandon(long journal, IEnumerable<(string Channel, long Term)> channels) =>
         Change(channels.Where(c => Holds(journal, c.Channel, c.Term)).Select(c => (c.Channel, TenuresOf(c.Channel))));
+
+    /// <summary>Ends tenures that have written nothing, as empty ones. Not after a hand-over: the successor reads their segments.</summary>
+    public JournalDirectory AbandonUnused(long journal, IEnumerable<(string Channel, long Term)> channels)
+    {
+        return Change(channels.Where(c => Holds(journal, c.Channel, c.Term)).Select(c => (c.Channel, Emptied(Channels[c.Channel]))));
+
+        static IReadOnlyList<Tenure> Emptied(IReadOnlyList<Tenure> tenures) =>
+            [.. tenures.SkipLast(1), tenures[^1] with { LastSegment = tenures[^1].FirstSegment - 1 }];
+    }
 
     /// <summary>Drops a channel whose log was deleted at <paramref name="term"/>.</summary>
     public JournalDirectory Without(string channel, long term) => TermOf(channel) < term ? Change([(channel, [])]) : this;
@@ -147,6 +159,13 @@ internal sealed record JournalPlace(long Segment, long Block, long Offset);
 internal sealed record Tenure(long Term, long Journal, long FirstSegment, long? LastSegment = null)
 {
     public bool Covers(long journal, long segment) => Journal == journal && segment >= FirstSegment && !(segment > LastSegment);
+
+    /// <summary>It has ended, and covers no segment.</summary>
+    public bool IsEmpty() => LastSegment < FirstSegment;
+
+    /// <summary>The segments of a tenure that has ended.</summary>
+    public IEnumerable<long> Segments() =>
+        Enumerable.Range(0, (int)Math.Max(0, LastSegment!.Value - FirstSegment + 1)).Select(n => FirstSegment + n);
 }
 
 /// <summary>How far a channel's own log has caught up with the journals.</summary>

@@ -3,10 +3,15 @@ namespace Baton.Storage.Wal.Journals;
 /// <summary>Reads the entries of many channels in one pass over the journals.</summary>
 internal sealed class JournalReader(IWalStorage storage, WalRetry retry, DirectoryClient directory)
 {
+    /// <summary>The tails that wait for the lowest segment, one of each channel. None if all have been read.</summary>
+    public static List<JournalTail> NextOf(IReadOnlyList<JournalTail> tails) => tails.Min(t => t.NextSegment) is { } segment
+        ? [.. tails.Where(t => t.NextSegment == segment).DistinctBy(t => t.Channel, StringComparer.Ordinal)]
+        : [];
+
     /// <summary>Settles the end of these tenures for ever.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public Task SealAsync(IEnumerable<Tenure> tenures, CancellationToken ct) => Task.WhenAll(tenures
-        .Where(t => t.LastSegment >= t.FirstSegment)
+        .Where(t => !t.IsEmpty())
         .Select(t => JournalFormat.Segment(t.LastSegment!.Value).BlobName(JournalFormat.NameOf(t.Journal)))
         .Distinct(StringComparer.Ordinal)
         .Select(blob => SealAsync(blob, ct)));
@@ -21,31 +26,20 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
         IReadOnlyList<JournalTail> tails, Func<long, JournalPlace?>? startOf, bool skipsTrimmed, CancellationToken ct)
     {
         var known = directory.Known;
-        var byChannel = tails.ToDictionary(t => t.Channel, StringComparer.Ordinal);
-        var segments = tails.SelectMany(t => t.Tenures).DistinctBy(t => (t.Journal, t.FirstSegment, t.LastSegment))
-            .SelectMany(t => Enumerable.Range(0, (int)Math.Max(0, t.LastSegment!.Value - t.FirstSegment + 1))
-                .Select(n => (t.Journal, Segment: t.FirstSegment + n)))
-            .Distinct()
-            .Order();
         WalDamagedException? first = null;
-        foreach (var (journal, segment) in segments)
+        while (NextOf(tails) is [_, ..] next)
         {
-            var start = startOf?.Invoke(journal) is { } place && place.Segment == segment ? place : new JournalPlace(segment, 1, 0);
-            var scan = new JournalSegmentScan(storage, retry, journal, segment, known.Find(journal)?.Checkpoint, byChannel);
-            var damage = await scan.RunAsync(
-                new WalSegmentPlace(start.Block, start.Offset),
-                async () => skipsTrimmed && (await directory.ReadAsync(ct).ConfigureAwait(false)).IsObsolete(journal, segment),
-                ct).ConfigureAwait(false);
+            var damage = await ScanSegmentAsync(next, known, startOf, skipsTrimmed, ct).ConfigureAwait(false);
             first ??= damage;
-        }
-
-        foreach (var tail in tails)
-        {
-            tail.Batches.Sort((a, b) => a.FirstLsn.CompareTo(b.FirstLsn));
         }
 
         return first;
     }
+
+    /// <summary>One step of <see cref="ScanAsync"/>, for tails that <see cref="NextOf"/> has chosen.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public Task<WalDamagedException?> ScanNextAsync(List<JournalTail> tails, bool skipsTrimmed, CancellationToken ct) =>
+        ScanSegmentAsync(tails, directory.Known, startOf: null, skipsTrimmed, ct);
 
     /// <summary>
     /// The journalled batches of channels that this process does not hold. Read their own logs afterwards: what is flushed meanwhile may
@@ -64,6 +58,19 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
         ];
         await ScanAsync(tails, startOf: null, skipsTrimmed: true, ct).ConfigureAwait(false);
         return tails;
+    }
+
+    private Task<WalDamagedException?> ScanSegmentAsync(
+        List<JournalTail> tails, JournalDirectory known, Func<long, JournalPlace?>? startOf, bool skipsTrimmed, CancellationToken ct)
+    {
+        var (journal, segment) = tails[0].NextSegment!.Value;
+        var start = startOf?.Invoke(journal) is { } place && place.Segment == segment ? place : new JournalPlace(segment, 1, 0);
+        var byChannel = tails.ToDictionary(t => t.Channel, StringComparer.Ordinal);
+        tails.ForEach(t => t.BeginSegment());
+        return new JournalSegmentScan(storage, retry, journal, segment, known.Find(journal)?.Checkpoint, byChannel).RunAsync(
+            new WalSegmentPlace(start.Block, start.Offset),
+            async () => skipsTrimmed && (await directory.ReadAsync(ct).ConfigureAwait(false)).IsObsolete(journal, segment),
+            ct);
     }
 
     private async Task SealAsync(string blob, CancellationToken ct)

@@ -13,6 +13,10 @@ namespace Baton.Storage.Wal.Journals;
 internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures, long afterLsn = 0, long beforeLsn = long.MaxValue)
 {
     private readonly Dictionary<long, (WalDamagedException Damage, bool IsBeforeCheckpoint)> _doubtsByTerm = [];
+
+    // The LSNs of the batches that were found, kept or not. Only damage begins a new run.
+    private readonly List<(long FirstLsn, long LastLsn)> _runs = [];
+    private IReadOnlyList<Tenure>? _reading;
     private WalDamagedException? _cause;
     private long _lastTerm;
 
@@ -20,11 +24,26 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
 
     public IReadOnlyList<Tenure> Tenures => tenures;
 
+    /// <summary>The memory for <see cref="Batches"/>. Null for a caller that reads one segment or less at a time.</summary>
+    public BatchBudget? Budget { get; init; }
+
     /// <summary>In order of their LSNs.</summary>
     public List<WalRawBatch> Batches { get; } = [];
 
-    /// <summary>The windows in which they were found, each with the first LSN of a run of batches.</summary>
+    /// <summary>The window in which each was found, with the batch's first LSN.</summary>
     public List<(long FirstLsn, JournalWindow Window)> Windows { get; } = [];
+
+    /// <summary>The budget ran out, so <see cref="Batches"/> is empty. Everything else is still noted.</summary>
+    public bool IsOverBudget { get; private set; }
+
+    /// <summary>The end of the last batch that was found; 0 if there is none.</summary>
+    public long LastBatchLsn => _runs is [.., var run] ? run.LastLsn : 0;
+
+    /// <summary>The batches that were found are not consecutive.</summary>
+    public bool HasGap => _runs.Count > 1;
+
+    /// <summary>The segment to read next, in the order of the tenures; null after the last.</summary>
+    public (long Journal, long Segment)? NextSegment => Unread.TryPeek(out var next) ? (next.Tenure.Journal, next.Segment) : null;
 
     /// <summary>The newest state that can be read.</summary>
     public JournalEntry? State { get; private set; }
@@ -38,9 +57,29 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
     /// <summary>It has met damage that may have held its entries.</summary>
     public bool HasDamage => _cause is not null;
 
-    /// <summary>The first LSN from which <see cref="Batches"/> has no gap; null if it is empty.</summary>
-    public long? ContiguousFromLsn =>
-        Batches.Where((batch, i) => i == 0 || Batches[i - 1].LastLsn + 1 != batch.FirstLsn).LastOrDefault()?.FirstLsn;
+    private Queue<(Tenure Tenure, long Segment)> Unread => field ??= new(tenures.SelectMany(t => t.Segments(), (t, s) => (t, s)));
+
+    private IReadOnlyList<Tenure> Reading => _reading ?? tenures;
+
+    /// <summary>Begins <see cref="NextSegment"/>. A channel that left a journal and came back reads it once for each stay.</summary>
+    public void BeginSegment()
+    {
+        var (segment, reading) = (NextSegment, new List<Tenure>());
+        while (Unread.Count > 0 && NextSegment == segment)
+        {
+            reading.Add(Unread.Dequeue().Tenure);
+        }
+
+        _reading = reading;
+    }
+
+    /// <summary>Frees <see cref="Batches"/> and <see cref="Windows"/>.</summary>
+    public void DropBatches()
+    {
+        Batches.Clear();
+        Windows.Clear();
+        (Batches.Capacity, Windows.Capacity) = (0, 0);
+    }
 
     /// <summary>The error for LSNs that neither the channel's own log nor the journals have.</summary>
     public WalDamagedException Missing(long firstLsn, long lastLsn) => new(
@@ -51,17 +90,17 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
         lastLsn,
         _cause?.Problem ?? "neither the channel's segments nor the journals have these records");
 
-    /// <summary>Null if <see cref="Batches"/> has every record of the log after <paramref name="lsn"/>.</summary>
+    /// <summary>Null if every record of the log after <paramref name="lsn"/> was found.</summary>
     public WalDamagedException? DamageAfter(long lsn)
     {
-        foreach (var batch in Batches)
+        foreach (var run in _runs)
         {
-            if (batch.FirstLsn > lsn + 1)
+            if (run.FirstLsn > lsn + 1)
             {
-                return Missing(lsn + 1, batch.FirstLsn - 1);
+                return Missing(lsn + 1, run.FirstLsn - 1);
             }
 
-            lsn = Math.Max(lsn, batch.LastLsn);
+            lsn = Math.Max(lsn, run.LastLsn);
         }
 
         return UnknownEnd is { } damage ? new WalDamagedException(channel, damage.Segment, damage.Offset, lsn + 1, null, damage.Problem)
@@ -72,7 +111,7 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
     /// <summary>Takes an entry. With a <paramref name="damage"/>, only its header is known.</summary>
     public void Add(JournalWindow window, bool isBeforeCheckpoint, JournalEntry entry, WalDamagedException? damage)
     {
-        if (!tenures.Any(t => t.Term == entry.Term && t.Covers(window.Journal, window.Start.Segment)))
+        if (!Reading.Any(t => t.Term == entry.Term && t.Covers(window.Journal, window.Start.Segment)))
         {
             return;
         }
@@ -94,22 +133,40 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
         }
         else if (entry.LastLsn > afterLsn && entry.FirstLsn < beforeLsn)
         {
-            if (Batches is not [.., var last] || last.Term != entry.Term || Windows[^1].Window != window)
-            {
-                Windows.Add((entry.FirstLsn, window));
-            }
-
-            Batches.Add(new WalRawBatch(entry.Term, entry.FirstLsn, entry.LastLsn, entry.Body.ToArray()));
+            AddBatch(window, entry);
         }
     }
 
     /// <summary>Takes damage whose content is not known.</summary>
     public void AddUnknown(long journal, long segment, bool isBeforeCheckpoint, WalDamagedException damage)
     {
-        foreach (var tenure in tenures.Where(t => t.Covers(journal, segment)))
+        foreach (var tenure in Reading.Where(t => t.Covers(journal, segment)))
         {
             _doubtsByTerm[tenure.Term] = (damage, isBeforeCheckpoint);
             _cause ??= damage;
         }
+    }
+
+    private void AddBatch(JournalWindow window, JournalEntry entry)
+    {
+        if (_runs is [.., var run] && run.LastLsn + 1 == entry.FirstLsn)
+        {
+            _runs[^1] = (run.FirstLsn, entry.LastLsn);
+        }
+        else
+        {
+            _runs.Add((entry.FirstLsn, entry.LastLsn));
+        }
+
+        var batch = new WalRawBatch(entry.Term, entry.FirstLsn, entry.LastLsn, entry.Body);
+        if (IsOverBudget || Budget?.TryTake(batch.MemoryBytes) == false)
+        {
+            IsOverBudget = true;
+            DropBatches();
+            return;
+        }
+
+        Batches.Add(batch with { Bytes = entry.Body.ToArray() });
+        Windows.Add((entry.FirstLsn, window));
     }
 }

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.Logging;
-
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>A request to open a channel in the node's journal.</summary>
@@ -61,8 +59,10 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
     /// <summary>The last leader may trim the channel's own log while it is replayed.</summary>
     private const int MaxReplays = 3;
 
-    /// <summary>How far back a state is looked for. Each tenure costs a read of its journal.</summary>
-    private const int MaxTenures = 4;
+    private readonly BatchBudget _budget = new(long.MaxValue, node.TakeoverBudget);
+
+    // Channels whose state is restored, and whose later batches did not fit the budget.
+    private readonly List<Replayed> _overBudget = [];
 
     /// <summary>Completes every request. Never fails.</summary>
     public async Task RunAsync(IReadOnlyList<OpenRequest> requests)
@@ -72,7 +72,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             var stateless = await FromCheckpointsAsync(requests).ConfigureAwait(false);
             var replayed = await Task.WhenAll(stateless.Select(s => TryAsync(s.Request, () => ReplayOwnLogAsync(s.Request, s.Manifest))))
                 .ConfigureAwait(false);
-            await FromWholeJournalsAsync([.. replayed.OfType<Replayed>()]).ConfigureAwait(false);
+            await FromJournalsAsync([.. _overBudget, .. replayed.OfType<Replayed>()]).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -82,17 +82,17 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             }
         }
 
-        foreach (var failed in requests.Where(r => r.Opened.Task.IsFaulted))
+        if (requests.Where(r => r.Opened.Task.IsFaulted).Select(r => (r.Channel, r.Term)).ToList() is [_, ..] failed)
         {
-            journal.Upkeep.Abandon(failed.Channel, failed.Term);
+            journal.Upkeep.AbandonUnused(failed);
         }
     }
 
-    /// <summary>Opens the channels whose state a checkpoint leads to, and returns the others.</summary>
+    /// <summary>Restores the channels whose state a checkpoint leads to, and returns the others.</summary>
     private async Task<List<(OpenRequest Request, WalManifest? Manifest)>> FromCheckpointsAsync(IReadOnlyList<OpenRequest> requests)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(node.Stop);
-        var reader = new CheckpointReader(store, directory, stop.Token);
+        var reader = new CheckpointReader(store, directory, _budget, stop.Token);
         var reading = store.Retry.RunAsync(
             "read manifests", ct => store.Storage.ReadManifestsAsync([.. requests.Select(r => r.Channel)], ct), node.Stop);
 
@@ -117,6 +117,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             // A read that a channel needed has given its failure to that channel.
             await stop.CancelAsync().ConfigureAwait(false);
             await ((Task)Task.WhenAll(reads)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _budget.Release();
         }
 
         Task<Dictionary<string, TenureEnd>> ReadAsync(IEnumerable<OpenRequest> some, int back, bool isIncremental = true) =>
@@ -125,7 +126,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         async Task<List<TenureEnd>> BackToStateAsync(OpenRequest request)
         {
             List<TenureEnd> ends = [];
-            while (ends.Count < Math.Min(MaxTenures, Earlier(request).Count()) && ends is [] or [{ State: null, IsWhole: true }, ..])
+            while (ends.Count < Earlier(request).Count() && ends is [] or [{ State: null, IsWhole: true }, ..])
             {
                 if (reads.Count == ends.Count)
                 {
@@ -139,7 +140,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         }
     }
 
-    /// <summary>Returns the requests that have neither opened nor failed.</summary>
+    /// <summary>Returns the requests that are neither restored nor failed.</summary>
     private async Task<List<OpenRequest>> RestoreAllAsync(
         IReadOnlyList<OpenRequest> requests, Dictionary<string, WalManifest> manifests, Func<OpenRequest, Task<List<TenureEnd>>> endsOf)
     {
@@ -154,7 +155,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             }
         }
 
-        return [.. requests.Where(r => !r.Opened.Task.IsCompleted)];
+        return [.. requests.Where(r => !r.Opened.Task.IsCompleted).Except(_overBudget.Select(log => log.Request))];
     }
 
     /// <summary>Opens a channel from the state of the first of its last tenures, unless a change after that state is missing.</summary>
@@ -166,6 +167,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         }
 
         var (steps, lsn) = (new List<ReplayStep>(), state.LastLsn);
+        Tenure[] unread = [];
         foreach (var end in ends)
         {
             if (end.OutlinesAfter(lsn) is not { } outlines || (outlines.Count > 0 && request.Replay.OnOutline is null))
@@ -175,6 +177,11 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
 
             steps.Add(new ReplayStep(outlines, end.Tail));
             lsn = Math.Max(lsn, steps[^1].LastLsn);
+            if (end.Tail is { IsOverBudget: true, Tenures: [var tenure] })
+            {
+                unread = [tenure, .. Earlier(request).Where(t => t.Term > tenure.Term)];
+                break;
+            }
         }
 
         if (!await restore(new WalSnapshot(state.LastLsn, state.Body)).ConfigureAwait(false))
@@ -182,7 +189,16 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             return false;
         }
 
-        await OpenAsync(request, manifest, state.FirstLsn - 1, state.LastLsn, steps).ConfigureAwait(false);
+        var log = await ReplayStepsAsync(request, manifest, state.FirstLsn - 1, state.LastLsn, steps).ConfigureAwait(false);
+        if (unread.Length > 0)
+        {
+            _overBudget.Add(log with { Unread = unread });
+        }
+        else
+        {
+            Open(log, steps.SelectMany(s => s.Tail.Batches));
+        }
+
         return true;
     }
 
@@ -196,13 +212,14 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
                 ? manifest
                 : await node.ClaimAsync(request).ConfigureAwait(false);
             var (replayedManifest, lastLsn) = await ReplayAsync(request, manifest).ConfigureAwait(false);
+            var log = await ReplayStepsAsync(request, replayedManifest, lastLsn, lastLsn, []).ConfigureAwait(false);
             Tenure[] earlier = [.. Earlier(request).Where(t => t.Term >= manifest.JournalTerm)];
             if (earlier.Length > 0)
             {
-                return new Replayed(request, replayedManifest, lastLsn, new JournalTail(request.Channel, earlier, lastLsn));
+                return log with { Unread = earlier };
             }
 
-            await OpenAsync(request, replayedManifest, lastLsn, lastLsn, []).ConfigureAwait(false);
+            Open(log, []);
             return null;
         }
         finally
@@ -249,40 +266,48 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         }
     }
 
-    private async Task FromWholeJournalsAsync(IReadOnlyList<Replayed> logs)
+    private async Task FromJournalsAsync(IReadOnlyList<Replayed> logs)
     {
-        await ReadWholeAsync([.. logs.Select(l => l.Tail)]).ConfigureAwait(false);
-        foreach (var (request, manifest, lastLsn, tail) in logs)
+        await store.Journals.SealAsync(logs.SelectMany(log => log.Unread), node.Stop).ConfigureAwait(false);
+        await node.Pass.Together(() => Task.WhenAll(logs.Select(log => TryAsync(log.Request, () => FromJournalsAsync(log)))))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Replays the unread tenures, and opens the channel. No batch is kept: they are backlog.</summary>
+    private async Task<bool> FromJournalsAsync(Replayed log)
+    {
+        var (request, lastLsn) = (log.Request, log.LastLsn);
+        var tail = new JournalTail(request.Channel, log.Unread, lastLsn);
+        await foreach (var (batch, window) in node.Pass.ReadAsync(tail).ConfigureAwait(false))
         {
-            await TryAsync(request, async () =>
+            request.Withdrawn.ThrowIfCancellationRequested();
+            if (batch.FirstLsn > lastLsn + 1)
             {
-                if (tail.DamageAfter(lastLsn) is { } damage)
-                {
-                    // What a later term has flushed and deleted is missed here, and is no damage.
-                    var now = await store.Directory.ReadAsync(node.Stop).ConfigureAwait(false);
-                    throw now.Holds(journal.Id, request.Channel, request.Term)
-                        ? damage
-                        : new WalFencedException(request.Channel, request.Term, "it was handed over to a later term");
-                }
+                break;
+            }
 
-                await OpenAsync(request, manifest, lastLsn, lastLsn, [new ReplayStep([], tail)]).ConfigureAwait(false);
-                return true;
-            }).ConfigureAwait(false);
+            await ReplayStep.ReplayAsync(request.Replay, batch, lastLsn).ConfigureAwait(false);
+            log.Windows.Add(batch.FirstLsn, window, log.FlushedLsn);
+            lastLsn = Math.Max(lastLsn, batch.LastLsn);
         }
-    }
 
-    private async Task ReadWholeAsync(IReadOnlyList<JournalTail> tails)
-    {
-        await store.Journals.SealAsync(tails.SelectMany(t => t.Tenures), node.Stop).ConfigureAwait(false);
-        if (await store.Journals.ScanAsync(tails, startOf: null, skipsTrimmed: false, node.Stop).ConfigureAwait(false) is { } damage)
+        if (tail.DamageAfter(log.LastLsn) is { } damage)
         {
-            store.Logger.LogWarning(damage, "Failed to read a part of a journal; channels that do not need it are opened");
+            // What a later term has flushed and deleted is missed here, and is no damage.
+            var now = await store.Directory.ReadAsync(node.Stop).ConfigureAwait(false);
+            throw now.Holds(journal.Id, request.Channel, request.Term)
+                ? damage
+                : new WalFencedException(request.Channel, request.Term, "it was handed over to a later term");
         }
+
+        Open(log with { LastLsn = lastLsn }, []);
+        return true;
     }
 
-    private async Task OpenAsync(OpenRequest request, WalManifest manifest, long flushedLsn, long replayedLsn, List<ReplayStep> steps)
+    private async Task<Replayed> ReplayStepsAsync(
+        OpenRequest request, WalManifest manifest, long flushedLsn, long lastLsn, List<ReplayStep> steps)
     {
-        var (lastLsn, index) = (replayedLsn, request.Replay.SeekIndex?.Invoke());
+        var index = request.Replay.SeekIndex?.Invoke();
         store.Reader.Index.Restore(request.Channel, index);
         foreach (var step in steps)
         {
@@ -290,18 +315,28 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             lastLsn = Math.Max(lastLsn, step.LastLsn);
         }
 
+        return new Replayed(request, manifest, flushedLsn, lastLsn, new JournalWindows(index?.Windows, steps.SelectMany(s => s.Windows)));
+    }
+
+    private void Open(Replayed replayed, IEnumerable<WalRawBatch> batches)
+    {
+        var (request, manifest, flushedLsn, lastLsn, windows) = replayed;
         Tenure[] earlier = [.. Earlier(request).Where(t => t.Term >= manifest.JournalTerm)];
-        var windows = new JournalWindows(index?.Windows, steps.SelectMany(s => s.Windows));
         var log = new RecoveredLog(manifest, request.Term, node.Owner, request.OpenId, flushedLsn, lastLsn, earlier, windows);
         var writer = new JournalledWriter(store, journal, log) { Outline = request.Replay.Outline };
         journal.Attach(writer);
-        writer.Unflushed.Fill(steps.SelectMany(s => s.Tail.Batches));
+        if (journal.UnflushedBytes < store.Options.MaxUnflushedBytes)
+        {
+            writer.Unflushed.Fill(batches);
+        }
+
         store.Reader.Hold(writer.Cached);
         request.Trace("Replay");
         request.Opened.SetResult(writer);
     }
 
-    private IEnumerable<Tenure> Earlier(OpenRequest request) => directory.Channels[request.Channel].SkipLast(1);
+    // Hand-overs of 0.4.0 keep empty tenures.
+    private IEnumerable<Tenure> Earlier(OpenRequest request) => directory.Channels[request.Channel].SkipLast(1).Where(t => !t.IsEmpty());
 
     /// <summary>One channel's failure is its request's alone.</summary>
     private static async Task<T?> TryAsync<T>(OpenRequest request, Func<Task<T>> step)
@@ -317,5 +352,10 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         }
     }
 
-    private sealed record Replayed(OpenRequest Request, WalManifest Manifest, long LastLsn, JournalTail Tail);
+    /// <summary>A channel that is replayed through <paramref name="LastLsn"/>.</summary>
+    private sealed record Replayed(OpenRequest Request, WalManifest Manifest, long FlushedLsn, long LastLsn, JournalWindows Windows)
+    {
+        /// <summary>The tenures that may have later batches.</summary>
+        public IReadOnlyList<Tenure> Unread { get; init; } = [];
+    }
 }

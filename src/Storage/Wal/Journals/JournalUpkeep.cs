@@ -20,8 +20,10 @@ internal sealed class JournalUpkeep
     private readonly WalStore _store;
     private readonly Lock _gate = new();
     private readonly HashSet<(string Channel, long Term)> _abandoned = [];
+    private readonly HashSet<(string Channel, long Term)> _unused = [];
     private volatile TaskCompletionSource _woken = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _tidying = Task.CompletedTask;
+    private volatile bool _isTrimUrgent;
     private long _trimmedAt;
     private long _position;
     private long _blocksSinceCheckpoint;
@@ -78,6 +80,18 @@ internal sealed class JournalUpkeep
         {
             _abandoned.Add((channel, term));
         }
+    }
+
+    /// <summary>These openings have failed. Their tenures are emptied at once, since the next takeover would keep them.</summary>
+    public void AbandonUnused(IEnumerable<(string Channel, long Term)> channels)
+    {
+        lock (_gate)
+        {
+            _unused.UnionWith(channels);
+        }
+
+        _isTrimUrgent = true;
+        Wake();
     }
 
     /// <summary>Counts a block that is durable.</summary>
@@ -169,8 +183,10 @@ internal sealed class JournalUpkeep
         lock (_gate)
         {
             _abandoned.RemoveWhere(c => !_store.Directory.Known.Holds(_journal.Id, c.Channel, c.Term));
-            (string, long)[] abandoned = [.. _abandoned];
-            return directory => directory.Trim(_journal.Id, checkpoint, progress).Abandon(_journal.Id, abandoned);
+            _unused.RemoveWhere(c => !_store.Directory.Known.Holds(_journal.Id, c.Channel, c.Term));
+            (string, long)[] abandoned = [.. _abandoned], unused = [.. _unused];
+            return directory =>
+                directory.Trim(_journal.Id, checkpoint, progress).AbandonUnused(_journal.Id, unused).Abandon(_journal.Id, abandoned);
         }
     }
 
@@ -209,12 +225,12 @@ internal sealed class JournalUpkeep
             return () => CheckpointAsync(rolls: isOld);
         }
 
-        if (Since(_trimmedAt) < Rest)
+        if (Since(_trimmedAt) < Rest && !_isTrimUrgent)
         {
             return null;
         }
 
-        _trimmedAt = _store.Time.GetTimestamp();
+        (_trimmedAt, _isTrimUrgent) = (_store.Time.GetTimestamp(), false);
         var known = _store.Directory.Known;
         return ReferenceEquals(TrimOf(checkpoint: null)(known), known) ? null : () => TrimAsync(null);
     }

@@ -16,7 +16,7 @@ namespace Baton.Storage.Wal.Journals;
 /// stopped …                         the next successor finds                    and so
 /// with a block in flight            the block whole, torn or not at all         seals, and reads the whole ones
 /// in 1, after the claim             a marked manifest and no tenure             claims and seals again; older nodes refuse the log
-/// after 2, 3 or 4                   a tenure without a state                    seals the tenure before too, and takes its state
+/// after 2, 3 or 4                   a tenure without a state, or an empty one   seals the tenure before too, and takes its state
 /// in 5                              a state or none                             comes to the same records either way
 /// in a roll                         a segment that is not listed                nothing in it counts; it is swept with its journal
 /// in a flush                        an own log that is a prefix of the truth    continues at its end
@@ -43,6 +43,7 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     private readonly CancellationTokenSource _stop = new();
     private List<OpenRequest> _pending = [];
     private Task _handingOver = Task.CompletedTask;
+    private JournalPass? _pass;
     private bool _isHandingOver;
     private string _openId = Guid.NewGuid().ToString("N");
 
@@ -54,6 +55,13 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
     internal CancellationToken Stop => _stop.Token;
 
     internal SemaphoreSlim Opening { get; } = new(opensAtOnce, opensAtOnce);
+
+    /// <summary>The memory that all takeovers share for the batches after checkpoints.</summary>
+    internal BatchBudget TakeoverBudget { get; } = new(store.Options.MaxScannedBytes);
+
+    /// <summary>The pass that all takeovers share for the batches that they have not kept.</summary>
+    internal JournalPass Pass =>
+        LazyInitializer.EnsureInitialized(ref _pass, () => new JournalPass(store.Journals, skipsTrimmed: false, store.Logger, Stop));
 
     /// <summary>The journal in use. A new one begins when it has failed, or has lost all its channels.</summary>
     internal Journal? Current { get; private set; }

@@ -11,6 +11,15 @@ internal sealed record ReplayStep(IReadOnlyList<BatchOutline> Outlines, JournalT
     /// <inheritdoc cref="JournalTail.Windows"/>
     public IEnumerable<(long FirstLsn, JournalWindow Window)> Windows => Outlines.Select(o => (o.FirstLsn, o.Window)).Concat(Tail.Windows);
 
+    /// <summary>Hands on a batch's records after <paramref name="afterLsn"/>.</summary>
+    public static async ValueTask ReplayAsync(WalReplay replay, WalRawBatch batch, long afterLsn)
+    {
+        foreach (var entry in WalBatchCodec.Decode(batch.Bytes).Between(afterLsn + 1, long.MaxValue, batch.Term))
+        {
+            await replay.OnRecord(entry).ConfigureAwait(false);
+        }
+    }
+
     public async Task ReplayAsync(WalReplay replay, long afterLsn)
     {
         foreach (var outline in Outlines)
@@ -20,10 +29,7 @@ internal sealed record ReplayStep(IReadOnlyList<BatchOutline> Outlines, JournalT
 
         foreach (var batch in Tail.Batches.Where(b => b.LastLsn > afterLsn))
         {
-            foreach (var entry in WalBatchCodec.Decode(batch.Bytes).Between(afterLsn + 1, long.MaxValue, batch.Term))
-            {
-                await replay.OnRecord(entry).ConfigureAwait(false);
-            }
+            await ReplayAsync(replay, batch, afterLsn).ConfigureAwait(false);
         }
     }
 }

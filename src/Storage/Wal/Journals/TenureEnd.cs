@@ -28,7 +28,7 @@ internal sealed record TenureEnd(JournalTail Tail, IReadOnlyList<JournalEntry>? 
             }
         }
 
-        return Tail.DamageAfter(lsn) is null && Tail.ContiguousFromLsn == Tail.Batches.FirstOrDefault()?.FirstLsn ? outlines : null;
+        return Tail.DamageAfter(lsn) is null && !Tail.HasGap ? outlines : null;
     }
 
     private IEnumerable<JournalEntry> Of(JournalEntryKind kind) => (Checkpointed ?? []).Where(e => e.Kind == kind);

@@ -199,7 +199,7 @@ public sealed class IncrementalCheckpointTests
 
         Assert.Equal(30, (await ReadAsync()).Tail.Batches.Count);
 
-        async Task<TenureEnd> ReadAsync() => (await new CheckpointReader(second.Store, handedOver, default)
+        async Task<TenureEnd> ReadAsync() => (await new CheckpointReader(second.Store, handedOver, new(long.MaxValue), default)
             .ReadAsync([("p1", handedOver.Channels["p1"][0])], isIncremental: true))["p1"];
     }
 

@@ -9,21 +9,10 @@ internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFaul
 {
     private const int FaultsPerRun = 6;
 
-    private static WalOptions Options => new()
-    {
-        MaxSegmentBlocks = 3,
-        MaxAttempts = 4,
-        RetryDelayMs = 0,
-        RetryMaxDelayMs = 0,
-        RetainMs = 0,
-        SnapshotsKept = 1,
-        CheckpointBlocks = 2,
-    };
-
     private readonly Random _random = new(seed);
     private readonly ModelWalStorage _model = new();
 
-    public JournalActors Actors { get; } = new(() => Options, switchesKinds: seed % 4 >= 2);
+    public JournalActors Actors { get; } = new(() => Options(seed), switchesKinds: seed % 4 >= 2);
 
     /// <summary>A journal segment was in the table.</summary>
     public bool UsedTable { get; private set; }
@@ -46,6 +35,18 @@ internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFaul
         Schedule(starts);
         Task.Run(CheckEndAsync).GetAwaiter().GetResult();
     }
+
+    private static WalOptions Options(int seed) => new()
+    {
+        MaxSegmentBlocks = 3,
+        MaxAttempts = 4,
+        RetryDelayMs = 0,
+        RetryMaxDelayMs = 0,
+        RetainMs = 0,
+        SnapshotsKept = 1,
+        CheckpointBlocks = 2,
+        MaxScannedBytes = seed % 3 == 0 ? 200 : long.MaxValue,
+    };
 
     private void Start(string actor, Func<IWalStorage, Task> script) =>
         _model.Start(actor, storage => script(fault == PlantedFault.None ? storage : new FaultyStorage(storage, fault)));
@@ -79,14 +80,14 @@ internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFaul
 
     private async Task CheckEndAsync()
     {
-        await using var first = new JournalNode(_model.Direct(), Options);
+        await using var first = new JournalNode(_model.Direct(), Options(seed));
         var before = await Task.WhenAll(JournalActors.Channels.Select(c => first.OpenAsync(c, 1_000, writesState: seed % 2 == 0)));
         while (_model.Late > 0)
         {
             _model.TakeLate(_random.Next(_model.Late));
         }
 
-        await using var last = new JournalNode(_model.Direct(), Options);
+        await using var last = new JournalNode(_model.Direct(), Options(seed));
         foreach (var (channel, log) in JournalActors.Channels.Zip(before.Select(l => l.State.Texts)))
         {
             var led = await last.OpenAsync(channel, 1_001);
