@@ -43,6 +43,10 @@ internal static class ExitCode
                 $"{failure.Message} {Cause(failure)}",
                 "Check the address, the network, and the permissions of this identity or key; then try again.");
         }
+        catch (WalDamagedException failure)
+        {
+            return await CannotLookAsync(failure.Message, "The log has changed while it was read. Run the command again.");
+        }
         catch (AuthenticationFailedException failure)
         {
             return await CannotLookAsync(

@@ -29,19 +29,28 @@ internal static class VerifyCommand
         var manifests = await ManifestsAsync(verifier, parsed.GetValue(Channels) ?? [], cancellationToken);
         manifests = await verifier.ReadJournalsAsync(manifests, cancellationToken);
         var (code, left) = (ExitCode.Clean, manifests.Count);
-        return await Output.ToAsync(
-            async output =>
-            {
-                foreach (var manifest in manifests)
-                {
-                    var found = await verifier.VerifyAsync(manifest, Progress(manifest.Channel), cancellationToken);
-                    (code, left) = (found.Clean ? code : ExitCode.Damaged, left - 1);
-                    Print(output, found);
-                }
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var verifications = manifests.Select(manifest => verifier.VerifyAsync(manifest, Progress(manifest.Channel), stop.Token)).ToList();
+        try
+        {
+            return await Output.ToAsync(PrintAllAsync, () => code == ExitCode.Clean && left > 0 ? ExitCode.CannotLook : code);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+        }
 
-                return code;
-            },
-            () => code == ExitCode.Clean && left > 0 ? ExitCode.CannotLook : code);
+        async Task<int> PrintAllAsync(Output output)
+        {
+            foreach (var verification in verifications)
+            {
+                var found = await verification;
+                (code, left) = (found.Clean ? code : ExitCode.Damaged, left - 1);
+                Print(output, found);
+            }
+
+            return code;
+        }
     }
 
     // All are looked up before the first is read: a wrong name is told at once, not after an hour.
@@ -93,10 +102,10 @@ internal static class VerifyCommand
             return null;
         }
 
-        var last = TimeProvider.System.GetTimestamp();
+        long? last = null;
         return at =>
         {
-            if (TimeProvider.System.GetElapsedTime(last) >= ProgressEvery)
+            if (TimeProvider.System.GetElapsedTime(last ??= TimeProvider.System.GetTimestamp()) >= ProgressEvery)
             {
                 last = TimeProvider.System.GetTimestamp();
                 Console.Error.Write(string.Create(CultureInfo.InvariantCulture, $"\r{Printable.Escape(channel)}: segment {at.Segment} of {at.Segments}, {at.Bytes / 1_048_576} MiB\e[K\r"));

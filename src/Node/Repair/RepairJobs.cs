@@ -108,7 +108,7 @@ internal sealed partial class RepairJobs(
         async Task<Func<string, Task<LogRemains?>>> OpenAsync()
         {
             job.Rescued = await rescue.RunAsync(ct);
-            return await LogRemains.OfAsync(store, names, ct);
+            return await LogRemains.OfAsync(store, names, job.Slots, ct);
         }
     }
 
@@ -157,22 +157,24 @@ internal sealed partial class RepairJobs(
     }
 
     /// <summary>Never fails: a channel's failure is in its report.</summary>
-    private Task ForEachAsync(Job job, IEnumerable<string> names, Func<string, Task> work) => Parallel.ForEachAsync(
-        names,
-        new ParallelOptions { MaxDegreeOfParallelism = ChannelsAtOnce },
-        async (channel, _) =>
+    private Task ForEachAsync(Job job, IEnumerable<string> names, Func<string, Task> work) => Task.WhenAll(names.Select(async channel =>
+    {
+        await job.Slots.WaitAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
         {
-            try
-            {
-                await work(channel);
-            }
-            catch (Exception e)
-            {
-                LogFailed(log, e is OperationCanceledException ? LogLevel.Debug : LogLevel.Error, e, channel);
-                var report = job.Reports.GetValueOrDefault(channel) ?? new ChannelRepair(channel, RepairStatus.Failed);
-                Report(job, report with { Status = RepairStatus.Failed, Error = e.Message });
-            }
-        });
+            await work(channel);
+        }
+        catch (Exception e)
+        {
+            LogFailed(log, e is OperationCanceledException ? LogLevel.Debug : LogLevel.Error, e, channel);
+            var report = job.Reports.GetValueOrDefault(channel) ?? new ChannelRepair(channel, RepairStatus.Failed);
+            Report(job, report with { Status = RepairStatus.Failed, Error = e.Message });
+        }
+        finally
+        {
+            job.Slots.Release();
+        }
+    }));
 
     private void Report(Job job, ChannelRepair report) => job.Reports[report.Channel] = report with { At = time.GetUtcNow() };
 
@@ -187,6 +189,9 @@ internal sealed partial class RepairJobs(
         public Task Work { get; private set; } = Task.CompletedTask;
 
         public bool IsApplied { get; set; }
+
+        /// <summary>Each channel holds one while it is scanned or repaired. Its wait handle is not used, so it needs no disposal.</summary>
+        public SemaphoreSlim Slots { get; } = new(ChannelsAtOnce);
 
         public IReadOnlyList<string> Rescued { get; set; } = [];
 

@@ -45,6 +45,15 @@ internal sealed partial class WalLogReader
         log.Close();
     }
 
+    /// <summary>Reads the journals once for the batches of these logs after an LSN. The token also ends the survey's later reads.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<JournalSurvey> SurveyAsync(IEnumerable<WalManifest> manifests, long afterLsn, CancellationToken ct)
+    {
+        // A part of the budget only, since a node runs several surveys at once.
+        var tails = await journals.ReadAsync(manifests, afterLsn, new BatchBudget(options.MaxScannedBytes / 4), ct).ConfigureAwait(false);
+        return new JournalSurvey(this, new JournalPass(journals, skipsTrimmed: true, logger: null, ct), tails);
+    }
+
     /// <summary>Verified batches from the one that holds <paramref name="fromLsn"/>, as far as the log goes now.</summary>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
@@ -146,7 +155,7 @@ internal sealed partial class WalLogReader
         WalReadKind kind, string channel, long next, long throughLsn, [EnumeratorCancellation] CancellationToken ct)
     {
         // The segments are read once more after the journals, for what was flushed meanwhile.
-        JournalTail? tail = null;
+        JournalSurvey? survey = null;
         do
         {
             await foreach (var batch in StoredBatchesAsync(kind, channel, next, throughLsn, ct).ConfigureAwait(false))
@@ -155,22 +164,32 @@ internal sealed partial class WalLogReader
                 yield return batch;
             }
         }
-        while (next <= throughLsn && tail is null && (tail = await TailAsync(channel, next, ct).ConfigureAwait(false)) is not null);
+        while (next <= throughLsn && survey is null && (survey = await SurveyAsync(channel, next, ct).ConfigureAwait(false)) is not null);
 
-        foreach (var batch in (tail?.Batches ?? []).Where(b => b.LastLsn >= next && next <= throughLsn))
+        if (survey is null || next > throughLsn)
         {
-            next = batch.FirstLsn <= next ? batch.LastLsn + 1 : throw tail!.Missing(next, batch.FirstLsn - 1);
-            yield return batch;
+            yield break;
         }
 
-        if (next <= throughLsn && tail?.DamageAfter(next - 1) is { } damage)
+        var tail = survey.TailOf(channel);
+        await foreach (var batch in survey.BatchesAsync(channel, next, slots: null, ct).ConfigureAwait(false))
+        {
+            next = batch.FirstLsn <= next ? batch.LastLsn + 1 : throw tail.Missing(next, batch.FirstLsn - 1);
+            yield return batch;
+            if (next > throughLsn)
+            {
+                yield break;
+            }
+        }
+
+        if (tail.DamageAfter(next - 1) is { } damage)
         {
             throw damage;
         }
     }
 
-    private async Task<JournalTail?> TailAsync(string channel, long fromLsn, CancellationToken ct) =>
+    private async Task<JournalSurvey?> SurveyAsync(string channel, long fromLsn, CancellationToken ct) =>
         (_manifests.TryGet(channel, out var manifest) ? manifest : null) is { IsJournalled: true } journalled
-            ? (await journals.ReadAsync([journalled], fromLsn - 1, ct).ConfigureAwait(false))[0]
+            ? await SurveyAsync([journalled], fromLsn - 1, ct).ConfigureAwait(false)
             : null;
 }

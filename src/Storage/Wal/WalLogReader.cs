@@ -5,8 +5,7 @@ using BitFaster.Caching.Lru;
 namespace Baton.Storage.Wal;
 
 /// <summary>Reads a channel's log across its segments.</summary>
-internal sealed partial class WalLogReader(
-    IWalStorage storage, WalRetry retry, Journals.JournalReader journals, int rangeBytes = WalOptions.DefaultReadRangeBytes)
+internal sealed partial class WalLogReader(IWalStorage storage, WalRetry retry, Journals.JournalReader journals, WalOptions options)
 {
     private const int MaxManifests = 4_096;
 
@@ -107,7 +106,7 @@ internal sealed partial class WalLogReader(
     /// </remarks>
     /// <exception cref="WalTrimmedException">The next record is below the retained history.</exception>
     /// <exception cref="WalDamagedException">The next record cannot be read.</exception>
-    private async IAsyncEnumerable<WalRawBatch> StoredBatchesAsync(
+    public async IAsyncEnumerable<WalRawBatch> StoredBatchesAsync(
         WalReadKind kind, string channel, long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var next = fromLsn;
@@ -171,7 +170,7 @@ internal sealed partial class WalLogReader(
     {
         var (blob, places) = (segment.BlobName(channel), Index.Of(channel, segment));
         var form = kind == WalReadKind.Batches ? WalBatchForm.Raw : WalBatchForm.Checked;
-        var reader = new WalSegmentReader(storage, retry, channel, segment, places.Before(fromLsn), rangeBytes);
+        var reader = new WalSegmentReader(storage, retry, channel, segment, places.Before(fromLsn), options.ReadRangeBytes);
         await using var closing = reader.ConfigureAwait(false);
         while (await reader.NextAsync(form, cancellationToken).ConfigureAwait(false) is { } batch)
         {

@@ -41,7 +41,7 @@ public sealed class WalStore
         Directory = new DirectoryClient(storage, _retry);
         _storage = storage = SegmentRouter.ByDirectory(storage, Directory);
         Journals = new JournalReader(storage, _retry, Directory);
-        _reader = new WalLogReader(storage, _retry, Journals, options.ReadRangeBytes) { Failures = new WalReadFailures(time) };
+        _reader = new WalLogReader(storage, _retry, Journals, options) { Failures = new WalReadFailures(time) };
         _logger = loggers.CreateLogger<WalStore>();
         var snapshots = new WalSnapshots(storage, _retry);
         _recovery = new WalRecovery(storage, _retry, _reader.Index, snapshots, options.ReadRangeBytes, _logger);

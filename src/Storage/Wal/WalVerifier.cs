@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Baton.Core.Wal;
 using Baton.Storage.Wal.Journals;
@@ -5,12 +6,16 @@ using Baton.Storage.Wal.Journals;
 namespace Baton.Storage.Wal;
 
 /// <summary>Looks at whole logs and reports everything that is wrong with them. Only reads.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore whose wait handle is never asked for holds nothing to dispose.")]
 public sealed class WalVerifier
 {
     private readonly IWalStorage _storage;
     private readonly WalRetry _retry;
     private readonly WalSnapshots _snapshots;
-    private Dictionary<string, JournalTail> _tails = [];
+    private readonly DirectoryClient _directory;
+    private readonly WalLogReader _logs;
+    private readonly SemaphoreSlim _verifying = new(1);
+    private JournalSurvey? _survey;
 
     /// <summary>The logs in <paramref name="storage"/>.</summary>
     /// <exception cref="InvalidOperationException">An option makes no sense.</exception>
@@ -26,6 +31,9 @@ public sealed class WalVerifier
         _storage = storage;
         _retry = new WalRetry(options, time);
         _snapshots = new WalSnapshots(storage, _retry);
+        _directory = new DirectoryClient(storage, _retry);
+        var journals = new JournalReader(SegmentRouter.ByDirectory(storage, _directory), _retry, _directory);
+        _logs = new WalLogReader(storage, _retry, journals, options) { Failures = new WalReadFailures(time) };
     }
 
     /// <summary>The channels that have a log, in order.</summary>
@@ -38,8 +46,8 @@ public sealed class WalVerifier
         (await _retry.RunAsync("read the manifest", token => _storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false))?.Manifest;
 
     /// <summary>
-    /// Reads the journalled ends of these logs in one pass, and keeps them for the scans that follow. Those must use the manifests that
-    /// this returns, which list what was flushed meanwhile, and name the present term and owner.
+    /// Reads the journalled ends of these logs in one pass, for the scans that follow. Those must use the manifests that this returns, which
+    /// list what was flushed meanwhile, and name the present term and owner.
     /// </summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task<IReadOnlyList<WalManifest>> ReadJournalsAsync(
@@ -50,22 +58,22 @@ public sealed class WalVerifier
             return manifests;
         }
 
-        var directory = new DirectoryClient(_storage, _retry);
-        var journals = new JournalReader(SegmentRouter.ByDirectory(_storage, directory), _retry, directory);
-        _tails = (await journals.ReadAsync(manifests.Where(m => m.IsJournalled), afterLsn: 0, cancellationToken).ConfigureAwait(false))
-            .ToDictionary(t => t.Channel, StringComparer.Ordinal);
-        var newer = await _retry.RunAsync("read manifests", ct => _storage.ReadManifestsAsync([.. _tails.Keys], ct), cancellationToken)
+        var journalled = manifests.Where(m => m.IsJournalled).ToList();
+        _survey = await _logs.SurveyAsync(journalled, afterLsn: 0, cancellationToken).ConfigureAwait(false);
+        var channels = journalled.ConvertAll(m => m.Channel);
+        var newer = await _retry.RunAsync("read manifests", ct => _storage.ReadManifestsAsync(channels, ct), cancellationToken)
             .ConfigureAwait(false);
         var byChannel = newer.ToDictionary(m => m.Channel, StringComparer.Ordinal);
         return [.. manifests.Select(m => WithPresentLeader(byChannel.GetValueOrDefault(m.Channel, m)))];
 
         WalManifest WithPresentLeader(WalManifest manifest) =>
-            directory.Known.Channels.GetValueOrDefault(manifest.Channel) is [.., var present] && present.Term > manifest.Term
-                ? manifest with { Term = present.Term, Owner = directory.Known.Find(present.Journal)!.Owner }
+            _directory.Known.Channels.GetValueOrDefault(manifest.Channel) is [.., var present] && present.Term > manifest.Term
+                ? manifest with { Term = present.Term, Owner = _directory.Known.Find(present.Journal)!.Owner }
                 : manifest;
     }
 
     /// <summary>Reads the whole log that <paramref name="manifest"/> lists, as far as it goes now.</summary>
+    /// <remarks>Calls run one at a time, in order. Begin all at once: those that must read a long journal again then share that.</remarks>
     /// <param name="manifest">The channel's manifest.</param>
     /// <param name="progress">Is told after each batch; null to tell nobody.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -74,15 +82,23 @@ public sealed class WalVerifier
     {
         ArgumentNullException.ThrowIfNull(manifest);
         var tally = new WalTally(manifest);
-        await foreach (var scanned in ScanAsync(manifest, 1, long.MaxValue, cancellationToken).ConfigureAwait(false))
+        await _verifying.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
         {
-            tally.Add(scanned);
-            progress?.Invoke(tally.Progress);
-        }
+            await foreach (var scanned in ScanAsync(manifest, 1, long.MaxValue, _verifying, cancellationToken).ConfigureAwait(false))
+            {
+                tally.Add(scanned);
+                progress?.Invoke(tally.Progress);
+            }
 
-        await foreach (var damage in VerifySnapshotsAsync(manifest, cancellationToken).ConfigureAwait(false))
+            await foreach (var damage in VerifySnapshotsAsync(manifest, cancellationToken).ConfigureAwait(false))
+            {
+                tally.Add(damage);
+            }
+        }
+        finally
         {
-            tally.Add(damage);
+            _verifying.Release();
         }
 
         return tally.Result;
@@ -93,10 +109,21 @@ public sealed class WalVerifier
     public IAsyncEnumerable<WalScanned> ScanAsync(WalManifest manifest, long fromLsn, long throughLsn, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(manifest);
+        return ScanAsync(manifest, fromLsn, throughLsn, slots: null, cancellationToken);
+    }
+
+    private IAsyncEnumerable<WalScanned> ScanAsync(
+        WalManifest manifest, long fromLsn, long throughLsn, SemaphoreSlim? slots, CancellationToken cancellationToken)
+    {
         var uncompacted = ScanSegmentsAsync(manifest, fromLsn, throughLsn, cancellationToken);
-        if (_tails.GetValueOrDefault(manifest.Channel) is { } tail)
+        if (_survey is { } survey)
         {
-            uncompacted = ThenJournalledAsync(uncompacted, tail, Math.Max(fromLsn, manifest.FirstLsnAfterSealed), throughLsn);
+            uncompacted = ThenJournalledAsync(
+                uncompacted,
+                survey.TailOf(manifest.Channel),
+                lsn => survey.RetainedBatchesAsync(manifest.Channel, lsn, slots, cancellationToken),
+                Math.Max(fromLsn, manifest.FirstLsnAfterSealed),
+                throughLsn);
         }
 
         if (manifest.Compacted is not { } compacted)
@@ -111,7 +138,7 @@ public sealed class WalVerifier
 
     // Journalled batches are in no segment: they are shown at offset 0 of one that stands for their term.
     private static async IAsyncEnumerable<WalScanned> ThenJournalledAsync(
-        IAsyncEnumerable<WalScanned> stored, JournalTail tail, long next, long throughLsn)
+        IAsyncEnumerable<WalScanned> stored, JournalTail tail, Func<long, IAsyncEnumerable<WalRawBatch>> from, long next, long throughLsn)
     {
         await foreach (var scanned in stored.ConfigureAwait(false))
         {
@@ -120,7 +147,7 @@ public sealed class WalVerifier
         }
 
         var segment = new WalSegment(0, next);
-        foreach (var batch in tail.Batches.Where(b => b.LastLsn >= next && b.FirstLsn <= throughLsn))
+        await foreach (var batch in from(next).TakeWhile(b => b.FirstLsn <= throughLsn).ConfigureAwait(false))
         {
             segment = segment.Term == batch.Term ? segment : new WalSegment(batch.Term, batch.FirstLsn);
             if (batch.FirstLsn > next)

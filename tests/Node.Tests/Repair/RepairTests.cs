@@ -60,7 +60,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
             var store = new WalStore(
                 new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TimeProvider.System, NullLoggerFactory.Instance);
             var repair = ActivatorUtilities.CreateInstance<LogRepair>(scene.Leader.Services, store);
-            var (plan, _) = await repair.ScanAsync((await (await LogRemains.OfAsync(store, [channel], default))(channel))!, default);
+            var (plan, _) = await repair.ScanAsync((await (await LogRemains.OfAsync(store, [channel], null, default))(channel))!, default);
             calls.Before = StorageCalls.FailFrom(calls.Count + nth);
 
             var failure = await Record.ExceptionAsync(() => repair.RewriteAsync(channel, 2, plan, default));

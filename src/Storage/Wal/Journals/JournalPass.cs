@@ -33,15 +33,17 @@ internal sealed class JournalPass(JournalReader journals, bool skipsTrimmed, ILo
     }
 
     /// <summary>A tail's readable batches, in order. Afterwards the tail knows of any damage. A slow caller delays the others.</summary>
+    /// <param name="tail">An unread tail.</param>
+    /// <param name="slots">The caller holds one of them. It is free while the caller waits here, so that others get here too.</param>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async IAsyncEnumerable<(WalRawBatch Batch, JournalWindow Window)> ReadAsync(JournalTail tail)
+    public async IAsyncEnumerable<(WalRawBatch Batch, JournalWindow Window)> ReadAsync(JournalTail tail, SemaphoreSlim? slots = null)
     {
         Enter();
         try
         {
             while (tail.NextSegment is not null)
             {
-                await ReadNextAsync(tail).ConfigureAwait(false);
+                await ReadNextAsync(tail, slots).ConfigureAwait(false);
                 for (var i = 0; i < tail.Batches.Count; i++)
                 {
                     yield return (tail.Batches[i], tail.Windows[i].Window);
@@ -58,7 +60,7 @@ internal sealed class JournalPass(JournalReader journals, bool skipsTrimmed, ILo
     }
 
     /// <summary>The reader counts as busy again when this completes, also by a failure.</summary>
-    private Task ReadNextAsync(JournalTail tail)
+    private async Task ReadNextAsync(JournalTail tail, SemaphoreSlim? slots)
     {
         var read = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
@@ -67,7 +69,15 @@ internal sealed class JournalPass(JournalReader journals, bool skipsTrimmed, ILo
             Leave();
         }
 
-        return read.Task;
+        slots?.Release();
+        try
+        {
+            await read.Task.ConfigureAwait(false);
+        }
+        finally
+        {
+            await (slots?.WaitAsync(CancellationToken.None) ?? Task.CompletedTask).ConfigureAwait(false);
+        }
     }
 
     private void Enter()

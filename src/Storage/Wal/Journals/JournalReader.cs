@@ -41,12 +41,10 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
     public Task<WalDamagedException?> ScanNextAsync(List<JournalTail> tails, bool skipsTrimmed, CancellationToken ct) =>
         ScanSegmentAsync(tails, directory.Known, startOf: null, skipsTrimmed, ct);
 
-    /// <summary>
-    /// The journalled batches of channels that this process does not hold. Read their own logs afterwards: what is flushed meanwhile may
-    /// be missing here.
-    /// </summary>
+    /// <summary>The tails of channels that this process need not hold. See <see cref="JournalSurvey"/>.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public async Task<IReadOnlyList<JournalTail>> ReadAsync(IEnumerable<WalManifest> manifests, long afterLsn, CancellationToken ct)
+    public async Task<IReadOnlyList<JournalTail>> ReadAsync(
+        IEnumerable<WalManifest> manifests, long afterLsn, BatchBudget budget, CancellationToken ct)
     {
         var now = await directory.ReadAsync(ct).ConfigureAwait(false);
         JournalTail[] tails =
@@ -54,7 +52,10 @@ internal sealed class JournalReader(IWalStorage storage, WalRetry retry, Directo
             .. manifests.Select(m => new JournalTail(
                 m.Channel,
                 [.. now.TenuresOf(m.Channel).Where(t => t.Term >= m.JournalTerm)],
-                Math.Max(afterLsn, m.FirstLsnAfterSealed - 1))),
+                Math.Max(afterLsn, m.FirstLsnAfterSealed - 1))
+            {
+                Budget = budget,
+            }),
         ];
         await ScanAsync(tails, startOf: null, skipsTrimmed: true, ct).ConfigureAwait(false);
         return tails;

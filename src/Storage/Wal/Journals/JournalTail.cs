@@ -16,6 +16,7 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
 
     // The LSNs of the batches that were found, kept or not. Only damage begins a new run.
     private readonly List<(long FirstLsn, long LastLsn)> _runs = [];
+    private readonly Dictionary<(long Journal, long Segment), long> _lastLsnBySegment = [];
     private IReadOnlyList<Tenure>? _reading;
     private WalDamagedException? _cause;
     private long _lastTerm;
@@ -72,6 +73,22 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
 
         _reading = reading;
     }
+
+    /// <summary>A tail that reads the batches from <paramref name="fromLsn"/> on again, and only the segments that have some.</summary>
+    public JournalTail Again(long fromLsn)
+    {
+        Tenure[] needed =
+        [
+            .. tenures.SelectMany(t => t.Segments(), (t, segment) => t with { FirstSegment = segment, LastSegment = segment })
+                .Where(t => _lastLsnBySegment.GetValueOrDefault((t.Journal, t.FirstSegment)) >= fromLsn),
+        ];
+        return new JournalTail(channel, needed, fromLsn - 1, LastBatchLsn + 1);
+    }
+
+    /// <summary>The LSNs of the batches that were found within a range.</summary>
+    public IEnumerable<(long FirstLsn, long LastLsn)> FoundIn(long firstLsn, long lastLsn) => _runs
+        .Select(run => (FirstLsn: Math.Max(run.FirstLsn, firstLsn), LastLsn: Math.Min(run.LastLsn, lastLsn)))
+        .Where(run => run.FirstLsn <= run.LastLsn);
 
     /// <summary>Frees <see cref="Batches"/> and <see cref="Windows"/>.</summary>
     public void DropBatches()
@@ -158,6 +175,7 @@ internal sealed class JournalTail(string channel, IReadOnlyList<Tenure> tenures,
             _runs.Add((entry.FirstLsn, entry.LastLsn));
         }
 
+        _lastLsnBySegment[(window.Journal, window.Start.Segment)] = entry.LastLsn;
         var batch = new WalRawBatch(entry.Term, entry.FirstLsn, entry.LastLsn, entry.Body);
         if (IsOverBudget || Budget?.TryTake(batch.MemoryBytes) == false)
         {

@@ -10,12 +10,14 @@ public sealed class LogRemains
     private const int DamagesListed = 10;
 
     private readonly WalStore _store;
+    private readonly JournalSurvey _survey;
     private readonly JournalTail _journalled;
+    private readonly SemaphoreSlim? _slots;
     private readonly List<string> _damage = [];
 
-    internal LogRemains(WalStore store, WalManifest manifest, JournalTail journalled)
+    internal LogRemains(WalStore store, WalManifest manifest, JournalSurvey survey, SemaphoreSlim? slots)
     {
-        (_store, Manifest, _journalled) = (store, manifest, journalled);
+        (_store, Manifest, _survey, _journalled, _slots) = (store, manifest, survey, survey.TailOf(manifest.Channel), slots);
         var term = Math.Max(manifest.JournalTerm, manifest.Segments is [.., var last] ? last.RecordTerm : 1);
         Parts =
         [
@@ -35,18 +37,25 @@ public sealed class LogRemains
     public IReadOnlyList<string> Damage => _damage;
 
     /// <summary>Reads the journals once for all channels, and returns what opens the log of each; null if it has none.</summary>
+    /// <param name="store">The logs.</param>
+    /// <param name="channels">The channels.</param>
+    /// <param name="slots">
+    /// Limits the logs that are read at once; each reader holds one. It is free while the reader waits for a second pass over a long
+    /// journal, so that all channels share that pass.
+    /// </param>
+    /// <param name="ct">Gives up, also in later reads.</param>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
-    public static async Task<Func<string, Task<LogRemains?>>> OfAsync(WalStore store, IReadOnlyList<string> channels, CancellationToken ct)
+    public static async Task<Func<string, Task<LogRemains?>>> OfAsync(
+        WalStore store, IReadOnlyList<string> channels, SemaphoreSlim? slots, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(store);
         var manifests = await store.Retry.RunAsync("read manifests", token => store.Storage.ReadManifestsAsync(channels, token), ct)
             .ConfigureAwait(false);
-        var tails = (await store.Journals.ReadAsync(manifests.Where(m => m.IsJournalled), afterLsn: 0, ct).ConfigureAwait(false))
-            .ToDictionary(t => t.Channel, StringComparer.Ordinal);
+        var survey = await store.Reader.SurveyAsync(manifests.Where(m => m.IsJournalled), afterLsn: 0, ct).ConfigureAwait(false);
 
         // The manifest is read after the journals, so that it lists what was flushed meanwhile.
         return async channel => await store.ReadManifestAsync(channel, ct).ConfigureAwait(false) is { } manifest
-            ? new LogRemains(store, manifest, tails.GetValueOrDefault(channel) ?? new JournalTail(channel, []))
+            ? new LogRemains(store, manifest, survey, slots)
             : null;
     }
 
@@ -81,6 +90,7 @@ public sealed class LogRemains
     }
 
     /// <summary>The readable batches of a part, in order, with their terms.</summary>
+    /// <exception cref="WalDamagedException">A journal was damaged during the read.</exception>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async IAsyncEnumerable<(long Term, WalBatch Batch)> ReadAsync(LogPart part, [EnumeratorCancellation] CancellationToken ct)
     {
@@ -114,9 +124,19 @@ public sealed class LogRemains
         }
 
         FindEnd(part, lastLsn, isCut);
-        foreach (var batch in _journalled.Batches.Where(b => b.FirstLsn > lastLsn))
+        await foreach (var batch in _survey.RetainedBatchesAsync(Manifest.Channel, lastLsn + 1, _slots, ct).ConfigureAwait(false))
         {
-            yield return (batch.Term, WalBatchCodec.Decode(batch.Bytes));
+            if (batch.FirstLsn > lastLsn)
+            {
+                lastLsn = batch.LastLsn;
+                yield return (batch.Term, WalBatchCodec.Decode(batch.Bytes));
+            }
+        }
+
+        if (lastLsn < _journalled.LastBatchLsn)
+        {
+            // The leader has deleted the rest since, so nothing of it is missing.
+            (part.LastLsn, part.HasUnknownEnd) = (lastLsn, false);
         }
     }
 

@@ -60,8 +60,8 @@ public sealed class LogRewrite
             // Nothing can be appended to a missing blob either, and reading it reports it.
         }
 
-        var journalled = await store.Journals.ReadAsync([held.Manifest], afterLsn: 0, ct).ConfigureAwait(false);
-        return new LogRewrite(store, held, new LogRemains(store, held.Manifest, journalled[0]));
+        var survey = await store.Reader.SurveyAsync([held.Manifest], afterLsn: 0, ct).ConfigureAwait(false);
+        return new LogRewrite(store, held, new LogRemains(store, held.Manifest, survey, slots: null));
     }
 
     /// <summary>Step 2: the next batch of a part's replacement. The log's end must be replaced, damaged or not.</summary>

@@ -1,0 +1,128 @@
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+using Baton.Storage.Wal.Repair;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Baton.Storage.Tests.Wal.Journals;
+
+/// <summary>Readers that do not lead the channels of a journal which is larger than their memory.</summary>
+public sealed class JournalSurveyTests : IAsyncLifetime
+{
+    private static readonly long[] AllLsns = [.. Enumerable.Range(1, LongJournal.Batches).Select(n => (long)n)];
+
+    private LongJournal _storage = null!;
+    private JournalNode _leader = null!;
+    private WalStore _reader = null!;
+
+    public async Task InitializeAsync()
+    {
+        (_storage, _leader) = await LongJournal.WriteAsync(writesStates: true);
+        _reader = new WalStore(_storage, LongJournal.SmallMemory, TimeProvider.System, NullLoggerFactory.Instance);
+    }
+
+    public async Task DisposeAsync() => await _leader.DisposeAsync();
+
+    [Theory]
+    [InlineData(null)]
+    [InlineData(5L)]
+    public async Task A_repair_scan_keeps_no_long_journal_and_its_channels_share_a_second_pass(long? lostSegment)
+    {
+        await (lostSegment is { } lost ? DeleteSegmentAsync(lost) : Task.CompletedTask);
+        using var slots = new SemaphoreSlim(2);
+        var open = await LogRemains.OfAsync(_reader, LongJournal.Channels, slots, default);
+        _storage.Reset();
+
+        await Task.WhenAll(LongJournal.Channels.Select(async channel =>
+        {
+            await slots.WaitAsync();
+            var remains = (await open(channel))!;
+            Assert.Equal(AllLsns.Where(lsn => lsn != lostSegment), await LsnsAsync(remains));
+            Assert.Equal(lostSegment is not null, remains.Parts[^1].IsDamaged);
+            slots.Release();
+        })).WaitAsync(TimeSpan.FromMinutes(1));
+
+        AssertReadAgainOnce();
+        Assert.InRange(_storage.MostHeldBytes, 1, 0.75 * LongJournal.Bytes);
+    }
+
+    [Fact]
+    public async Task A_verification_keeps_no_long_journal_and_its_channels_share_a_second_pass()
+    {
+        var verifier = new WalVerifier(_storage, LongJournal.SmallMemory, TimeProvider.System);
+        var manifests = await verifier.ReadJournalsAsync(await _storage.ReadManifestsAsync(LongJournal.Channels, default), default);
+        _storage.Reset();
+
+        var found = await Task.WhenAll(manifests.Select(m => verifier.VerifyAsync(m, null, default)));
+
+        Assert.All(found, log => Assert.Equal((true, (long)LongJournal.Batches), (log.Clean, log.Records)));
+        AssertReadAgainOnce();
+    }
+
+    [Fact]
+    public async Task A_rewrite_reads_a_long_tail_again_and_keeps_all_of_it()
+    {
+        var rewrite = await LogRewrite.BeginAsync(_reader, "p0", 2, "node", default);
+        _storage.Reset();
+
+        await foreach (var (term, batch) in rewrite.Remains.ReadAsync(rewrite.Remains.Parts[^1], default))
+        {
+            await rewrite.AddAsync(rewrite.Remains.Parts[^1], term, batch, default);
+        }
+
+        await rewrite.CommitAsync(null, 1, default);
+        AssertReadAgainOnce();
+        Assert.Equal(LongJournal.Batches, (await _reader.ReadTextsAsync("p0")).Count);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task What_the_leader_flushes_or_deletes_between_the_passes_is_no_damage(bool isDeleted)
+    {
+        var remains = (await (await LogRemains.OfAsync(_reader, LongJournal.Channels, null, default))("p0"))!;
+        await _leader.Upkeep.Flushes.FlushAllAsync(default);
+        await _leader.Upkeep.CheckpointAsync(rolls: true);
+        if (isDeleted)
+        {
+            var log = _leader.Journal.Current!.Writers.Single(w => w.Channel == "p0");
+            _leader.Store.Options.RetainBytes = 0;
+            await log.RollAsync();
+            await log.WriteSnapshotAsync(LongJournal.Batches, new byte[1], default);
+            await log.TrimAsync(LongJournal.Batches + 1, default);
+        }
+
+        Assert.Equal(isDeleted ? [] : AllLsns, await LsnsAsync(remains));
+        Assert.Equal(isDeleted ? 0 : LongJournal.Batches, remains.Parts[^1].LastLsn);
+        Assert.Empty(remains.Damage);
+    }
+
+    [Fact]
+    public async Task A_segment_that_is_lost_between_the_passes_fails_the_read()
+    {
+        await using var entries = _reader.ReadAsync("p0", 1, long.MaxValue, default).GetAsyncEnumerator();
+        Assert.True(await entries.MoveNextAsync());
+        await DeleteSegmentAsync(2);
+
+        var damage = await Assert.ThrowsAsync<WalDamagedException>(async () => await entries.MoveNextAsync());
+
+        Assert.Equal((2L, (long?)2), (damage.FirstMissingLsn, damage.LastMissingLsn));
+    }
+
+    private Task DeleteSegmentAsync(long number) =>
+        _storage.DeleteAsync(JournalFormat.Segment(number).BlobName(JournalFormat.NameOf(1)), default);
+
+    // Channels that join late read the first segment again.
+    private void AssertReadAgainOnce() => Assert.InRange(_storage.ReadBytes, 0.9 * LongJournal.Bytes, 1.75 * LongJournal.Bytes);
+
+    private async Task<List<long>> LsnsAsync(LogRemains remains)
+    {
+        List<long> lsns = [];
+        await foreach (var (_, batch) in remains.ReadAsync(remains.Parts[^1], default))
+        {
+            _storage.Take(Assert.Single(batch.Records));
+            lsns.Add(batch.FirstLsn);
+        }
+
+        return lsns;
+    }
+}
