@@ -36,4 +36,23 @@ public sealed class RepairCommandTests : IDisposable
             Lost = loses ? [new LsnRange(5, 9)] : [],
         };
     }
+
+    [Theory]
+    [InlineData(0, "The scan failed for 1 channel")]
+    [InlineData(1, "0 channels of 1 repaired")]
+    public async Task A_job_that_ends_before_its_channels_do_is_a_failure(int scanned, string summary)
+    {
+        await using var server = await ScriptedControlPlane.StartAsync();
+        var user = new Operator(_folder, ScriptedControlPlane.Key);
+        (user.Environment["BATON_URL"], user.Environment["BATON_ADMIN_KEY"]) = ($"{server.Address}", ScriptedControlPlane.Key);
+        server.Show(new TopologyView("a", 1, ClusterRole.Standalone, [], [new("t-0", "n1", 1, [], ChannelAvailability.Online, 1)]));
+        var view = new RepairView(false, scanned, [], scanned == 0 ? [] : [new("t-0", RepairStatus.Damaged)]);
+        server.Answers["/api/nodes/n1/repair"] = () => Results.Json(view, BatonJson.Options);
+
+        var run = await user.RunAsync("repair");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("t-0 failed: The job on node n1 ended early.", run.Output, StringComparison.Ordinal);
+        Assert.Contains(summary, run.Output, StringComparison.Ordinal);
+    }
 }

@@ -63,6 +63,11 @@ internal static class RepairCommand
                 asked.Say($"{failed.Channel} failed: {failed.Error}");
             }
 
+            if (scan.Channels.Count(r => r.Status == RepairStatus.Failed) is > 0 and var unknown)
+            {
+                asked.Say($"The scan failed for {Lines.Count(unknown, "channel")}, which may be damaged.");
+            }
+
             asked.Say(result.Channels.Count == 0
                 ? "No channel needs a repair."
                 : $"{Lines.Count(repaired, "channel")} of {result.Channels.Count} repaired.");
@@ -98,7 +103,8 @@ internal static class RepairCommand
             try
             {
                 var node = led.Key ?? throw new RefusedException("It has no leader. Start a node.");
-                return await FollowAsync(cluster, node, requestOf([.. led]), ct);
+                var request = requestOf([.. led]);
+                return WithUnfinishedFailed(await FollowAsync(cluster, node, request, ct), node, request);
             }
             catch (Exception e) when (e is RefusedException or NoAnswerException)
             {
@@ -108,6 +114,25 @@ internal static class RepairCommand
         }));
         return new RepairView(
             false, views.Sum(v => v.Scanned), [.. views.SelectMany(v => v.Rescued)], [.. views.SelectMany(v => v.Channels)]);
+    }
+
+    // A node of 0.4.0 does not report that its job has died. It counts the channels that it has scanned, and does not name them.
+    private static RepairView WithUnfinishedFailed(RepairView view, string node, RepairRequest request)
+    {
+        var reports = view.Channels.ToDictionary(r => r.Channel, StringComparer.Ordinal);
+        var unfinished = request.Scan is { } scan && view.Scanned + view.Channels.Count(r => r.Status == RepairStatus.Failed) < scan.Count
+            ? scan.Where(c => !reports.ContainsKey(c))
+            : (request.Apply ?? []).Where(c => reports.GetValueOrDefault(c)?.Status is not (RepairStatus.Repaired or RepairStatus.Failed));
+        foreach (var channel in unfinished)
+        {
+            reports[channel] = (reports.GetValueOrDefault(channel) ?? new ChannelRepair(channel, RepairStatus.Failed)) with
+            {
+                Status = RepairStatus.Failed,
+                Error = $"The job on node {node} ended early. See the node's log, and run the repair again.",
+            };
+        }
+
+        return view with { Channels = [.. reports.Values] };
     }
 
     private static async Task<RepairView> FollowAsync(ClusterApi cluster, string node, RepairRequest request, CancellationToken ct)

@@ -15,7 +15,7 @@ public sealed record RepairRequest(string Id, IReadOnlyList<string>? Scan = null
 /// <param name="Running">It scans or repairs.</param>
 /// <param name="Scanned">How many channels it has scanned.</param>
 /// <param name="Rescued">Damaged blobs whose content the node has written again from memory.</param>
-/// <param name="Channels">The channels that were not found whole.</param>
+/// <param name="Channels">The channels that were not found whole. Once the job has ended, that includes those it could not scan.</param>
 public sealed record RepairView(bool Running, int Scanned, IReadOnlyList<string> Rescued, IReadOnlyList<ChannelRepair> Channels);
 
 /// <summary>How far the repair of a channel is.</summary>

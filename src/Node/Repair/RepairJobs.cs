@@ -57,7 +57,8 @@ internal sealed partial class RepairJobs(
                 _job?.Stop.Cancel();
                 _job?.Stop.Dispose();
                 var started = _job = new Job(request.Id, CancellationTokenSource.CreateLinkedTokenSource(lifetime.ApplicationStopping));
-                started.Run(ct => ScanAsync(started, [.. scan.Distinct(StringComparer.Ordinal)], ct));
+                string[] names = [.. scan.Distinct(StringComparer.Ordinal)];
+                started.Run(names, ct => ScanAsync(started, names, ct));
             }
 
             if (_job is not { } job || job.Id != request.Id)
@@ -65,14 +66,22 @@ internal sealed partial class RepairJobs(
                 throw new ApiException(ApiErrorCode.NotFound, $"Node {node.Value.Id} has restarted or begun another repair. Run it again.");
             }
 
+            var isRunning = !job.Work.IsCompleted;
+            if (!isRunning)
+            {
+                FailUnfinished(job);
+            }
+
             if (request.Apply is { } apply && !job.IsApplied)
             {
-                job.IsApplied = job.Work.IsCompleted ? true : throw ApiError.Conflict("The scan has not ended yet.").ToException();
-                job.Run(ct => ForEachAsync(job, job.Plans.Keys.Intersect(apply, StringComparer.Ordinal), c => RepairAsync(job, c, ct)));
+                job.IsApplied = isRunning ? throw ApiError.Conflict("The scan has not ended yet.").ToException() : true;
+                string[] names = [.. job.Plans.Keys.Intersect(apply, StringComparer.Ordinal)];
+                job.Run(names, ct => ForEachAsync(job, names, channel => RepairAsync(job, channel, ct)));
+                isRunning = names.Length > 0;
             }
 
             return new RepairView(
-                !job.Work.IsCompleted,
+                isRunning,
                 job.Scanned.Count,
                 job.Rescued,
                 [.. job.Reports.Values.OrderBy(r => r.Channel, StringComparer.Ordinal)]);
@@ -156,25 +165,42 @@ internal sealed partial class RepairJobs(
         static ApiException Moved() => ApiError.Conflict("The channel did not get its new term here. Run the repair again.").ToException();
     }
 
-    /// <summary>Never fails: a channel's failure is in its report.</summary>
+    /// <summary>A channel's failure is in its report. This fails if that cannot be written, as without memory.</summary>
     private Task ForEachAsync(Job job, IEnumerable<string> names, Func<string, Task> work) => Task.WhenAll(names.Select(async channel =>
     {
         await job.Slots.WaitAsync(CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             await work(channel);
+            job.Unfinished.TryRemove(channel, out _);
         }
         catch (Exception e)
         {
             LogFailed(log, e is OperationCanceledException ? LogLevel.Debug : LogLevel.Error, e, channel);
-            var report = job.Reports.GetValueOrDefault(channel) ?? new ChannelRepair(channel, RepairStatus.Failed);
-            Report(job, report with { Status = RepairStatus.Failed, Error = e.Message });
+            Fail(job, channel, e.Message);
         }
         finally
         {
             job.Slots.Release();
         }
     }));
+
+    // A channel without a report counts as whole.
+    private void FailUnfinished(Job job)
+    {
+        var cause = job.Work.Exception?.InnerException?.Message ?? "It was cancelled.";
+        foreach (var channel in job.Unfinished.Keys)
+        {
+            Fail(job, channel, $"The job on node {node.Value.Id} failed: {cause} Run the repair again.");
+        }
+    }
+
+    private void Fail(Job job, string channel, string error)
+    {
+        var report = job.Reports.GetValueOrDefault(channel) ?? new ChannelRepair(channel, RepairStatus.Failed);
+        Report(job, report with { Status = RepairStatus.Failed, Error = error });
+        job.Unfinished.TryRemove(channel, out _);
+    }
 
     private void Report(Job job, ChannelRepair report) => job.Reports[report.Channel] = report with { At = time.GetUtcNow() };
 
@@ -201,8 +227,16 @@ internal sealed partial class RepairJobs(
 
         public ConcurrentDictionary<string, ChannelRepair> Reports { get; } = new(StringComparer.Ordinal);
 
-        public void Run(Func<CancellationToken, Task> work)
+        /// <summary>The channels of the present step that have neither succeeded nor been reported as failed.</summary>
+        public ConcurrentDictionary<string, bool> Unfinished { get; } = new(StringComparer.Ordinal);
+
+        public void Run(IEnumerable<string> names, Func<CancellationToken, Task> work)
         {
+            foreach (var channel in names)
+            {
+                Unfinished[channel] = true;
+            }
+
             var ct = Stop.Token;
             Work = Task.Run(() => work(ct), CancellationToken.None);
         }

@@ -12,6 +12,7 @@ using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Repair;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Repair;
@@ -73,6 +74,23 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
             await scene.RepairAsync();
             Assert.Equal(["first", "third", "fourth", "journalled"], await scene.Leader.TextsAsync(channel));
         }
+    }
+
+    [Fact]
+    public async Task A_job_that_dies_reports_every_channel_that_it_has_not_scanned_as_failed()
+    {
+        await using var scene = await RepairScene.StartAsync(fixture);
+        var calls = new StorageCalls { Before = StorageCalls.FailFrom(1) };
+        var store = new WalStore(
+            new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TimeProvider.System, NullLoggerFactory.Instance);
+        var jobs = ActivatorUtilities.CreateInstance<RepairJobs>(scene.Leader.Services, store, new FailingLog());
+        var request = new RepairRequest("job", Scan: [.. Enumerable.Range(10, 20).Select(n => $"log{n}")]);
+
+        await Eventually.HoldsAsync(() => !jobs.Serve(request).Running, "the job ends");
+
+        var view = jobs.Serve(request);
+        Assert.Equal(request.Scan, view.Channels.Where(r => r.Status == RepairStatus.Failed).Select(r => r.Channel));
+        Assert.All(view.Channels, r => Assert.Contains("failed: There is no memory.", r.Error, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -169,5 +187,18 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
         var scene = await RepairScene.StartAsync(fixture);
         await FillAsync(scene, Channel);
         return scene;
+    }
+
+    /// <summary>Even the handling of a failure fails.</summary>
+    private sealed class FailingLog : ILogger<RepairJobs>
+    {
+        public IDisposable? BeginScope<TState>(TState state)
+            where TState : notnull => null;
+
+        public bool IsEnabled(LogLevel logLevel) => true;
+
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+            throw new InvalidOperationException("There is no memory.");
     }
 }
