@@ -8,6 +8,7 @@ internal sealed class ModelReplicaDisk : IReplicaDisk
     private readonly Lock _gate = new();
     private readonly Dictionary<int, byte[]> _files = [];
     private readonly Dictionary<int, byte[]> _flushed = [];
+    private int _heldCalls;
 
     public bool Exists => true;
 
@@ -18,6 +19,12 @@ internal sealed class ModelReplicaDisk : IReplicaDisk
 
     /// <summary>Each write fails, with half of its bytes written.</summary>
     public bool FailsWrites { get; set; }
+
+    /// <summary>Every call waits for this.</summary>
+    public Task Gate { get; set; } = Task.CompletedTask;
+
+    /// <summary>Calls that have begun to wait for <see cref="Gate"/>.</summary>
+    public int HeldCalls => Volatile.Read(ref _heldCalls);
 
     public int Reads { get; private set; }
 
@@ -37,7 +44,16 @@ internal sealed class ModelReplicaDisk : IReplicaDisk
     public (int File, int Offset)? Find(byte[] bytes) => Locked(() =>
         _files.Select(f => ((int, int)?)(f.Key, f.Value.AsSpan().IndexOf(bytes))).FirstOrDefault(found => found is (_, >= 0)));
 
-    public async Task<T> RunAsync<T>(Func<T> calls) => await Task.FromResult(calls());
+    public async Task<T> RunAsync<T>(Func<T> calls)
+    {
+        if (Gate is { IsCompleted: false } gate)
+        {
+            Interlocked.Increment(ref _heldCalls);
+            await gate;
+        }
+
+        return calls();
+    }
 
     public IReadOnlyDictionary<int, long> List() => Locked(() => _files.ToDictionary(f => f.Key, f => f.Value.LongLength));
 

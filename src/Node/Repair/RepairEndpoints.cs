@@ -56,7 +56,7 @@ internal static class RepairEndpoints
         var (fromLsn, throughLsn) = await JsonBody.ReadAsync<ReplicaRecordsRequest>(http);
 
         // Followed or not, and without a leader to verify it against.
-        await (replicas.Store.Exists ? replicas.Store.OpenAsync().WaitAsync(ct) : Task.CompletedTask);
+        await replicas.Store.OpenIfExistsAsync().WaitAsync(ct);
         var log = replicas.Store.Find(channel);
         return await PageAsync(log?.ReadAsync(Math.Max(fromLsn, log.FirstLsn), throughLsn, ct) ?? AsyncEnumerable.Empty<WalEntry>());
     }

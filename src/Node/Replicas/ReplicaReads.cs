@@ -19,7 +19,8 @@ internal sealed partial class ReplicaReads(ReplicaTable replicas, ChannelTable c
         }
         catch (IOException e)
         {
-            LogFailed(log, e, channel);
+            // A disk that hangs has been logged once, and fails every read.
+            LogFailed(log, e is DiskTimeoutException ? LogLevel.Debug : LogLevel.Warning, e, channel);
             return [];
         }
     }
@@ -30,6 +31,6 @@ internal sealed partial class ReplicaReads(ReplicaTable replicas, ChannelTable c
         replica.Last is var last
         && (led.Replicas.KnownPosition(last.Lsn) is { } known ? known == last : replicas.VerifiedTerm(led.Name) == led.Term - 1);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read the replica of channel {Channel}; reading storage instead")]
-    private static partial void LogFailed(ILogger log, Exception exception, string channel);
+    [LoggerMessage(Message = "Failed to read the replica of channel {Channel}; reading storage instead")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception exception, string channel);
 }

@@ -3,11 +3,19 @@ using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
 
-/// <summary>Maintains the replica store at startup and every second.</summary>
+/// <summary>Maintains the replica store at startup and every second, and closes it when all its users have stopped.</summary>
 internal sealed partial class ReplicaUpkeep(ReplicaStore store, ChannelTable channels, TimeProvider time, ILogger<ReplicaUpkeep> log)
-    : BackgroundService
+    : BackgroundService, IHostedLifecycleService
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => store.CloseAsync();
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -2,7 +2,7 @@ namespace Baton.Storage.Replicas;
 
 /// <summary>
 /// A few threads for the disk calls of the replicas. On the thread pool, a slow disk would delay appends and heartbeats. The queue is
-/// bounded, since each caller waits for its call.
+/// bounded, since each caller waits for its call, and <see cref="DiskCalls"/> adds none behind one that hangs.
 /// </summary>
 internal sealed class DiskThreads
 {

@@ -41,13 +41,12 @@ public sealed partial class ReplicaStore
     public async Task MaintainAsync(CancellationToken ct)
     {
         await (Spill?.SweepAsync() ?? Task.CompletedTask).WaitAsync(ct).ConfigureAwait(false);
-        if (!Exists)
+        if (!await OpenIfExistsAsync().WaitAsync(ct).ConfigureAwait(false))
         {
             await WriteAsync(Measure).ConfigureAwait(false);
             return;
         }
 
-        await OpenAsync().WaitAsync(ct).ConfigureAwait(false);
         await WriteAsync(CheckFiles).ConfigureAwait(false);
 
         // In steps, so that appends get their turn.

@@ -38,7 +38,7 @@ public sealed partial class ReplicaStore
     /// <summary>Records now what the replicas have dropped. Otherwise the next block does, or <see cref="MaintainAsync"/>.</summary>
     public Task SaveAsync() => WriteAsync(WriteChanges);
 
-    private Task<bool> WriteAsync(Action change) => disk.RunAsync(() =>
+    private Task<bool> WriteAsync(Action change) => _calls.RunAsync(() =>
     {
         lock (_writing)
         {
@@ -194,7 +194,11 @@ public sealed partial class ReplicaStore
             await Task.Delay(TimeSpan.FromMilliseconds(options.FsyncIntervalMs), time).ConfigureAwait(false);
             try
             {
-                await disk.RunAsync(Flush).ConfigureAwait(false);
+                await _calls.RunAsync(Flush).ConfigureAwait(false);
+            }
+            catch (DiskTimeoutException)
+            {
+                // Files that it has not reached stay unflushed, for the next round.
             }
             catch (IOException failure)
             {
@@ -203,7 +207,7 @@ public sealed partial class ReplicaStore
 
             lock (Index)
             {
-                hasMore = _isFlushScheduled = _unflushed.Count > 0;
+                hasMore = _isFlushScheduled = _unflushed.Count > 0 && !_isDisposed;
             }
         }
     }

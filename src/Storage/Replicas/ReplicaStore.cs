@@ -22,6 +22,7 @@ namespace Baton.Storage.Replicas;
 /// </remarks>
 public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions options, TimeProvider time, ILogger logger) : IDisposable
 {
+    private readonly DiskCalls _calls = new(disk, time, logger);
     private readonly Lock _writing = new();
 
     // Fewer than the disk's threads, so that readers do not delay appends.
@@ -53,21 +54,37 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
         }
     }
 
-    /// <summary>It is open, or an earlier process may have left replicas.</summary>
-    public bool Exists => IsOpen || disk.Exists;
-
     internal Lock Index { get; } = new();
 
     private bool IsOpen => _opening is { IsCompletedSuccessfully: true };
 
     /// <summary>Takes the folder and loads the index, once. After a failure the next call tries again.</summary>
+    /// <remarks>It also fails while a write hangs. That may still add to a replica, so nobody should compare or reset one.</remarks>
     /// <exception cref="IOException">The disk failed, or another process has the folder.</exception>
     public Task OpenAsync()
     {
+        if (_calls.IsHung)
+        {
+            return Task.FromException(new DiskTimeoutException());
+        }
+
         lock (Index)
         {
             return _opening = _opening is null or { IsFaulted: true } ? WriteAsync(Load) : _opening;
         }
+    }
+
+    /// <summary>Opens the store if an earlier process may have left replicas. Returns whether it is open.</summary>
+    /// <exception cref="IOException">The disk failed, or another process has the folder.</exception>
+    public async Task<bool> OpenIfExistsAsync()
+    {
+        if (!IsOpen && !await _calls.RunAsync(() => disk.Exists).ConfigureAwait(false))
+        {
+            return false;
+        }
+
+        await OpenAsync().ConfigureAwait(false);
+        return true;
     }
 
     /// <summary>A channel's replica, which is empty if it is new. The store must be open.</summary>
@@ -101,29 +118,27 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
         }
     }
 
-    /// <summary>Seals the open file, and releases the folder.</summary>
-    public void Dispose()
+    /// <summary>Seals the open file, and releases the folder, unless the disk does not respond. Never fails.</summary>
+    public async Task CloseAsync()
     {
         _isDisposed = true;
-        lock (_writing)
+        try
         {
-            try
-            {
-                if (IsOpen)
-                {
-                    WriteChanges();
-                    Seal();
-                    Flush();
-                }
-            }
-            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-            {
-                logger.LogWarning(failure, "Failed to close the replicas' last file; the next start fetches what it lacks");
-            }
+            await _calls.RunAsync(Close).ConfigureAwait(false);
+        }
+        catch (IOException failure)
+        {
+            LogNotClosed(failure);
+        }
+    }
 
-            _opening = null;
-            disk.Dispose();
-            Spill?.Dispose();
+    /// <summary>As <see cref="CloseAsync"/>, if that was not called. It waits for the disk without a timeout.</summary>
+    public void Dispose()
+    {
+        if (!_isDisposed)
+        {
+            _isDisposed = true;
+            Close();
         }
     }
 
@@ -153,7 +168,7 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
         await _reads.WaitAsync(ct).ConfigureAwait(false);
         try
         {
-            var read = await disk.RunAsync(() => Read(wanted)).ConfigureAwait(false);
+            var read = await _calls.ReadAsync(() => Read(wanted)).ConfigureAwait(false);
             if (read.Count < wanted.Count && log.Lose(wanted[read.Count].Equals))
             {
                 logger.LogError("The replica of {Channel} is corrupt after LSN {Lsn}; fetching the rest again", log.Channel, log.LastLsn);
@@ -179,6 +194,34 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
             return null;
         }
     }
+
+    private bool Close()
+    {
+        lock (_writing)
+        {
+            try
+            {
+                if (IsOpen)
+                {
+                    WriteChanges();
+                    Seal();
+                    Flush();
+                }
+            }
+            catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+            {
+                LogNotClosed(failure);
+            }
+
+            _opening = null;
+            disk.Dispose();
+            Spill?.Dispose();
+            return true;
+        }
+    }
+
+    private void LogNotClosed(Exception failure) =>
+        logger.LogWarning(failure, "Failed to close the replicas' last file; the next start fetches what it lacks");
 
     private List<WalRawBatch> Read(List<StoredBatch> wanted)
     {
@@ -268,13 +311,13 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
     {
         var file = _files[entry.Batch.File];
         (file.Batches, file.LiveBatches) = (file.Batches + 1, file.LiveBatches + 1);
-        if (entry.FirstLsn == log.LastLsn + 1)
+        if (entry.FirstLsn == log.LastLsn + 1 && _logs.GetValueOrDefault(log.Channel) == log)
         {
             log.Add(entry.Batch);
         }
         else
         {
-            // It lost records during the write.
+            // It lost records during the write, or was deleted while the write hung.
             Dropped(log, [entry.Batch]);
         }
     }

@@ -257,6 +257,63 @@ public sealed class ReplicaStoreTests : IDisposable
         Assert.Equal(1, next.Log("c").LastLsn);
     }
 
+    [Fact]
+    public async Task A_read_that_hangs_times_out_and_no_read_queues_behind_it_until_it_returns()
+    {
+        using var store = await OpenAsync(_disk);
+        var (log, back) = (store.Log("c"), new TaskCompletionSource());
+        await log.AppendAsync([Batch(1, "a")]);
+        _disk.Gate = back.Task;
+
+        var reads = Enumerable.Range(0, 100).Select(_ => log.ReadBatchesAsync(1, 0, default)).ToList();
+        _disk.Gate = Task.CompletedTask;
+        _time.Advance(DiskCalls.ReadTimeout);
+
+        await Task.WhenAll(reads.Select(read => Assert.ThrowsAsync<DiskTimeoutException>(() => read))).WaitAsync(TimeSpan.FromMinutes(1));
+        await log.AppendAsync([Batch(2, "b")]);
+        Assert.Equal(2, _disk.HeldCalls);
+        back.SetResult();
+        Assert.True(SpinWait.SpinUntil(() => log.ReadBatchesAsync(1, 0, default).IsCompletedSuccessfully, TimeSpan.FromMinutes(1)));
+        Assert.Equal(["a", "b"], await TextsAsync(log));
+    }
+
+    [Fact]
+    public async Task While_a_write_hangs_every_call_fails_at_once_and_the_store_closes_without_the_disk()
+    {
+        _options.Fsync = ReplicaFsync.Never;
+        using var store = await OpenAsync(_disk);
+        var log = store.Log("c");
+        await log.AppendAsync([Batch(1, "a")]);
+        _disk.Gate = new TaskCompletionSource().Task;
+
+        var append = log.AppendAsync([Batch(2, "b")]);
+        _time.Advance(DiskCalls.CallTimeout);
+
+        await Assert.ThrowsAsync<DiskTimeoutException>(() => append);
+        await Assert.ThrowsAsync<DiskTimeoutException>(store.OpenAsync);
+        await Assert.ThrowsAsync<DiskTimeoutException>(store.SaveAsync);
+        await Assert.ThrowsAsync<DiskTimeoutException>(() => store.MaintainAsync(default));
+        await Assert.ThrowsAsync<DiskTimeoutException>(() => log.ReadBatchesAsync(1, 0, default));
+        await store.CloseAsync();
+        Assert.Equal(1, _disk.HeldCalls);
+    }
+
+    [Fact]
+    public async Task A_write_that_returns_after_its_replica_was_deleted_is_erased()
+    {
+        using var store = await OpenAsync(_disk);
+        var back = new TaskCompletionSource();
+        _disk.Gate = back.Task;
+        var append = store.Log("c").AppendAsync([Batch(1, "secret")]);
+        store.Delete("c");
+
+        back.SetResult();
+        await append;
+        await store.MaintainAsync(default);
+
+        Assert.Null(_disk.Find("secret"u8.ToArray()));
+    }
+
     [SmallFileSystemFact]
     public async Task A_fifth_of_a_real_file_system_stays_free()
     {

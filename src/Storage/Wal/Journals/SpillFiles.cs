@@ -13,14 +13,13 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
     /// <summary>The subfolder of <c>Replicas:Folder</c>. No channel has this name.</summary>
     public const string FolderName = "__spill";
 
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan Backoff = TimeSpan.FromMinutes(1);
 
+    private readonly DiskCalls _calls = new(disk, time, logger);
     private readonly Lock _gate = new();
     private readonly Dictionary<int, SpillFile> _files = [];
     private int _lastFile;
     private long? _failedAt;
-    private Task _failedCall = Task.CompletedTask;
 
     /// <summary>The space that the files take.</summary>
     public long UsedBytes
@@ -41,7 +40,7 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
         {
             lock (_gate)
             {
-                return !_failedCall.IsCompleted || (_failedAt is { } at && time.GetElapsedTime(at) < Backoff) ? 0 : field;
+                return !_calls.IsResponding || (_failedAt is { } at && time.GetElapsedTime(at) < Backoff) ? 0 : field;
             }
         }
 
@@ -70,7 +69,7 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
             offset += spilled[^1].Length;
         }
 
-        if (await TryAsync(Write).ConfigureAwait(false))
+        if (await TryAsync(_calls.RunAsync(Write)).ConfigureAwait(false))
         {
             return spilled;
         }
@@ -78,18 +77,19 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
         spilled.ForEach(_ => file.Release());
         return [];
 
-        void Write()
+        bool Write()
         {
             disk.Acquire();
             disk.Write(file.Number, 0, pieces);
+            return true;
         }
     }
 
     /// <summary>A run's batches. Null if the disk has failed, or if the run was released and its file deleted meanwhile.</summary>
     internal async Task<List<WalRawBatch>?> ReadAsync(SpilledRun run)
     {
-        var (bytes, isWhole) = (new byte[run.Length], false);
-        if (!await TryAsync(Read).ConfigureAwait(false) || !isWhole)
+        var bytes = new byte[run.Length];
+        if (!await TryAsync(_calls.ReadAsync(Read)).ConfigureAwait(false))
         {
             return null;
         }
@@ -103,22 +103,29 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
 
         return batches;
 
-        void Read()
+        bool Read()
         {
             disk.Read(run.File.Number, [(run.Offset, bytes)]);
-            isWhole = Crc32C.Compute(bytes) == run.Crc;
+            var isWhole = Crc32C.Compute(bytes) == run.Crc;
             if (!isWhole && run.File.IsHeld)
             {
                 throw new IOException($"File {run.File.Number} in '{FolderName}' is missing or corrupt at byte {run.Offset}.");
             }
+
+            return isWhole;
         }
     }
 
     /// <summary>Deletes the files that are not held, those of an earlier process too. Never fails.</summary>
-    internal Task SweepAsync() => UsedBytes == 0 && !disk.Exists ? Task.CompletedTask : TryAsync(Sweep);
+    internal Task SweepAsync() => TryAsync(_calls.RunAsync(Sweep));
 
-    private void Sweep()
+    private bool Sweep()
     {
+        if (UsedBytes == 0 && !disk.Exists)
+        {
+            return false;
+        }
+
         disk.Acquire();
         int[] unheld = [.. disk.List().Keys];
         lock (_gate)
@@ -136,26 +143,16 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
                 _files.Remove(number);
             }
         }
+
+        return true;
     }
 
-    private async Task<bool> TryAsync(Action calls)
+    /// <summary>The call's result; false if it has failed.</summary>
+    private async Task<bool> TryAsync(Task<bool> call)
     {
-        var call = Task.CompletedTask;
         try
         {
-            // Nothing queues up behind a call that hangs.
-            if (!Volatile.Read(ref _failedCall).IsCompleted)
-            {
-                return false;
-            }
-
-            call = disk.RunAsync(() =>
-            {
-                calls();
-                return true;
-            });
-            await call.WaitAsync(CallTimeout, time).ConfigureAwait(false);
-            return true;
+            return await call.ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -164,7 +161,7 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
             logger.Log(level, failure, "Failed to use 'Replicas:Folder' for unflushed records; flushing in smaller blocks for a minute");
             lock (_gate)
             {
-                (_failedAt, _failedCall) = (time.GetTimestamp(), call);
+                _failedAt = time.GetTimestamp();
             }
 
             return false;
