@@ -914,7 +914,7 @@ paths:
           description: '`all` returns every record as it is stored in the log.'
           schema: {type: string, enum: [committed, all], default: committed}
         - {name: local, in: query, description: Reads this node's own replica., schema: {type: boolean, default: false}}
-        - {name: salvage, in: query, description: Also shows void records and retired partitions., schema: {type: boolean, default: false}}
+        - {name: salvage, in: query, description: Also shows void records and retired partitions. Superuser only., schema: {type: boolean, default: false}}
       responses:
         '200':
           description: The messages, and the next LSN to read.

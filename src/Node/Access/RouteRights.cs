@@ -1,5 +1,6 @@
 using System.Collections.Frozen;
 using Baton.Core.Users;
+using Baton.Node.Answers;
 
 namespace Baton.Node.Access;
 
@@ -10,7 +11,7 @@ internal static class RouteRights
 
     private static readonly FrozenDictionary<(string Method, string Route), Rule> Rules = new Dictionary<(string, string), Rule>
     {
-        [("GET", "/channels/{channel}/messages")] = OnChannel(AclOperation.Read),
+        [("GET", "/channels/{channel}/messages")] = ReadMessages,
         [("GET", "/channels/{channel}/checksum")] = OnChannel(AclOperation.Read),
         [("GET", "/channels/{channel}/status")] = OnChannel(AclOperation.Describe),
         [("POST", "/channels/{channel}/messages/delete")] = OnChannel(AclOperation.Delete),
@@ -22,10 +23,10 @@ internal static class RouteRights
         // PartitionForwarder also requires Create, if the append is about to create its topic.
         [("POST", "/channels/{channel}/messages")] = OnChannel(AclOperation.Write),
 
-        [("GET", "/metadata/topics/{id}")] = (user, route) =>
-            user.RequireAsync(state => [RequiredRight.OnTopic(AclOperation.Describe, (string)route["id"]!, state)]),
-        [("GET", "/metadata/groups/{id}")] = (user, route) =>
-            user.RequireAsync(state => [RequiredRight.OnGroup(AclOperation.Describe, (string)route["id"]!, state)]),
+        [("GET", "/metadata/topics/{id}")] = (user, request) =>
+            user.RequireAsync(state => [RequiredRight.OnTopic(AclOperation.Describe, (string)request.RouteValues["id"]!, state)]),
+        [("GET", "/metadata/groups/{id}")] = (user, request) =>
+            user.RequireAsync(state => [RequiredRight.OnGroup(AclOperation.Describe, (string)request.RouteValues["id"]!, state)]),
         [("GET", "/metadata/nodes")] = DescribeCluster,
         [("GET", "/metadata/nodes/{id}")] = DescribeCluster,
         [("GET", "/metadata/role")] = DescribeCluster,
@@ -42,18 +43,23 @@ internal static class RouteRights
         [("GET", "/metadata/groups")] = InHandler,
     }.ToFrozenDictionary();
 
-    private delegate Task Rule(UserRequest user, RouteValueDictionary route);
+    private delegate Task Rule(UserRequest user, HttpRequest request);
 
     /// <summary>Returns if the user may call the route with this template.</summary>
     /// <exception cref="Core.Api.ApiException">As <see cref="UserRequest.RequireAsync"/>.</exception>
     public static Task CheckAsync(UserRequest user, string? route, HttpRequest request) =>
         Rules.TryGetValue((HttpMethods.GetCanonicalizedValue(request.Method), route ?? ""), out var rule)
-            ? rule(user, request.RouteValues)
+            ? rule(user, request)
             : throw RequiredRight.Reserved("call this route").DeniedTo(user.Name).ToException();
 
     private static Rule OnChannel(AclOperation operation) =>
-        (user, route) => user.RequireOnChannelsAsync(operation, [(string)route["channel"]!]);
+        (user, request) => user.RequireOnChannelsAsync(operation, [(string)request.RouteValues["channel"]!]);
 
-    private static async Task DescribeCluster(UserRequest user, RouteValueDictionary route) =>
+    // A salvage read also returns deleted and expired records, for as long as their segment is stored.
+    private static Task ReadMessages(UserRequest user, HttpRequest request) => QueryFlag.Read(request.Query, "salvage")
+        ? throw RequiredRight.Reserved("read with salvage=true").DeniedTo(user.Name).ToException()
+        : OnChannel(AclOperation.Read)(user, request);
+
+    private static async Task DescribeCluster(UserRequest user, HttpRequest request) =>
         await user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.Describe)]);
 }
