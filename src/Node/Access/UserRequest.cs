@@ -7,6 +7,7 @@ using Baton.Edge.Access;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 
 namespace Baton.Node.Access;
 
@@ -55,7 +56,7 @@ internal sealed class UserRequest(
     }
 
     /// <summary>Requires a right on the topic of each channel, given as the client names it.</summary>
-    /// <exception cref="ApiException">As <see cref="RequireAsync"/>.</exception>
+    /// <exception cref="ApiException">As <see cref="RequireAsync"/>; NotFound for Read on a retired partition.</exception>
     public async Task RequireOnChannelsAsync(AclOperation operation, IReadOnlyList<string> channels)
     {
         if (user.IsSuperuser)
@@ -64,8 +65,17 @@ internal sealed class UserRequest(
         }
 
         var standalone = await StandaloneAsync(channels.Select(PartitionChannels.Meant));
-        await RequireAsync(state =>
+        var metadata = await RequireAsync(state =>
             channels.Select(c => RequiredRight.OnChannel(operation, c, standalone.Contains(PartitionChannels.Meant(c)), state)));
+
+        // A retired partition keeps its leader for the salvage. The ACLs of its name are meant for the topic that has replaced it.
+        if (operation == AclOperation.Read && channels.Select(PartitionChannels.Meant).FirstOrDefault(IsRetired) is { } retired)
+        {
+            throw MirrorRole.Retired(retired).ToException();
+        }
+
+        bool IsRetired(string channel) =>
+            metadata.FindRetired(channel) is not null && metadata.FindPartition(channel) is null && !standalone.Contains(channel);
     }
 
     /// <summary>Runs a read that may wait. It fails as soon as the user is removed or loses a right that the request needed.</summary>

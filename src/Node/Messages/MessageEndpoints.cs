@@ -85,7 +85,10 @@ internal static class MessageEndpoints
         };
 
         var salvage = QueryFlag.Read(query, "salvage");
-        var own = LocalReads.Asked(query) && channels.Find(channel) is null ? replicas.Find(channel) : null;
+
+        // A replica knows neither the partition's start nor its void records, so a user is sent to the leader.
+        var isLocal = LocalReads.Asked(query) && context.UserOf().Identity.IsSuperuser;
+        var own = isLocal && channels.Find(channel) is null ? replicas.Find(channel) : null;
         using var place = wait > TimeSpan.Zero ? readers.Enter() : null;
 
         var showTokens = context.CallerOf() == Caller.Control;

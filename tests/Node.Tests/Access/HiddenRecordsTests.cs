@@ -48,6 +48,31 @@ public sealed class HiddenRecordsTests(NodeFixture fixture) : IClassFixture<Node
         }
     }
 
+    [Fact]
+    public async Task A_user_who_asks_for_a_replica_is_sent_to_the_leader()
+    {
+        await _scene.AddAsync("n2");
+        await _scene.KnownByAllAsync();
+        await CatalogueScene.WriteAsync(
+            _scene.Leader, new CreateTopic("u", ReplicationFactor: 2), new CreateAcls([OnTopic(Reader, AclOperation.Read, "u")]));
+        await Eventually.HoldsAsync(() => _scene.Plane.State.Channels.GetValueOrDefault("u-0")?.Leader is not null, "u has a leader");
+        var leader = _scene.Node(_scene.Plane.State.Channels["u-0"].Leader!);
+        var follower = _scene.Nodes.Single(n => n != leader);
+        await leader.LeadsAsync("u-0", 1);
+        await leader.AppendAsync("u-0", "first");
+        const string path = "channels/u-0/messages?local=true";
+        await Eventually.HoldsAsync(
+            async () =>
+            {
+                using var response = await follower.Client.GetAsync(path);
+                return response.IsSuccessStatusCode;
+            },
+            "the superuser reads the replica");
+
+        await TestNode.ProblemAsync(follower.Anonymous.SendAsAsync(Basic(Reader), "GET", path), ApiErrorCode.NotLeader);
+        Assert.Single((await TestNode.OkAsync<ReadResponse>(leader.Anonymous.SendAsAsync(Basic(Reader), "GET", path))).Messages);
+    }
+
     private Task<HttpResponseMessage> GetAsync(string authorization, string query) =>
         _scene.Leader.Anonymous.SendAsAsync(authorization, "GET", $"{Messages}?{query}");
 }

@@ -58,6 +58,21 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     }
 
     [Fact]
+    public async Task A_user_gets_neither_records_nor_checksums_of_a_retired_partition()
+    {
+        await using var anew = await StartAsync("a");
+        await TellAsync(anew, 1, new(TopicFilter.All, null, [PeerOf(_b)]));
+        await TellAsync(_b, 2, new(TopicFilter.All, "a", [PeerOf(anew)]) { DiscardVersion = 2 });
+        await Eventually.HoldsAsync(() => RoleOf(_b).Metadata.Retired.Count == 1, "the topic is retired");
+
+        var (http, ann) = (_b.Leader.Anonymous, TestUsers.Basic("ann"));
+        const string fetch = """{"channels":[{"channel":"t-0","fromLsn":1}]}""";
+        await TestNode.ProblemAsync(http.SendAsAsync(ann, "POST", "channels/fetch", fetch), ApiErrorCode.NotFound);
+        await TestNode.ProblemAsync(http.SendAsAsync(ann, "GET", "channels/t-0/checksum?keys=true"), ApiErrorCode.NotFound);
+        Assert.Single((await TestNode.OkAsync<ReadResponse>(_b.Leader.Client.GetAsync("channels/t-0/messages?salvage=true"))).Messages);
+    }
+
+    [Fact]
     public async Task A_detached_cluster_keeps_its_own_records_when_a_configuration_attaches_it_again()
     {
         await TellAsync(_b, 2, Detached);
