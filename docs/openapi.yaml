@@ -3768,8 +3768,17 @@ components:
         supersededBy: {type: string}
         partitionCount: {type: integer, format: int32}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionHistory'}}
+        contents: {$ref: '#/components/schemas/ClusterContents'}
         problem: {type: string}
         isOutdated: {type: boolean}
+    ClusterContents:
+      description: Which topics have records. Absent before 0.5.0.
+      type: object
+      required: [topicsWithRecords, partitionCount, checkedCount]
+      properties:
+        topicsWithRecords: {type: array, items: {type: string}}
+        partitionCount: {type: integer, format: int32}
+        checkedCount: {type: integer, format: int32, description: How many partitions a leader has checked.}
     ClusterHistoryRequest:
       type: object
       required: [findsMessages]

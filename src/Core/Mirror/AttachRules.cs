@@ -5,7 +5,8 @@ namespace Baton.Core.Mirror;
 /// <summary>
 /// Whether a cluster, the target, may mirror a source. Mirroring makes the target equal to the source, so a wrong source retires its topics
 /// and replaces its groups and users. Three kinds of records are given up without the operator's consent: those of a cluster that never
-/// mirrored, the tail of a primary that was replaced, and copies from a primary that the source is, or has replaced.
+/// mirrored if the source has records too, the tail of a primary that was replaced, and copies from a primary that the source is, or has
+/// replaced.
 /// </summary>
 public static class AttachRules
 {
@@ -26,9 +27,13 @@ public static class AttachRules
             return Superseded(from, successor);
         }
 
+        if (target.Standing is not { } role)
+        {
+            return CheckFirstAttach(target, source, topics);
+        }
+
         var isUnrelated = target.State is { } state && source.Problem is null && source.State?.Lineage != state.Lineage;
-        if (target.Standing is not { } role || (role.Source is not null && !NeedsCheck(role, target.State, source.State))
-            || (!isUnrelated && IsFailback(target, source)))
+        if ((role.Source is not null && !NeedsCheck(role, target.State, source.State)) || (!isUnrelated && IsFailback(target, source)))
         {
             return null;
         }
@@ -73,6 +78,16 @@ public static class AttachRules
         $"Cluster {successor} was promoted in place of {source}, so {source} is superseded and cannot be a source. "
         + $"To fail back, run `baton attach {source} --cluster {successor}`. "
         + $"`baton attach {successor} --cluster {source} --discard` (\"discard\": true) undoes the promotion instead.");
+
+    // The target has no history to compare. An empty source for a target in use is most likely a mistake in the order of the names.
+    private static ApiError? CheckFirstAttach(ClusterHistory target, ClusterHistory source, TopicFilter topics)
+    {
+        var (to, from) = (target.ClusterId, source.ClusterId);
+        List<string> names = [.. (target.Contents?.TopicsWithRecords ?? []).Where(topics.Matches)];
+        return names.Count == 0 || source.Contents?.IsEmpty() != true ? null : ApiError.Conflict(
+            $"Mirroring {from} would retire acknowledged records of cluster {to}, in {InWords.Few(names)}, and {from} has no records. "
+            + $"If the names are swapped, run `baton attach {from} --cluster {to}`. {Override}");
+    }
 
     // A higher epoch alone proves nothing: a detached secondary has one too.
     private static bool IsFailback(ClusterHistory target, ClusterHistory source) =>

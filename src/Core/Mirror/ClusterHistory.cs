@@ -23,6 +23,9 @@ public sealed record ClusterHistory(string ClusterId)
     /// <summary>Those partitions. One node lists only those that it leads.</summary>
     public IReadOnlyList<PartitionHistory> Partitions { get; init; } = [];
 
+    /// <summary>Which of its topics have records, mirrored or not; null if that was not read, or a node is older than 0.5.0.</summary>
+    public ClusterContents? Contents { get; init; }
+
     /// <summary>Why the state and the partitions could not be read; null if they were.</summary>
     public string? Problem { get; init; }
 

@@ -41,8 +41,13 @@ internal sealed class HistoryReader(
                 partitions.Enqueue(new(name, topic.OriginIn(role.ClusterId), topic.BaseEpoch, index, led.Mirror.DurableEnd, last));
             }
         });
-        return new ClusterHistory(role.ClusterId) { State = state.Mirror, PartitionCount = mirrored.Count, Partitions = [.. partitions] }
-            .WithRole(standing);
+        return new ClusterHistory(role.ClusterId)
+        {
+            State = state.Mirror,
+            PartitionCount = mirrored.Count,
+            Partitions = [.. partitions],
+            Contents = ContentsIn(state),
+        }.WithRole(standing);
     }
 
     /// <summary>The history of a whole cluster, or why it could not be read.</summary>
@@ -78,6 +83,17 @@ internal sealed class HistoryReader(
         }
     }
 
+    private ClusterContents ContentsIn(MetadataState state)
+    {
+        var partitions = (
+            from topic in state.Topics.Values
+            from index in Enumerable.Range(0, topic.PartitionCount)
+            select (Topic: topic, Led: channels.Find(topic.ChannelOf(index)))).ToList();
+        var withRecords = partitions.Where(p => p.Led is { } led && led.LastDurableLsn >= led.StartLsn)
+            .Select(p => KafkaNames.Of(p.Topic.Name, p.Topic.Config));
+        return new([.. withRecords.Distinct(StringComparer.Ordinal)], partitions.Count, partitions.Count(p => p.Led is not null));
+    }
+
     private static async Task<ClusterHistory> CollectAsync(
         PeerClusters client, MirrorPeer peer, MirrorRoute route, string path, CancellationToken ct)
     {
@@ -85,9 +101,10 @@ internal sealed class HistoryReader(
         {
             var parts = await Task.WhenAll(route.Nodes.Select(n => client.CallAsync<ClusterHistory>(peer, n, path, null, ReadTimeout, ct)));
             List<PartitionHistory> partitions = [.. parts.SelectMany(p => p.Partitions)];
+            var contents = parts.Select(p => p.Contents);
             return parts.ElementAtOrDefault(route.MetadataLeader) is { } ofLeader
                 && partitions.DistinctBy(p => (p.Origin, p.Partition)).Count() == ofLeader.PartitionCount
-                ? ofLeader with { Partitions = partitions }
+                ? ofLeader with { Partitions = partitions, Contents = ClusterContents.Sum(ofLeader.Contents, contents) }
                 : new ClusterHistory(peer.ClusterId) { Problem = "a partition or the metadata has no leader" };
         }
         catch (PeerException e)

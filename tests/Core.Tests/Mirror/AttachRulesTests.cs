@@ -19,6 +19,11 @@ public sealed class AttachRulesTests
         new(StringComparer.Ordinal)
         {
             ["a first attach"] = (new("b"), new("a"), null),
+            ["a first attach, swapped"] = (New("a", "orders"), New("b"), "swapped, run `baton attach b --cluster a`"),
+            ["a first attach of a cluster in use to another"] = (New("b", "tests"), New("a", "orders"), null),
+            ["a first attach of an empty cluster to another"] = (New("b"), New("a"), null),
+            ["a first attach to an older version"] = (New("b", "tests"), new("a"), null),
+            ["a first attach to a partition without a leader"] = (New("b", "tests"), new("a") { Contents = new([], 2, 1) }, null),
             ["a failback"] = (Superseded, B(Promoted, wrote: true), null),
             ["a failback before the old primary knows"] = (A, B(Promoted), null),
             ["a failback to an older version"] = (Superseded, ClusterHistory.Outdated("b"), null),
@@ -63,8 +68,13 @@ public sealed class AttachRulesTests
     }
 
     [Fact]
-    public void Records_of_an_excluded_topic_do_not_count() =>
-        Assert.Null(AttachRules.Check(B(Detached, wrote: true), Kept, new TopicFilter(["*"], ["orders"])));
+    public void Records_of_an_excluded_topic_do_not_count()
+    {
+        var topics = new TopicFilter(["*"], ["orders"]);
+
+        Assert.Null(AttachRules.Check(B(Detached, wrote: true), Kept, topics));
+        Assert.Null(AttachRules.Check(New("b", "orders"), New("a"), topics));
+    }
 
     [Fact]
     public void A_target_that_could_not_be_read_is_not_taken_for_empty()
@@ -73,6 +83,8 @@ public sealed class AttachRulesTests
 
         Assert.Equal(ApiErrorCode.Unavailable, AttachRules.Check(target, Kept, TopicFilter.All)?.Code);
     }
+
+    private static ClusterHistory New(string id, params string[] topicsWithRecords) => new(id) { Contents = new(topicsWithRecords, 2, 2) };
 
     private static ClusterHistory B(MirrorStanding role, bool wrote = false) => Of("b", role, 1, 5, wrote);
 

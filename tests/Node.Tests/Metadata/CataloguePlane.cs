@@ -53,7 +53,7 @@ internal sealed class CataloguePlane : IAsyncDisposable
         }
     }
 
-    public LeaderPolicy Policy { get; init; } = LeaderPolicy.PreferCoordinator;
+    public LeaderPolicy Policy { get; set; } = LeaderPolicy.PreferCoordinator;
 
     public static async Task<CataloguePlane> StartAsync(LeaderPolicy policy = LeaderPolicy.PreferCoordinator)
     {
