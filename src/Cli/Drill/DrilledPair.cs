@@ -27,6 +27,12 @@ internal sealed class DrilledPair : IDisposable
     /// <summary>The primary's entry in the secondary's configuration.</summary>
     public ReplicateCluster Source => SourceOf(Secondary.View)!;
 
+    /// <summary>The secondary, and the primary if it has responded.</summary>
+    public IReadOnlyList<DrilledCluster> Responding => Primary is null ? [Secondary] : [Secondary, Primary];
+
+    /// <summary>The name of a check that runs on each cluster.</summary>
+    public string NameOf(string check, DrilledCluster cluster) => cluster == Secondary ? check : $"{check} on {cluster.Id}";
+
     /// <summary>Reads both clusters, and returns the finding about the primary.</summary>
     /// <exception cref="CannotLookException">There is no secondary that responds.</exception>
     public async Task<Finding> FindAsync(ClusterApi given, CancellationToken ct)
@@ -115,7 +121,7 @@ internal sealed class DrilledPair : IDisposable
         {
             IsPrimaryDown = (await OtherCluster.LookAsync(Secondary.Api, Source, ct)).Role is null;
             var detail = $"{Source.ClusterId} is {(IsPrimaryDown ? "unreachable, and " : "")}not connected on this machine.";
-            return new("primary", Verdict.Note, detail, "Run `baton connect` for it to check its secrets and versions too.");
+            return new("primary", Verdict.Note, detail, "Run `baton connect` for it to check it too.");
         }
 
         try

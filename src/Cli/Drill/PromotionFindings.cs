@@ -62,8 +62,29 @@ internal static class PromotionFindings
                 Lag, Verdict.Note, $"nothing arrives from {source}, which is down.", "`baton promote --dry-run` shows what may be lost."),
             _ => new(Lag, Verdict.Wrong, problem ?? "unknown.", pair.Secondary.SeeStatus),
         };
-        var witness = mirror.Witness is { IsProtected: true } && ofPrimary?.Witness is { } other ? other : mirror.Witness;
-        return witness is null ? [lag] : [lag, WitnessText.Finding(witness)];
+        if (mirror.Witness is not { } witness)
+        {
+            return [lag];
+        }
+
+        return [lag, WitnessText.Finding(witness), OfPrimarysWitness(pair, ofPrimary, isPrimaryServing: lag.Verdict == Verdict.Ok)];
+    }
+
+    private static Finding OfPrimarysWitness(DrilledPair pair, MirrorStatus? ofPrimary, bool isPrimaryServing)
+    {
+        var (primary, secondary) = (pair.Source.ClusterId, pair.Secondary.Id);
+        var what = $"witness on {primary}";
+        if (ofPrimary is not null)
+        {
+            return ofPrimary.Witness is { } witness
+                ? WitnessText.Finding(witness) with { What = what }
+                : new(what, Verdict.Wrong, $"{secondary} has a witness, and {primary} has none.", pair.Primary!.SeeStatus);
+        }
+
+        return isPrimaryServing && (pair.IsPrimaryDown || pair.Primary is not null)
+            ? new(what, Verdict.Wrong, $"the nodes of {primary} run, but its control plane does not respond.",
+                $"Without it, writes stop when {secondary} is lost. Run `baton doctor` on {primary}.")
+            : new(what, Verdict.Note, $"not checked: {primary} is down, or not connected on this machine.");
     }
 
     // A control plane responds without its nodes, but not to this request.

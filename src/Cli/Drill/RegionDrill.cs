@@ -6,7 +6,7 @@ using Spectre.Console;
 
 namespace Baton.Cli.Drill;
 
-/// <summary><c>drill --region</c>: would a promotion work right now? It changes nothing, and has only two exit codes.</summary>
+/// <summary><c>drill --region</c>: would a promotion and the failback work right now? It changes nothing.</summary>
 internal static class RegionDrill
 {
     /// <summary>For one check, beside the time that the probe is given.</summary>
@@ -69,10 +69,19 @@ internal static class RegionDrill
         yield return new("Kafka login", ct => KafkaFindings.ProbeAsync(secondary, asked.Parsed.GetValue(KafkaTls), ct));
         yield return new("cluster", ct => ClusterFindings.ReadAsync(pair, ct));
         yield return new("mirroring", ct => PromotionFindings.OfMirroringAsync(pair, ct));
-        yield return new("probe", ct => TriggerFindings.ProbeAsync(secondary.Api, probeSeconds, showsTime: true, ct))
+
+        // The primary needs its functions to go on alone, and to become the secondary.
+        foreach (var cluster in pair.Responding)
         {
-            Timeout = CheckTimeout + TimeSpan.FromSeconds(probeSeconds),
-        };
+            yield return new(pair.NameOf("probe", cluster), ct => ProbeAsync(cluster, ct))
+            {
+                Timeout = CheckTimeout + TimeSpan.FromSeconds(probeSeconds),
+            };
+        }
+
+        async Task<IEnumerable<Finding>> ProbeAsync(DrilledCluster cluster, CancellationToken ct) =>
+            from finding in await TriggerFindings.ProbeAsync(cluster.Api, probeSeconds, showsTime: true, ct)
+            select finding with { What = pair.NameOf(finding.What, cluster) };
     }
 
     // What cannot be checked has failed: a scheduler must not take it for a pass.

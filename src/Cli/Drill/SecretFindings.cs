@@ -16,7 +16,7 @@ internal static class SecretFindings
     public static async Task<IEnumerable<Finding>> OfReplicationAsync(DrilledPair pair, CancellationToken ct)
     {
         var findings = new List<Finding>();
-        foreach (var cluster in new[] { pair.Secondary, pair.Primary }.OfType<DrilledCluster>())
+        foreach (var cluster in pair.Responding)
         {
             if (cluster.Api.Cluster.Secrets.ReplicationSecret is { } secret)
             {

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Queues;
 using Baton.Core.Replication;
+using Baton.Core.Witness;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cli.Tests.Drill;
@@ -12,6 +13,8 @@ public sealed class RegionDrillTests : IAsyncLifetime
 {
     private static readonly MirrorStatus Healthy = new(TopicFilter.All, 0, false, 1, 1, 0, [new("a", true, true, 40, 0)], []);
     private static readonly MirrorStatus Interrupted = Healthy with { Links = [new("a", false, false, null, 1)], Problems = ["Broken."] };
+
+    private static readonly WitnessStatus Protected = new("https://third.example/w/pair", 30_000, IsProtected: true);
 
     private ScriptedPair _pair = null!;
 
@@ -23,10 +26,10 @@ public sealed class RegionDrillTests : IAsyncLifetime
             ScriptedPair.Show(plane, id, _pair.Attached(TopicFilter.All), $"{id}-ch0");
             plane.Answer("/api/mirror", Healthy);
             plane.Answer("/metadata/nodes", new { });
+            Probe(plane, passes: true);
         }
 
         Expect(PromotionMode.Cut);
-        Probe(passes: true);
     }
 
     public async Task DisposeAsync() => await _pair.DisposeAsync();
@@ -34,17 +37,19 @@ public sealed class RegionDrillTests : IAsyncLifetime
     [Theory]
     [InlineData("a")]
     [InlineData("b")]
-    public async Task A_healthy_pair_passes_from_either_cluster_and_only_a_dry_run_and_a_probe_are_sent(string cluster)
+    public async Task A_healthy_pair_passes_from_either_cluster_and_only_dry_runs_and_probes_are_sent(string cluster)
     {
         var run = await _pair.Operator.RunAsync("drill", "--region", "--json", "--cluster", cluster);
 
         var report = JsonSerializer.Deserialize<JsonElement>(run.Output);
         Assert.Equal((0, "b"), (run.ExitCode, report.GetProperty("secondary").GetString()));
         Assert.True(report.GetProperty("passed").GetBoolean());
-        Assert.Empty(_pair.A.Orders);
-        var sent = Assert.Single(_pair.B.Orders, o => o.Order != "POST /api/probes").Body;
-        var request = JsonSerializer.Deserialize<UpdateReplicateConfigurationRequest>(sent, BatonJson.Options);
-        Assert.True(request is { ForceUpdate: true, DryRun: true });
+        Assert.All(UpdatesOf(_pair.A), update => Assert.True(update is { ForceUpdate: false, DryRun: true }));
+        Assert.True(Assert.Single(UpdatesOf(_pair.B)) is { ForceUpdate: true, DryRun: true });
+
+        static IEnumerable<UpdateReplicateConfigurationRequest?> UpdatesOf(ScriptedControlPlane plane) => plane.Orders
+            .Where(o => !o.Order.Contains("/probe", StringComparison.Ordinal))
+            .Select(o => JsonSerializer.Deserialize<UpdateReplicateConfigurationRequest>(o.Body, BatonJson.Options));
     }
 
     [Theory]
@@ -79,15 +84,34 @@ public sealed class RegionDrillTests : IAsyncLifetime
     public Task A_secondary_without_a_cut_fails_it() => AssertFailsAsync("promotion mode", () => Expect(PromotionMode.KeepAll));
 
     [Fact]
-    public Task An_orchestration_that_does_not_run_fails_it() => AssertFailsAsync("durable", () => Probe(passes: false));
+    public Task An_orchestration_that_does_not_run_fails_it() => AssertFailsAsync("durable", () => Probe(_pair.B, passes: false));
+
+    [Fact]
+    public Task An_orchestration_that_does_not_run_on_the_primary_fails_it() =>
+        AssertFailsAsync("durable on a", () => Probe(_pair.A, passes: false));
+
+    [Fact]
+    public Task A_problem_with_the_pair_that_only_the_primary_knows_fails_it() =>
+        AssertFailsAsync("lag", () => _pair.A.Answer("/api/mirror", Healthy with { Problems = ["Cluster b is slow."] }));
 
     [Fact]
     public Task A_channel_without_a_leader_fails_it() => AssertFailsAsync("leaders", () => _pair.B.Answer(
         "/api/topology", new TopologyView("b", 1, ClusterRole.Secondary, [], [new("b-ch0", null, 1, [], ChannelAvailability.Offline)])));
 
     [Fact]
-    public Task An_unprotected_pair_fails_it() => AssertFailsAsync(
-        "witness", () => _pair.B.Answer("/api/mirror", Healthy with { Witness = new("https://third.example/w/pair", 30_000, false) }));
+    public Task An_unprotected_pair_fails_it() =>
+        AssertFailsAsync("witness", () => Witness(Protected, Protected with { IsProtected = false }));
+
+    [Fact]
+    public Task A_problem_of_the_primary_with_the_witness_fails_it() =>
+        AssertFailsAsync("witness on a", () => Witness(Protected with { IsProtected = false, Problem = "Broken." }, Protected));
+
+    [Fact]
+    public Task A_primary_that_serves_without_its_control_plane_fails_it_if_there_is_a_witness() => AssertFailsAsync("witness on a", () =>
+    {
+        Witness(Protected, Protected);
+        _pair.A.Handler = _ => Results.StatusCode(503);
+    });
 
     [Fact]
     public Task A_Kafka_address_that_serves_something_else_fails_it() =>
@@ -107,10 +131,16 @@ public sealed class RegionDrillTests : IAsyncLifetime
     private void Expect(PromotionMode mode) => ScriptedPair.Configure(
         _pair.B, "b", _pair.Attached(TopicFilter.All), new(1, 0, 0, [], [], 0, 0, []) { Topics = new([], null) { Cut = new(mode) } });
 
-    private void Probe(bool passes)
+    private void Witness(WitnessStatus ofA, WitnessStatus ofB)
+    {
+        _pair.A.Answer("/api/mirror", Healthy with { Witness = ofA });
+        _pair.B.Answer("/api/mirror", Healthy with { Witness = ofB });
+    }
+
+    private static void Probe(ScriptedControlPlane plane, bool passes)
     {
         var probe = new TriggerProbeView(7, [new("durable", passes)]);
-        _pair.B.Answer("/api/probes", probe);
-        _pair.B.Answer("/api/probes/7", probe);
+        plane.Answer("/api/probes", probe);
+        plane.Answer("/api/probes/7", probe);
     }
 }
