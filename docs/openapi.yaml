@@ -752,6 +752,20 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/MirrorStatus'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /api/mirror/probe:
+    post:
+      operationId: probeMirror
+      summary: Has every live node try what a promotion and the failback need, for the region drill. Changes nothing. From 0.5.0 on.
+      tags: [replication]
+      security: [functionKey: []]
+      parameters:
+        - {name: peer, in: query, required: true, description: The other cluster of the pair., schema: {$ref: '#/components/schemas/Id'}}
+      responses:
+        '200':
+          description: The results, also of checks that have failed.
+          content: {application/json: {schema: {$ref: '#/components/schemas/PairProbeView'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /api/salvage:
     get:
       operationId: readSalvage
@@ -2385,6 +2399,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/ClusterHistory'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /mirror/probe:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorProbe
+      summary: This node's part of the region drill.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NodeProbeRequest'}}}
+      responses:
+        '200':
+          description: The result, also of checks that have failed.
+          content: {application/json: {schema: {$ref: '#/components/schemas/NodeProbeResult'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /mirror/route:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -3785,6 +3815,25 @@ components:
       properties:
         peer: {$ref: '#/components/schemas/MirrorPeer'}
         findsMessages: {type: boolean}
+    PairProbeView:
+      type: object
+      required: [nodes]
+      properties:
+        nodes: {type: array, items: {$ref: '#/components/schemas/NodeProbeResult'}}
+    NodeProbeRequest:
+      type: object
+      required: [peer]
+      properties:
+        peer: {$ref: '#/components/schemas/MirrorPeer'}
+    NodeProbeResult:
+      type: object
+      required: [nodeId]
+      properties:
+        nodeId: {type: string}
+        isOutdated: {type: boolean, description: 'The node is older than 0.5.0, and has checked nothing.'}
+        failure: {type: string, description: Why the control plane got no result from it.}
+        peerProblem: {type: string, description: 'Why it cannot call the control plane of the other cluster, or one of its nodes.'}
+        isTokenRejected: {type: boolean, description: That problem is a 401 for the token in the configuration.}
     PartitionHistory:
       type: object
       required: [topic, origin, baseEpoch, partition, end, lastMessageLsn]

@@ -116,6 +116,7 @@ internal static class NodeApplication
         app.MapStatus();
         app.MapLeadership();
         app.MapOutage();
+        NodeProbe.Map(app);
         app.MapRoute();
         app.MapProbe();
         app.MapClusterStatus();
@@ -307,6 +308,7 @@ internal static class NodeApplication
         services.AddSingleton<DivergedTopics>();
         services.AddSingleton<MirrorSurveyor>();
         services.AddSingleton<HistoryReader>();
+        services.AddSingleton<NodeProbe>();
         services.AddSingleton<SourceGuard>();
         services.AddSingleton<SalvageFinder>();
         services.AddSingleton<CompareHandler>();

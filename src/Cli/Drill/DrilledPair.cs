@@ -30,6 +30,9 @@ internal sealed class DrilledPair : IDisposable
     /// <summary>The secondary, and the primary if it has responded.</summary>
     public IReadOnlyList<DrilledCluster> Responding => Primary is null ? [Secondary] : [Secondary, Primary];
 
+    /// <summary>The command that brings the pair's configuration up to date.</summary>
+    public string AttachCommand => $"baton attach {Secondary.Id} --cluster {Source.ClusterId}";
+
     /// <summary>The name of a check that runs on each cluster.</summary>
     public string NameOf(string check, DrilledCluster cluster) => cluster == Secondary ? check : $"{check} on {cluster.Id}";
 

@@ -69,6 +69,7 @@ internal static class RegionDrill
         yield return new("Kafka login", ct => KafkaFindings.ProbeAsync(secondary, asked.Parsed.GetValue(KafkaTls), ct));
         yield return new("cluster", ct => ClusterFindings.ReadAsync(pair, ct));
         yield return new("mirroring", ct => PromotionFindings.OfMirroringAsync(pair, ct));
+        yield return new("nodes", ct => ProbeNodesAsync(pair, ct));
 
         // The primary needs its functions to go on alone, and to become the secondary.
         foreach (var cluster in pair.Responding)
@@ -82,6 +83,15 @@ internal static class RegionDrill
         async Task<IEnumerable<Finding>> ProbeAsync(DrilledCluster cluster, CancellationToken ct) =>
             from finding in await TriggerFindings.ProbeAsync(cluster.Api, probeSeconds, showsTime: true, ct)
             select finding with { What = pair.NameOf(finding.What, cluster) };
+    }
+
+    private static async Task<IEnumerable<Finding>> ProbeNodesAsync(DrilledPair pair, CancellationToken ct)
+    {
+        var clusters = await ProbedCluster.ProbeAsync(pair, ct);
+        return
+        [
+            .. clusters.Select(c => FailbackFindings.OfToken(pair, c)),
+        ];
     }
 
     // What cannot be checked has failed: a scheduler must not take it for a pass.

@@ -136,6 +136,11 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     public async Task<ClusterHistory> ClusterHistoryAsync(Uri endpoint, ClusterHistoryRequest body, CancellationToken cancellationToken) =>
         Read<ClusterHistory>(await SendAsync(HttpMethod.Post, endpoint, "mirror/cluster-history", body, ControlTimeout, cancellationToken));
 
+    /// <summary>Has a node run its part of the region drill.</summary>
+    /// <exception cref="NodeCallException">The call failed.</exception>
+    public async Task<NodeProbeResult> ProbeAsync(Uri endpoint, NodeProbeRequest body, CancellationToken cancellationToken) =>
+        Read<NodeProbeResult>(await SendAsync(HttpMethod.Post, endpoint, "mirror/probe", body, ControlTimeout, cancellationToken));
+
     /// <summary>Starts a step of the node's repair job, or asks how far it is.</summary>
     /// <exception cref="NodeCallException">It failed, or its outcome is unknown.</exception>
     public async Task<RepairView> RepairAsync(Uri endpoint, RepairRequest body, CancellationToken cancellationToken) =>

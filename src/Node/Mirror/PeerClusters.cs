@@ -15,6 +15,9 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
     /// <summary>The response was 404, as from a version without that route.</summary>
     public bool IsNotFound { get; init; }
 
+    /// <summary>The response was 401.</summary>
+    public bool IsUnauthorized { get; init; }
+
     /// <summary>The other cluster has rejected the request, and would reject a retry.</summary>
     public bool IsPermanent { get; init; }
 }
@@ -201,6 +204,7 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposa
             return new PeerException($"the token of cluster {peer.ClusterId} in the configuration must be its Cluster:ReplicationSecret")
             {
                 IsPermanent = true,
+                IsUnauthorized = true,
             };
         }
 

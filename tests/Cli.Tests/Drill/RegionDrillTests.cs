@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Drill;
 using Baton.Core.Mirror;
 using Baton.Core.Queues;
 using Baton.Core.Replication;
@@ -16,6 +17,8 @@ public sealed class RegionDrillTests : IAsyncLifetime
 
     private static readonly WitnessStatus Protected = new("https://third.example/w/pair", 30_000, IsProtected: true);
 
+    private static readonly NodeProbeResult Node = new("n1");
+
     private ScriptedPair _pair = null!;
 
     public async Task InitializeAsync()
@@ -27,6 +30,7 @@ public sealed class RegionDrillTests : IAsyncLifetime
             plane.Answer("/api/mirror", Healthy);
             plane.Answer("/metadata/nodes", new { });
             Probe(plane, passes: true);
+            Nodes(plane, Node);
         }
 
         Expect(PromotionMode.Cut);
@@ -59,6 +63,7 @@ public sealed class RegionDrillTests : IAsyncLifetime
     {
         _pair.A.Handler = _ => Results.StatusCode(503);
         _pair.B.Answer("/api/mirror", Interrupted);
+        Nodes(_pair.B, Node with { PeerProblem = "a.example cannot be reached" });
 
         var run = await _pair.Operator.RunAsync("drill", "--region", "--cluster", cluster);
 
@@ -76,6 +81,37 @@ public sealed class RegionDrillTests : IAsyncLifetime
     [Fact]
     public Task A_client_secret_that_only_the_secondary_accepts_fails_it() =>
         AssertFailsAsync("client secret", () => _pair.A.Answers["/metadata/nodes"] = () => Results.StatusCode(401));
+
+    [Fact]
+    public async Task A_token_that_only_the_failback_would_use_fails_it_and_names_the_rotation()
+    {
+        var stale = Node with { NodeId = "n2", PeerProblem = "401", IsTokenRejected = true };
+
+        var line = await AssertFailsAsync("replication token on a", () => Nodes(_pair.A, Node, stale));
+
+        Assert.Contains("`baton attach b --cluster a --rotate-tokens`", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public Task A_node_that_cannot_reach_the_running_primary_fails_it() =>
+        AssertFailsAsync("replication token", () => Nodes(_pair.B, Node with { PeerProblem = "a.example cannot be reached" }));
+
+    [Fact]
+    public Task A_node_that_does_not_run_the_probe_fails_it() =>
+        AssertFailsAsync("replication token", () => Nodes(_pair.B, Node, new("n2") { Failure = "no response" }));
+
+    [Fact]
+    public async Task What_an_older_version_cannot_check_is_a_note()
+    {
+        _pair.A.Answers.TryRemove("/api/mirror/probe", out _);
+        Nodes(_pair.B, Node, new("n2") { IsOutdated = true });
+
+        var run = await _pair.Operator.RunAsync("drill", "--region", "--cluster", "a");
+
+        Assert.Equal(0, run.ExitCode);
+        Assert.Contains("note   replication token: not checked: node n2 of b is older than 0.5.0.", run.Lines);
+        Assert.Contains("note   replication token on a: not checked: the control plane of a is older than 0.5.0.", run.Lines);
+    }
 
     [Fact]
     public Task A_broken_link_to_a_running_primary_fails_it() => AssertFailsAsync("lag", () => _pair.B.Answer("/api/mirror", Interrupted));
@@ -117,7 +153,7 @@ public sealed class RegionDrillTests : IAsyncLifetime
     public Task A_Kafka_address_that_serves_something_else_fails_it() =>
         AssertFailsAsync("Kafka login", () => _pair.B.Answer("/health", new { kafka = _pair.B.Address.Authority }), "--kafka-tls");
 
-    private async Task AssertFailsAsync(string check, Action fault, params string[] options)
+    private async Task<string> AssertFailsAsync(string check, Action fault, params string[] options)
     {
         fault();
 
@@ -126,6 +162,7 @@ public sealed class RegionDrillTests : IAsyncLifetime
         Assert.Equal(1, run.ExitCode);
         var failure = Assert.Single(run.Lines, l => l.StartsWith("WRONG", StringComparison.Ordinal));
         Assert.StartsWith($"WRONG  {check}: ", failure, StringComparison.Ordinal);
+        return failure;
     }
 
     private void Expect(PromotionMode mode) => ScriptedPair.Configure(
@@ -136,6 +173,9 @@ public sealed class RegionDrillTests : IAsyncLifetime
         _pair.A.Answer("/api/mirror", Healthy with { Witness = ofA });
         _pair.B.Answer("/api/mirror", Healthy with { Witness = ofB });
     }
+
+    private static void Nodes(ScriptedControlPlane plane, params NodeProbeResult[] nodes) =>
+        plane.Answer("/api/mirror/probe", new PairProbeView(nodes));
 
     private static void Probe(ScriptedControlPlane plane, bool passes)
     {

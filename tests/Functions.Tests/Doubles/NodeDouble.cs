@@ -100,6 +100,9 @@ internal sealed partial class NodeDouble : IAsyncDisposable
     /// <summary>The histories that it collects, by cluster. Without one, this is a node older than 0.4.0.</summary>
     public IReadOnlyList<ClusterHistory> Histories { get; set; } = [];
 
+    /// <summary>Its part of the region drill. Without it, this is a node older than 0.5.0.</summary>
+    public Func<NodeProbeRequest, NodeProbeResult>? Probe { get; set; }
+
     /// <summary>Calls of <paramref name="verb"/>.</summary>
     public IReadOnlyList<NodeCall> Of(string verb) => [.. Calls.Where(c => c.Verb == verb)];
 
@@ -173,6 +176,7 @@ internal sealed partial class NodeDouble : IAsyncDisposable
                 : context.Request.Path == "/mirror/role" ? new MirrorRoleView("b", "b", 1, "b", []) : status);
         });
         app.MapPost("/mirror/cluster-history", node.HistoryAsync);
+        app.MapPost("/mirror/probe", node.ProbeAsync);
         node.MapRecovery(logs);
         await app.StartAsync();
         node.Endpoint = new Uri(app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
@@ -215,6 +219,14 @@ internal sealed partial class NodeDouble : IAsyncDisposable
         await (Histories.FirstOrDefault(h => h.ClusterId == (id ?? ControlPlane.ClusterId)) is { } history
             ? context.Response.WriteAsJsonAsync(history, BatonJson.Options)
             : WriteAsync(context, new ApiError(ApiErrorCode.NotFound, "no such path")));
+    }
+
+    private async Task ProbeAsync(HttpContext context)
+    {
+        var request = (await context.Request.ReadFromJsonAsync<NodeProbeRequest>(BatonJson.Options))!;
+        await (Probe is null
+            ? WriteAsync(context, new ApiError(ApiErrorCode.NotFound, "no such path"))
+            : context.Response.WriteAsJsonAsync(Probe(request), BatonJson.Options));
     }
 
     private async Task AnswerAsync(HttpContext context, NodeCall call, Func<object> answer)

@@ -102,7 +102,8 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
     {
         // A drain and a probe have no body.
         var withBody = HttpRoutes.All
-            .Where(f => (f.Verb is "POST" or "PUT" && f.Name is not ("NodeDrain" or "ProbeStart")) || f.Name == "TopicChannelsDelete")
+            .Where(f => f.Verb is "POST" or "PUT" || f.Name == "TopicChannelsDelete")
+            .Where(f => f.Name is not ("NodeDrain" or "ProbeStart" or "MirrorProbe"))
             .Select(f => f.Name);
         var tried = Bodies.Keys.Select(request => HttpRoutes.Find(request).Name);
         Assert.Equal(withBody.Order(StringComparer.Ordinal), tried.Order(StringComparer.Ordinal));

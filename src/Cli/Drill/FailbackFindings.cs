@@ -1,0 +1,36 @@
+using Baton.Cli.Doctor;
+using Baton.Cli.Text;
+
+namespace Baton.Cli.Drill;
+
+/// <summary>What a healthy pair does not use until its clusters change roles.</summary>
+internal static class FailbackFindings
+{
+    /// <summary>Whether every node of a cluster can call the other cluster with the token in the configuration.</summary>
+    public static Finding OfToken(DrilledPair pair, ProbedCluster cluster)
+    {
+        var (what, id, peer) = (pair.NameOf("replication token", cluster.Cluster), cluster.Id, cluster.Peer);
+        if (cluster.Nodes.Any(n => n.IsTokenRejected))
+        {
+            return new(what, Verdict.Wrong, $"{peer} rejects the token that the configuration gives {id} for it.",
+                $"Put the current replicationSecret of {peer} into its secrets file, and run `{pair.AttachCommand} --rotate-tokens`.");
+        }
+
+        if (cluster.Probe?.Nodes.FirstOrDefault(n => n.Failure is not null) is { } silent)
+        {
+            return new(what, Verdict.Wrong, $"node {silent.NodeId} did not run the probe: {silent.Failure}.", cluster.Cluster.SeeStatus);
+        }
+
+        if (cluster.Nodes.FirstOrDefault(n => n.PeerProblem is not null) is { } node)
+        {
+            return pair.IsPrimaryDown
+                ? new(what, Verdict.Note, $"not checked: {peer} is down.")
+                : new(what, Verdict.Wrong, $"node {node.NodeId} of {id} cannot call {peer}: {node.PeerProblem!.TrimEnd('.')}.",
+                    "The nodes of each cluster must reach the other's control plane and nodes, and trust their certificates.");
+        }
+
+        return cluster.NotChecked is { } reason
+            ? new(what, Verdict.Note, $"not checked: {reason}.")
+            : new(what, Verdict.Ok, $"{peer} accepts it from {Lines.Count(cluster.Nodes.Count, "node")} of {id}");
+    }
+}

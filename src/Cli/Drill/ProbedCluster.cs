@@ -1,0 +1,42 @@
+using Baton.Cli.Clusters;
+using Baton.Core.Drill;
+
+namespace Baton.Cli.Drill;
+
+/// <summary>A cluster that was asked to probe the other one of its pair.</summary>
+/// <param name="Cluster">The cluster.</param>
+/// <param name="Peer">The other one.</param>
+/// <param name="Probe">Null if the control plane is older than 0.5.0.</param>
+internal sealed record ProbedCluster(DrilledCluster Cluster, string Peer, PairProbeView? Probe)
+{
+    /// <summary>Its id.</summary>
+    public string Id => Cluster.Id;
+
+    /// <summary>The nodes that have run the probe.</summary>
+    public IReadOnlyList<NodeProbeResult> Nodes => [.. (Probe?.Nodes ?? []).Where(n => n is { IsOutdated: false, Failure: null })];
+
+    /// <summary>Why the results do not cover every node; null if they do.</summary>
+    public string? NotChecked =>
+        Probe is null ? $"the control plane of {Id} is older than 0.5.0"
+        : Probe.Nodes.Count == 0 ? $"{Id} has no live node"
+        : Probe.Nodes.FirstOrDefault(n => n.IsOutdated) is { } outdated ? $"node {outdated.NodeId} of {Id} is older than 0.5.0"
+        : Nodes.Count < Probe.Nodes.Count ? $"a node of {Id} did not respond"
+        : null;
+
+    /// <summary>Runs the probe on each cluster that responds.</summary>
+    public static Task<ProbedCluster[]> ProbeAsync(DrilledPair pair, CancellationToken ct) => Task.WhenAll(
+        pair.Responding.Select(c => ProbeAsync(c, c == pair.Secondary ? pair.Source.ClusterId! : pair.Secondary.Id, ct)));
+
+    private static async Task<ProbedCluster> ProbeAsync(DrilledCluster cluster, string peer, CancellationToken ct)
+    {
+        try
+        {
+            var path = $"api/mirror/probe?peer={Uri.EscapeDataString(peer)}";
+            return new(cluster, peer, await cluster.Api.SendAsync<PairProbeView>(HttpMethod.Post, path, body: null, ct));
+        }
+        catch (Exception e) when (ClusterApi.IsUnknownRoute(e))
+        {
+            return new(cluster, peer, Probe: null);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+
+namespace Baton.Core.Drill;
+
+/// <summary><c>POST /api/mirror/probe</c>: what one cluster of a pair has checked for the region drill.</summary>
+/// <param name="Nodes">The result of each live node.</param>
+public sealed record PairProbeView(IReadOnlyList<NodeProbeResult> Nodes);
+
+/// <summary><c>POST /mirror/probe</c>: has a node try what a change of roles would need.</summary>
+/// <param name="Peer">The other cluster, as the configuration names it.</param>
+public sealed record NodeProbeRequest(MirrorPeer Peer) : IRequestBody;
+
+/// <summary>What one node has found.</summary>
+/// <param name="NodeId">The node.</param>
+public sealed record NodeProbeResult(string NodeId)
+{
+    /// <summary>The node is older than 0.5.0, and has checked nothing.</summary>
+    public bool IsOutdated { get; init; }
+
+    /// <summary>Why the control plane got no result from it; null if it got one.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>Why it cannot call the other cluster's control plane, or one of its nodes; null if it can.</summary>
+    public string? PeerProblem { get; init; }
+
+    /// <summary>That problem is a 401 for the token in the configuration.</summary>
+    public bool IsTokenRejected { get; init; }
+}

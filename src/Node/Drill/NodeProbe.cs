@@ -1,0 +1,60 @@
+using Baton.Core.Api;
+using Baton.Core.Drill;
+using Baton.Core.Mirror;
+using Baton.Edge.Tls;
+using Baton.Node.Access;
+using Baton.Node.Answers;
+using Baton.Node.Mirror;
+using Baton.Node.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Drill;
+
+/// <summary>A node's part of the region drill: it tries what it needs only when the clusters change roles.</summary>
+internal sealed class NodeProbe(TlsTrust trust, IOptions<NodeSettings> self, TimeProvider time)
+{
+    /// <summary>Less than the control plane waits for a node.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
+
+    public static void Map(IEndpointRouteBuilder routes) => routes.MapPost("/mirror/probe", ServeAsync).Takes(Caller.Control);
+
+    private static async Task<IResult> ServeAsync(HttpContext context, NodeProbe probe)
+    {
+        var request = await JsonBody.ReadAsync<NodeProbeRequest>(context.Request);
+        return Results.Json(await probe.RunAsync(request, context.RequestAborted), BatonJson.Options);
+    }
+
+    private async Task<NodeProbeResult> RunAsync(NodeProbeRequest request, CancellationToken ct)
+    {
+        var failure = await CallPeerAsync(request.Peer, ct);
+        return new NodeProbeResult(self.Value.Id)
+        {
+            PeerProblem = failure?.Message,
+            IsTokenRejected = failure is { IsUnauthorized: true },
+        };
+    }
+
+    // With a client of its own, so that it goes the whole way of a node that has just started: the control plane, then each node.
+    private async Task<PeerException?> CallPeerAsync(MirrorPeer peer, CancellationToken ct)
+    {
+        using var client = new PeerClusters(time, trust);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(Timeout);
+        try
+        {
+            var route = await client.RouteAsync(peer, look: true, limit.Token);
+            await Task.WhenAll(route.Nodes.Select(
+                node => client.CallAsync<MirrorRoleView>(peer, node, "mirror/role", null, PeerClusters.ShortTimeout, limit.Token)));
+            return null;
+        }
+        catch (PeerException e)
+        {
+            // A pair that lists partitions in pchannels may have nodes without these routes. Its control plane has accepted the token.
+            return e.IsNotFound && client.SilenceOf(peer.ClusterId) is not null ? null : e;
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            return new PeerException($"no response within {Timeout.TotalSeconds} s", e);
+        }
+    }
+}

@@ -1,0 +1,28 @@
+using Baton.Core.Drill;
+using Baton.Functions.Mirror;
+using Baton.Functions.Tests.Doubles;
+using Baton.Testing;
+
+namespace Baton.Functions.Tests.Mirror;
+
+/// <summary>The control plane of b, which follows a.</summary>
+public sealed class MirrorProbeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+{
+    [Fact]
+    public async Task Each_node_gets_the_configured_token_and_one_that_is_older_or_gone_is_named()
+    {
+        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await plane.WithTwoNodesAsync();
+        await plane.PutInForceAsync(Clusters.AToB with { Clusters = [Clusters.A with { Token = "old" }, Clusters.B] });
+        plane.Nodes[0].Probe = request => new("n1") { IsTokenRejected = request.Peer is { ClusterId: "a", Token: "old" } };
+        await (await plane.AddNodeAsync("n3")).KillAsync();
+
+        var nodes = (await ProbeAsync(plane, "a")).Read<PairProbeView>().Nodes;
+
+        Assert.True(nodes is [{ IsTokenRejected: true }, { IsOutdated: true }, { Failure: not null }]);
+        Assert.Equal(409, (await ProbeAsync(plane, "c")).Status);
+    }
+
+    private static Task<Answer> ProbeAsync(ControlPlane plane, string peer) =>
+        plane.CallAsync<MirrorProbe>((f, r) => f.RunAsync(r, default), body: null, query: $"?peer={peer}");
+}
