@@ -306,6 +306,7 @@ internal static class NodeApplication
         services.AddSingleton<ShippedStarts>();
         services.AddSingleton<SyncKeeper>();
         services.AddSingleton<DivergedTopics>();
+        services.AddSingleton<SecondaryTokens>();
         services.AddSingleton<MirrorSurveyor>();
         services.AddSingleton<HistoryReader>();
         services.AddSingleton<NodeProbe>();

@@ -22,6 +22,7 @@ internal sealed class MirrorSurveyor(
     MirrorRole role,
     PeerAnswers nodes,
     PeerClusters peers,
+    SecondaryTokens tokens,
     IOptions<ClusterSettings> settings,
     IOptions<NodeSettings> self,
     TimeProvider time,
@@ -56,6 +57,7 @@ internal sealed class MirrorSurveyor(
             async n => KeyValuePair.Create(n.Key, await OfNodeAsync(new LeaderHint(n.Key, n.Value.Endpoint, 0), standing.Version, ct))));
         var status = new MirrorSurvey(standing, state, copy.State, said.ToDictionary(StringComparer.Ordinal))
             .Status(withPartitions, time.GetUtcNow());
+        status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);
         return withPartitions || status.Problems.Count > 0 || standing.Mirror?.Peer(standing.Mirror.Source) is not { } primary
             ? status
             : await WithPrimaryAsync(status, primary, ct);

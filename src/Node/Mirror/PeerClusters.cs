@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
@@ -44,6 +45,7 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposa
 
     private readonly ConcurrentDictionary<string, KnownNodes> _known = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _respondedAt = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, MirrorPeer> _unauthorized = new(StringComparer.Ordinal);
     private readonly HttpClient _http = new(new ConnectFaults(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
@@ -60,6 +62,9 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposa
 
     /// <summary>How long ago any node of a cluster responded, even with an error; null if none has.</summary>
     public TimeSpan? SilenceOf(string clusterId) => _respondedAt.TryGetValue(clusterId, out var at) ? time.GetElapsedTime(at) : null;
+
+    /// <summary>Whether a call with this address and token got 401, and no node of that cluster has accepted one since.</summary>
+    public bool RejectsToken(MirrorPeer peer) => _unauthorized.GetValueOrDefault(peer.ClusterId) == peer;
 
     /// <summary>Who leads what on <paramref name="peer"/>.</summary>
     /// <param name="peer">The cluster.</param>
@@ -183,6 +188,15 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposa
                 _respondedAt[peer.ClusterId] = name.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal)
                     ? time.GetTimestamp()
                     : throw new PeerException($"{address.Authority} is not a node of cluster {peer.ClusterId}");
+            }
+
+            if (response.StatusCode == HttpStatusCode.Unauthorized)
+            {
+                _unauthorized[peer.ClusterId] = peer;
+            }
+            else if (isNode && response.IsSuccessStatusCode)
+            {
+                _unauthorized.TryRemove(peer.ClusterId, out _);
             }
 
             return response.IsSuccessStatusCode ? content : throw Refusal(peer, address, (int)response.StatusCode, content);

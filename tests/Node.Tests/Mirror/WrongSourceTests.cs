@@ -73,6 +73,20 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     }
 
     [Fact]
+    public async Task The_status_of_a_primary_names_a_token_that_its_secondary_rejects_until_it_is_replaced()
+    {
+        await TellAsync(_a, 2, new(TopicFilter.All, null, [PeerOf(_b) with { Token = "an-old-replication-secret" }]));
+        await ReportsAsync(s => s is { Links: [{ IsConnected: false }], Problems: [var problem] }
+            && problem.Contains("`baton attach b --cluster a --rotate-tokens`", StringComparison.Ordinal));
+
+        await TellAsync(_a, 3, new(TopicFilter.All, null, [PeerOf(_b)]));
+        await ReportsAsync(s => s is { Links: [{ IsConnected: true }], Problems: [] });
+
+        Task ReportsAsync(Func<MirrorStatus, bool> holds) => Eventually.HoldsAsync(
+            async () => holds(await TestNode.OkAsync<MirrorStatus>(_a.Leader.Control.GetAsync("mirror/status"))), "a reports it");
+    }
+
+    [Fact]
     public async Task A_detached_cluster_keeps_its_own_records_when_a_configuration_attaches_it_again()
     {
         await TellAsync(_b, 2, Detached);
