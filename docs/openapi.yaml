@@ -3820,6 +3820,7 @@ components:
       required: [nodes]
       properties:
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeProbeResult'}}
+        failbackProblem: {type: string, description: 'With a witness: why this cluster would reject the update that follows a promotion.'}
     NodeProbeRequest:
       type: object
       required: [peer]

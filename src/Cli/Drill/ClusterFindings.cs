@@ -24,7 +24,7 @@ internal static class ClusterFindings
             .. service.Problems.Select(p => new Finding("service", Verdict.Wrong, p.Cause, p.Fix)),
             .. service.NotChecked is { } notChecked ? [new("service", Verdict.Note, notChecked)] : Array.Empty<Finding>(),
             Versions(states),
-            Pause(states, hasWitness: pair.Secondary.View.Configuration!.Witness is not null),
+            Pause(states, pair.HasWitness),
         ];
     }
 

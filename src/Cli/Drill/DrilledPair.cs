@@ -30,6 +30,9 @@ internal sealed class DrilledPair : IDisposable
     /// <summary>The secondary, and the primary if it has responded.</summary>
     public IReadOnlyList<DrilledCluster> Responding => Primary is null ? [Secondary] : [Secondary, Primary];
 
+    /// <summary>Whether the promotion and the failback are automatic.</summary>
+    public bool HasWitness => Secondary.View.Configuration!.Witness is not null;
+
     /// <summary>The command that brings the pair's configuration up to date.</summary>
     public string AttachCommand => $"baton attach {Secondary.Id} --cluster {Source.ClusterId}";
 

@@ -33,4 +33,20 @@ internal static class FailbackFindings
             ? new(what, Verdict.Note, $"not checked: {reason}.")
             : new(what, Verdict.Ok, $"{peer} accepts it from {Lines.Count(cluster.Nodes.Count, "node")} of {id}");
     }
+
+    /// <summary>Whether a cluster would accept the configuration that a pair with a witness applies after a promotion.</summary>
+    public static Finding OfUpdate(DrilledPair pair, ProbedCluster cluster)
+    {
+        var what = pair.NameOf("failback", cluster.Cluster);
+        return cluster.Probe switch
+        {
+            null => new(what, Verdict.Note, $"not checked: {cluster.NotChecked}."),
+            { FailbackProblem: { } problem } => new(
+                what,
+                Verdict.Wrong,
+                $"{cluster.Id} would reject the automatic update after a promotion: {problem.TrimEnd('.')}.",
+                $"`{pair.AttachCommand}` adds new channels to the configuration."),
+            _ => new(what, Verdict.Ok, $"{cluster.Id} would accept the automatic update after a promotion"),
+        };
+    }
 }

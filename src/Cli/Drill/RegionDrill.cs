@@ -91,6 +91,7 @@ internal static class RegionDrill
         return
         [
             .. clusters.Select(c => FailbackFindings.OfToken(pair, c)),
+            .. clusters.Where(_ => pair.HasWitness).Select(c => FailbackFindings.OfUpdate(pair, c)),
         ];
     }
 

@@ -5,7 +5,11 @@ namespace Baton.Core.Drill;
 
 /// <summary><c>POST /api/mirror/probe</c>: what one cluster of a pair has checked for the region drill.</summary>
 /// <param name="Nodes">The result of each live node.</param>
-public sealed record PairProbeView(IReadOnlyList<NodeProbeResult> Nodes);
+public sealed record PairProbeView(IReadOnlyList<NodeProbeResult> Nodes)
+{
+    /// <summary>See <see cref="FailbackCheck"/>. Only a pair with a witness makes that update.</summary>
+    public string? FailbackProblem { get; init; }
+}
 
 /// <summary><c>POST /mirror/probe</c>: has a node try what a change of roles would need.</summary>
 /// <param name="Peer">The other cluster, as the configuration names it.</param>

@@ -31,7 +31,8 @@ internal sealed class MirrorProbe(
         var probe = new NodeProbeRequest(new MirrorPeer(id, peer.Uri!, peer.Token, peer.Kafka));
         var live = state.Nodes.Where(n => n.Value.IsLive).OrderBy(n => n.Key, StringComparer.Ordinal);
         var results = await Task.WhenAll(live.Select(n => ProbeAsync(n.Key, n.Value.Endpoint, probe, cancellationToken)));
-        return Results.Json(new PairProbeView(results), BatonJson.Options);
+        var refusal = meta.Configuration.Witness is null ? null : FailbackCheck.Of(meta, state, id);
+        return Results.Json(new PairProbeView(results) { FailbackProblem = refusal?.Detail }, BatonJson.Options);
     }
 
     private async Task<NodeProbeResult> ProbeAsync(string nodeId, Uri endpoint, NodeProbeRequest probe, CancellationToken ct)

@@ -149,6 +149,16 @@ public sealed class RegionDrillTests : IAsyncLifetime
         _pair.A.Handler = _ => Results.StatusCode(503);
     });
 
+    [Theory]
+    [InlineData("a", "failback on a")]
+    [InlineData("b", "failback")]
+    public Task A_cluster_that_would_reject_the_update_after_a_promotion_fails_it(string cluster, string check) =>
+        AssertFailsAsync(check, () =>
+        {
+            ConfigureWitness();
+            (cluster == "a" ? _pair.A : _pair.B).Answer("/api/mirror/probe", new PairProbeView([Node]) { FailbackProblem = "invalid" });
+        });
+
     [Fact]
     public Task A_Kafka_address_that_serves_something_else_fails_it() =>
         AssertFailsAsync("Kafka login", () => _pair.B.Answer("/health", new { kafka = _pair.B.Address.Authority }), "--kafka-tls");
@@ -167,6 +177,13 @@ public sealed class RegionDrillTests : IAsyncLifetime
 
     private void Expect(PromotionMode mode) => ScriptedPair.Configure(
         _pair.B, "b", _pair.Attached(TopicFilter.All), new(1, 0, 0, [], [], 0, 0, []) { Topics = new([], null) { Cut = new(mode) } });
+
+    private void ConfigureWitness()
+    {
+        var configuration = _pair.Attached(TopicFilter.All) with { MaxLagMs = 0, Witness = new(Protected.Uri) };
+        ScriptedPair.Configure(_pair.A, "a", configuration);
+        ScriptedPair.Configure(_pair.B, "b", configuration);
+    }
 
     private void Witness(WitnessStatus ofA, WitnessStatus ofB)
     {

@@ -1,11 +1,12 @@
 using Baton.Core.Drill;
+using Baton.Core.Mirror;
 using Baton.Functions.Mirror;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Mirror;
 
-/// <summary>The control plane of b, which follows a.</summary>
+/// <summary>The control plane of b, in a pair with a.</summary>
 public sealed class MirrorProbeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
 {
     [Fact]
@@ -21,6 +22,22 @@ public sealed class MirrorProbeTests(AzuriteFixture azurite) : IClassFixture<Azu
 
         Assert.True(nodes is [{ IsTokenRejected: true }, { IsOutdated: true }, { Failure: not null }]);
         Assert.Equal(409, (await ProbeAsync(plane, "c")).Status);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_channel_that_the_configuration_lacks_would_stop_the_failback_in_either_role(bool isPrimary)
+    {
+        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await plane.WithTwoNodesAsync();
+        var pair = isPrimary ? Clusters.BToA : Clusters.AToB;
+        await plane.PutInForceAsync(pair with { Topics = TopicFilter.All, MaxLagMs = 0, Witness = new("https://third.example/w/pair") });
+        Assert.Null((await ProbeAsync(plane, "a")).Read<PairProbeView>().FailbackProblem);
+
+        await plane.AddChannelAsync("extra");
+
+        Assert.Contains("extra", (await ProbeAsync(plane, "a")).Read<PairProbeView>().FailbackProblem, StringComparison.Ordinal);
     }
 
     private static Task<Answer> ProbeAsync(ControlPlane plane, string peer) =>
