@@ -3366,6 +3366,14 @@ components:
         held: {type: integer, format: int32, description: How many requests it holds.}
         kafka: {type: string, description: 'The advertised address of its Kafka listener, as host:port.'}
         programVersion: {type: string, description: 'Its version. Absent before 0.4.0.'}
+        oidc: {$ref: '#/components/schemas/OidcSummary'}
+    OidcSummary:
+      description: Which access tokens a program accepts. Absent before 0.5.0.
+      type: object
+      required: [digest, hasKeys]
+      properties:
+        digest: {type: string, description: 'Equal where issuers, audiences, claims and superusers mean the same. `off` without an issuer.'}
+        hasKeys: {type: boolean, description: It has fetched the signing keys of the issuer.}
     GroupMember:
       description: A member of a consumer group.
       type: object
@@ -3835,6 +3843,7 @@ components:
         failure: {type: string, description: Why the control plane got no result from it.}
         peerProblem: {type: string, description: 'Why it cannot call the control plane of the other cluster, or one of its nodes.'}
         isTokenRejected: {type: boolean, description: That problem is a 401 for the token in the configuration.}
+        oidc: {$ref: '#/components/schemas/OidcSummary'}
     PartitionHistory:
       type: object
       required: [topic, origin, baseEpoch, partition, end, lastMessageLsn]

@@ -92,6 +92,7 @@ internal static class RegionDrill
         [
             .. clusters.Select(c => FailbackFindings.OfToken(pair, c)),
             .. clusters.Where(_ => pair.HasWitness).Select(c => FailbackFindings.OfUpdate(pair, c)),
+            await OidcFindings.CompareAsync(pair, clusters, ct),
         ];
     }
 

@@ -30,4 +30,7 @@ public sealed record NodeProbeResult(string NodeId)
 
     /// <summary>That problem is a 401 for the token in the configuration.</summary>
     public bool IsTokenRejected { get; init; }
+
+    /// <summary>Which access tokens it accepts.</summary>
+    public OidcSummary? Oidc { get; init; }
 }

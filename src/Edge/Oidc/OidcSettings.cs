@@ -1,3 +1,6 @@
+using System.Security.Cryptography;
+using System.Text.Json;
+using Baton.Core.Drill;
 using Baton.Core.Users;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.Options;
@@ -12,6 +15,7 @@ public sealed class OidcSettings
 
     private const string EntraLogin = "https://login.microsoftonline.com/", EntraV2 = "/v2.0", EntraV1 = "https://sts.windows.net/";
     private const string AppIdUri = "api://";
+    private const int DigestBytes = 8;
 
     /// <summary>The tokens' <c>iss</c>. An issuer that has several names gets them all, separated by commas.</summary>
     public string Issuer { get; set; } = "";
@@ -33,6 +37,20 @@ public sealed class OidcSettings
 
     /// <summary>Whether tokens are accepted.</summary>
     public bool IsOn => Issuer.Length > 0;
+
+    /// <summary>See <see cref="OidcSummary.Digest"/>. Clusters of different versions compare it, so its input must not change.</summary>
+    public string Digest()
+    {
+        if (!IsOn)
+        {
+            return OidcSummary.Off;
+        }
+
+        // Validation ignores a slash at the end of an audience, but not at the end of an issuer.
+        IEnumerable<string>[] lists = [Issuers(), Audiences().Select(a => a.TrimEnd('/')), [IdClaim], [RolesClaim], SuperuserNames()];
+        var sets = lists.Select(list => list.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal));
+        return Convert.ToHexStringLower(SHA256.HashData(JsonSerializer.SerializeToUtf8Bytes(sets)), 0, DigestBytes);
+    }
 
     /// <summary>An Entra tenant has one name in v1 tokens and another in v2 tokens. Either stands for both.</summary>
     internal string[] Issuers() => [.. Split(Issuer).SelectMany(issuer => TenantOf(issuer) is { } tenant

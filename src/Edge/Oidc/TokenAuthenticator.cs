@@ -1,6 +1,7 @@
 using System.Security.Claims;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Drill;
 using Baton.Core.Users;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.JsonWebTokens;
@@ -25,9 +26,13 @@ public sealed class TokenAuthenticator(IOptions<OidcSettings> settings, IssuerKe
     private readonly string[] _issuers = settings.Value.Issuers();
     private readonly string[] _audiences = settings.Value.Audiences();
     private readonly string[] _superusers = settings.Value.SuperuserNames();
+    private readonly string _digest = settings.Value.Digest();
 
     /// <summary>Whether tokens are accepted.</summary>
     public bool IsOn => settings.Value.IsOn;
+
+    /// <summary>Which tokens are accepted now.</summary>
+    public OidcSummary Summary => new(_digest, keys.Current.Count > 0);
 
     /// <summary>The token in an Authorization header; null if tokens are off, or the header has nothing of a signed JWT's form.</summary>
     public string? TokenIn(string? authorization) =>

@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Drill;
 using Baton.Edge.Metrics;
+using Baton.Edge.Oidc;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka;
@@ -18,7 +20,11 @@ namespace Baton.Gateway.Status;
 /// <param name="Kafka">The <c>host:port</c> that it advertises to Kafka clients; absent where it has no listener for them.</param>
 /// <param name="ProgramVersion">Its version; absent before 0.4.0.</param>
 internal sealed record GatewayHealth(
-    string Status, string GatewayId, long RouteVersion, int Channels, int Held, string? Kafka = null, string? ProgramVersion = null);
+    string Status, string GatewayId, long RouteVersion, int Channels, int Held, string? Kafka = null, string? ProgramVersion = null)
+{
+    /// <summary>Which access tokens it accepts; absent before 0.5.0.</summary>
+    public OidcSummary? Oidc { get; init; }
+}
 
 /// <summary>Looking at a gateway changes nothing.</summary>
 internal static class StatusEndpoints
@@ -58,13 +64,17 @@ internal static class StatusEndpoints
         });
     }
 
-    private static IResult Health(IOptions<GatewaySettings> settings, RouteTable routes, HeldRequests held, AdvertisedBroker broker)
+    private static IResult Health(
+        IOptions<GatewaySettings> settings, RouteTable routes, HeldRequests held, AdvertisedBroker broker, TokenAuthenticator tokens)
     {
         var known = routes.Version >= 0;
         var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
         return Results.Json(
             new GatewayHealth(
-                known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka, ProgramVersion.Number),
+                known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka, ProgramVersion.Number)
+            {
+                Oidc = tokens.Summary,
+            },
             BatonJson.Options,
             statusCode: known ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable);
     }

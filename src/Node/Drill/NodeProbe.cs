@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Drill;
 using Baton.Core.Mirror;
+using Baton.Edge.Oidc;
 using Baton.Edge.Tls;
 using Baton.Node.Access;
 using Baton.Node.Answers;
@@ -11,7 +12,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Drill;
 
 /// <summary>A node's part of the region drill: it tries what it needs only when the clusters change roles.</summary>
-internal sealed class NodeProbe(TlsTrust trust, IOptions<NodeSettings> self, TimeProvider time)
+internal sealed class NodeProbe(TlsTrust trust, TokenAuthenticator tokens, IOptions<NodeSettings> self, TimeProvider time)
 {
     /// <summary>Less than the control plane waits for a node.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
@@ -31,6 +32,7 @@ internal sealed class NodeProbe(TlsTrust trust, IOptions<NodeSettings> self, Tim
         {
             PeerProblem = failure?.Message,
             IsTokenRejected = failure is { IsUnauthorized: true },
+            Oidc = tokens.Summary,
         };
     }
 

@@ -17,7 +17,8 @@ public sealed class RegionDrillTests : IAsyncLifetime
 
     private static readonly WitnessStatus Protected = new("https://third.example/w/pair", 30_000, IsProtected: true);
 
-    private static readonly NodeProbeResult Node = new("n1");
+    private static readonly OidcSummary Oidc = new("0123", HasKeys: true);
+    private static readonly NodeProbeResult Node = new("n1") { Oidc = Oidc };
 
     private ScriptedPair _pair = null!;
 
@@ -31,6 +32,7 @@ public sealed class RegionDrillTests : IAsyncLifetime
             plane.Answer("/metadata/nodes", new { });
             Probe(plane, passes: true);
             Nodes(plane, Node);
+            plane.Answer("/health", new { gatewayId = "g1", oidc = Oidc });
         }
 
         Expect(PromotionMode.Cut);
@@ -111,6 +113,35 @@ public sealed class RegionDrillTests : IAsyncLifetime
         Assert.Equal(0, run.ExitCode);
         Assert.Contains("note   replication token: not checked: node n2 of b is older than 0.5.0.", run.Lines);
         Assert.Contains("note   replication token on a: not checked: the control plane of a is older than 0.5.0.", run.Lines);
+    }
+
+    [Fact]
+    public async Task One_of_several_gateways_that_accepts_no_access_tokens_fails_it()
+    {
+        var requests = 0;
+
+        var line = await AssertFailsAsync("access tokens", () => _pair.B.Answers["/health"] = () => Results.Json(
+            Interlocked.Increment(ref requests) % 4 == 0
+                ? new { gatewayId = "g2", oidc = new OidcSummary(OidcSummary.Off, HasKeys: false) }
+                : new { gatewayId = "g1", oidc = Oidc }));
+
+        Assert.Contains("off on b/g2", line, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("4567", true)]
+    [InlineData("0123", false)]
+    public Task A_node_with_other_token_settings_or_without_the_issuers_keys_fails_it(string digest, bool hasKeys) =>
+        AssertFailsAsync("access tokens", () => Nodes(_pair.B, Node with { Oidc = new(digest, hasKeys) }));
+
+    [Theory]
+    [InlineData(true, "ok     access tokens: the same settings on 4 servers of both clusters")]
+    [InlineData(false, "note   access tokens: not checked: a gateway of b is older than 0.5.0.")]
+    public async Task Access_tokens_are_ok_only_if_every_gateway_reports_its_settings(bool reports, string line)
+    {
+        _pair.B.Answer("/health", new { gatewayId = "g1", oidc = reports ? Oidc : null });
+
+        Assert.Contains(line, (await _pair.Operator.RunAsync("drill", "--region", "--cluster", "a")).Lines);
     }
 
     [Fact]

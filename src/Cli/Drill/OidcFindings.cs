@@ -1,0 +1,73 @@
+using Baton.Cli.Doctor;
+using Baton.Cli.Status;
+using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Drill;
+
+namespace Baton.Cli.Drill;
+
+/// <summary>Whether the gateways and nodes of both clusters accept the same access tokens. It needs no token.</summary>
+internal static class OidcFindings
+{
+    private const string What = "access tokens";
+
+    /// <summary>Gateways do not register. A load balancer spreads these requests, sent at once, over those behind its address.</summary>
+    private const int GatewaySamples = 16;
+
+    public static async Task<Finding> CompareAsync(DrilledPair pair, IReadOnlyList<ProbedCluster> clusters, CancellationToken ct)
+    {
+        List<Server> servers = [];
+        List<string?> notChecked = [pair.Primary is null ? $"{pair.Source.ClusterId} was not asked" : null];
+        foreach (var cluster in clusters)
+        {
+            var gateways = await GatewaysAsync(cluster.Cluster, ct);
+            servers.AddRange(gateways.Where(g => g.Oidc is not null).Select(g => new Server($"{cluster.Id}/{g.GatewayId}", g.Oidc!)));
+            servers.AddRange(cluster.Nodes.Where(n => n.Oidc is not null).Select(n => new Server($"{cluster.Id}/{n.NodeId}", n.Oidc!)));
+            notChecked.Add(gateways.Count == 0 ? $"no gateway of {cluster.Id} has responded" : null);
+            notChecked.Add(gateways.Exists(g => g.Oidc is null) ? $"a gateway of {cluster.Id} is older than 0.5.0" : null);
+            notChecked.Add(cluster.NotChecked);
+        }
+
+        return Compare(servers, [.. notChecked.OfType<string>()]);
+    }
+
+    private static Finding Compare(List<Server> servers, List<string> notChecked)
+    {
+        var groups = servers.GroupBy(s => s.Oidc.Digest, StringComparer.Ordinal).ToList();
+        if (groups.Count > 1)
+        {
+            var settings = groups.Select(g => $"{g.Key} on {NamesOf(g)}");
+            return new(What, Verdict.Wrong, $"the Oidc settings differ: {string.Join("; ", settings)}.",
+                "Give all gateways and nodes of both clusters the same Oidc:Issuer, Audience, IdClaim, RolesClaim and Superusers.");
+        }
+
+        if (servers.Where(s => s.Oidc is { Digest: not OidcSummary.Off, HasKeys: false }).ToList() is { Count: > 0 } keyless)
+        {
+            return new(What, Verdict.Wrong, $"the issuer's signing keys could not be fetched by {NamesOf(keyless)}.",
+                "Their logs say why. They must reach Oidc:Issuer, or Oidc:MetadataUrl.");
+        }
+
+        if (notChecked.Count > 0)
+        {
+            return new(What, Verdict.Note, $"not checked: {string.Join("; ", notChecked)}.");
+        }
+
+        var state = groups[0].Key == OidcSummary.Off ? "off" : "the same settings";
+        return new(What, Verdict.Ok, $"{state} on {Lines.Count(servers.Count, "server")} of both clusters");
+    }
+
+    private static string NamesOf(IEnumerable<Server> servers) => InWords.Few([.. servers.Select(s => s.Name)]);
+
+    private static async Task<List<GatewayHealth>> GatewaysAsync(DrilledCluster cluster, CancellationToken ct)
+    {
+        if (cluster.Api.Cluster.Profile.Gateway is not { } address)
+        {
+            return [];
+        }
+
+        var samples = Enumerable.Range(0, GatewaySamples).Select(_ => GatewayHealth.ReadAsync(cluster.Api, address, ct));
+        return [.. (await Task.WhenAll(samples)).OfType<GatewayHealth>().Distinct()];
+    }
+
+    private sealed record Server(string Name, OidcSummary Oidc);
+}

@@ -1,0 +1,36 @@
+using System.Text.Json;
+using Baton.Cli.Clusters;
+using Baton.Core.Api;
+using Baton.Core.Drill;
+
+namespace Baton.Cli.Status;
+
+/// <summary>What a gateway reports of itself at <c>/health</c>, with status 503 too.</summary>
+/// <param name="GatewayId">Its id.</param>
+/// <param name="ProgramVersion">Null before 0.4.0.</param>
+/// <param name="Oidc">Null before 0.5.0.</param>
+internal sealed record GatewayHealth(string? GatewayId = null, string? ProgramVersion = null, OidcSummary? Oidc = null)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>Null if no gateway responds at <paramref name="endpoint"/>.</summary>
+    public static async Task<GatewayHealth?> ReadAsync(ClusterApi cluster, Uri endpoint, CancellationToken cancellationToken)
+    {
+        using var response = await cluster.ProbeAsync(new Uri(endpoint, "health"), Timeout, cancellationToken);
+        var health = response is null ? null : Parse(await response.Content.ReadAsByteArrayAsync(cancellationToken));
+        return health?.GatewayId is null ? null : health;
+    }
+
+    private static GatewayHealth? Parse(byte[] body)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<GatewayHealth>(body, BatonJson.Options);
+        }
+        catch (JsonException)
+        {
+            // For example the error page of a load balancer.
+            return null;
+        }
+    }
+}
