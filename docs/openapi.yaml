@@ -3834,6 +3834,7 @@ components:
       required: [peer]
       properties:
         peer: {$ref: '#/components/schemas/MirrorPeer'}
+        hasWitness: {type: boolean, default: false, description: The node also sends a report for the witness to each queue.}
     NodeProbeResult:
       type: object
       required: [nodeId]
@@ -3843,6 +3844,7 @@ components:
         failure: {type: string, description: Why the control plane got no result from it.}
         peerProblem: {type: string, description: 'Why it cannot call the control plane of the other cluster, or one of its nodes.'}
         isTokenRejected: {type: boolean, description: That problem is a 401 for the token in the configuration.}
+        reportProblem: {type: string, description: Why it cannot send reports for the witness.}
         oidc: {$ref: '#/components/schemas/OidcSummary'}
     PartitionHistory:
       type: object

@@ -34,6 +34,21 @@ internal static class FailbackFindings
             : new(what, Verdict.Ok, $"{peer} accepts it from {Lines.Count(cluster.Nodes.Count, "node")} of {id}");
     }
 
+    /// <summary>Whether every node can wake its control plane, which neither promotes nor goes on alone without a report.</summary>
+    public static Finding OfReports(DrilledPair pair, ProbedCluster cluster)
+    {
+        var what = pair.NameOf("witness reports", cluster.Cluster);
+        if (cluster.Nodes.FirstOrDefault(n => n.ReportProblem is not null) is { } node)
+        {
+            return new(what, Verdict.Wrong, $"node {node.NodeId} cannot report a lost cluster: {node.ReportProblem!.TrimEnd('.')}.",
+                "Check its right to send to both Service Bus queues or, if it has no connection to them, its ControlPlane settings.");
+        }
+
+        return cluster.NotChecked is { } reason
+            ? new(what, Verdict.Note, $"not checked: {reason}.")
+            : new(what, Verdict.Ok, $"{Lines.Count(cluster.Nodes.Count, "node")} of {cluster.Id} can send them");
+    }
+
     /// <summary>Whether a cluster would accept the configuration that a pair with a witness applies after a promotion.</summary>
     public static Finding OfUpdate(DrilledPair pair, ProbedCluster cluster)
     {

@@ -88,10 +88,12 @@ internal static class RegionDrill
     private static async Task<IEnumerable<Finding>> ProbeNodesAsync(DrilledPair pair, CancellationToken ct)
     {
         var clusters = await ProbedCluster.ProbeAsync(pair, ct);
+        var witnessed = pair.HasWitness ? clusters : [];
         return
         [
             .. clusters.Select(c => FailbackFindings.OfToken(pair, c)),
-            .. clusters.Where(_ => pair.HasWitness).Select(c => FailbackFindings.OfUpdate(pair, c)),
+            .. witnessed.Select(c => FailbackFindings.OfReports(pair, c)),
+            .. witnessed.Select(c => FailbackFindings.OfUpdate(pair, c)),
             await OidcFindings.CompareAsync(pair, clusters, ct),
         ];
     }

@@ -13,7 +13,8 @@ public sealed record PairProbeView(IReadOnlyList<NodeProbeResult> Nodes)
 
 /// <summary><c>POST /mirror/probe</c>: has a node try what a change of roles would need.</summary>
 /// <param name="Peer">The other cluster, as the configuration names it.</param>
-public sealed record NodeProbeRequest(MirrorPeer Peer) : IRequestBody;
+/// <param name="HasWitness">The node also sends a report for the witness to each queue.</param>
+public sealed record NodeProbeRequest(MirrorPeer Peer, bool HasWitness = false) : IRequestBody;
 
 /// <summary>What one node has found.</summary>
 /// <param name="NodeId">The node.</param>
@@ -30,6 +31,9 @@ public sealed record NodeProbeResult(string NodeId)
 
     /// <summary>That problem is a 401 for the token in the configuration.</summary>
     public bool IsTokenRejected { get; init; }
+
+    /// <summary>Why it cannot send reports for the witness; null if it can, or there is no witness.</summary>
+    public string? ReportProblem { get; init; }
 
     /// <summary>Which access tokens it accepts.</summary>
     public OidcSummary? Oidc { get; init; }

@@ -28,10 +28,11 @@ internal sealed class MirrorProbe(
         }
 
         var (peer, state) = (meta.Configuration!.Find(id)!, (await states.ReadAsync(cancellationToken)).State);
-        var probe = new NodeProbeRequest(new MirrorPeer(id, peer.Uri!, peer.Token, peer.Kafka));
+        var hasWitness = meta.Configuration.Witness is not null;
+        var probe = new NodeProbeRequest(new MirrorPeer(id, peer.Uri!, peer.Token, peer.Kafka), hasWitness);
         var live = state.Nodes.Where(n => n.Value.IsLive).OrderBy(n => n.Key, StringComparer.Ordinal);
         var results = await Task.WhenAll(live.Select(n => ProbeAsync(n.Key, n.Value.Endpoint, probe, cancellationToken)));
-        var refusal = meta.Configuration.Witness is null ? null : FailbackCheck.Of(meta, state, id);
+        var refusal = hasWitness ? FailbackCheck.Of(meta, state, id) : null;
         return Results.Json(new PairProbeView(results) { FailbackProblem = refusal?.Detail }, BatonJson.Options);
     }
 

@@ -1,7 +1,9 @@
 using Baton.Core.Api;
 using Baton.Core.Drill;
 using Baton.Core.Mirror;
+using Baton.Core.Witness;
 using Baton.Edge.Oidc;
+using Baton.Edge.Queues;
 using Baton.Edge.Tls;
 using Baton.Node.Access;
 using Baton.Node.Answers;
@@ -12,7 +14,8 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Drill;
 
 /// <summary>A node's part of the region drill: it tries what it needs only when the clusters change roles.</summary>
-internal sealed class NodeProbe(TlsTrust trust, TokenAuthenticator tokens, IOptions<NodeSettings> self, TimeProvider time)
+internal sealed class NodeProbe(
+    TlsTrust trust, TokenAuthenticator tokens, FailureMessages messages, IOptions<NodeSettings> self, TimeProvider time)
 {
     /// <summary>Less than the control plane waits for a node.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
@@ -27,13 +30,37 @@ internal sealed class NodeProbe(TlsTrust trust, TokenAuthenticator tokens, IOpti
 
     private async Task<NodeProbeResult> RunAsync(NodeProbeRequest request, CancellationToken ct)
     {
+        var reporting = request.HasWitness ? ReportAsync(ct) : Task.FromResult<string?>(null);
         var failure = await CallPeerAsync(request.Peer, ct);
         return new NodeProbeResult(self.Value.Id)
         {
             PeerProblem = failure?.Message,
             IsTokenRejected = failure is { IsUnauthorized: true },
+            ReportProblem = await reporting,
             Oidc = tokens.Summary,
         };
+    }
+
+    // A report only makes the control plane ask this node, so one without a cause changes nothing.
+    private async Task<string?> ReportAsync(CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(Timeout);
+        try
+        {
+            await Task.WhenAll(
+                messages.SendAsync(new WitnessReport(self.Value.Id), limit.Token),
+                messages.SendAsync(new WitnessReport(self.Value.Id, IsRoutine: true), limit.Token));
+            return null;
+        }
+        catch (ApiException e)
+        {
+            return e.Message;
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return $"no response within {Timeout.TotalSeconds} s";
+        }
     }
 
     // With a client of its own, so that it goes the whole way of a node that has just started: the control plane, then each node.

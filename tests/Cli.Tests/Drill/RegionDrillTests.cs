@@ -191,6 +191,13 @@ public sealed class RegionDrillTests : IAsyncLifetime
         });
 
     [Fact]
+    public Task A_node_that_cannot_report_a_lost_cluster_fails_it() => AssertFailsAsync("witness reports", () =>
+    {
+        ConfigureWitness();
+        Nodes(_pair.B, Node with { ReportProblem = "unauthorized" });
+    });
+
+    [Fact]
     public Task A_Kafka_address_that_serves_something_else_fails_it() =>
         AssertFailsAsync("Kafka login", () => _pair.B.Answer("/health", new { kafka = _pair.B.Address.Authority }), "--kafka-tls");
 

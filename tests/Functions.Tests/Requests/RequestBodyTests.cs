@@ -64,6 +64,7 @@ public sealed partial class RequestBodyTests
         // Orders to nodes, and what clusters send each other.
         ["OpenChannelRequest.replicas"] = "nothing: replicas follow by their own assignments",
         ["ClusterHistoryRequest.peer"] = "the node's own cluster",
+        ["NodeProbeRequest.hasWitness"] = "no report is sent",
         ["MirrorPeer.token"] = "none is sent",
         ["MirrorPeer.kafka"] = "it has no Kafka address",
         ["RepairRequest.scan"] = "no job starts",

@@ -47,6 +47,14 @@ public sealed class NodeProbeTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.True(result is { PeerProblem: not null, IsTokenRejected: false });
     }
 
+    // The control plane of these tests has no route for them.
+    [Fact]
+    public async Task Reports_that_the_control_plane_rejects_are_a_problem_only_with_a_witness()
+    {
+        Assert.Null((await ProbeAsync(Request)).ReportProblem);
+        Assert.Contains("responded 404", (await ProbeAsync(Request with { HasWitness = true })).ReportProblem, StringComparison.Ordinal);
+    }
+
     private Task<NodeProbeResult> ProbeAsync(NodeProbeRequest request) =>
         TestNode.OkAsync<NodeProbeResult>(_a.Leader.PostAsync("mirror/probe", request, _a.Leader.Control));
 }
