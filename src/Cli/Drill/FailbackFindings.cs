@@ -1,11 +1,38 @@
 using Baton.Cli.Doctor;
 using Baton.Cli.Text;
+using Baton.Core.Api;
+using Baton.Core.Replication;
 
 namespace Baton.Cli.Drill;
 
 /// <summary>What a healthy pair does not use until its clusters change roles.</summary>
 internal static class FailbackFindings
 {
+    /// <summary>The name of a check.</summary>
+    public const string Configuration = "configuration";
+
+    /// <summary>Whether both clusters have the same one, and whether an operator could change the primary's for a failback.</summary>
+    public static async Task<IEnumerable<Finding>> OfConfigurationAsync(DrilledPair pair, DrilledCluster primary, CancellationToken ct)
+    {
+        // A promotion goes by the secondary's, and the former primary reverses its own.
+        Finding same = ReplicateEquality.Same(primary.View.Configuration, pair.Secondary.View.Configuration)
+            ? new(Configuration, Verdict.Ok, $"{primary.Id} and {pair.Secondary.Id} have the same")
+            : new(Configuration, Verdict.Wrong, $"the last change on {primary.Id} has not reached {pair.Secondary.Id}.", primary.SeeStatus);
+        if (pair.HasWitness)
+        {
+            return [same];
+        }
+
+        var what = pair.NameOf("admin key", primary);
+        if (primary.Api.Cluster.Secrets.AdminKey is null)
+        {
+            return [same, new(what, Verdict.Note, "it is not on this machine.", "`baton attach` needs it for a failback.")];
+        }
+
+        await primary.Api.ConfigureAsync(new UpdateReplicateConfigurationRequest(primary.View.Configuration, DryRun: true), ct);
+        return [same, new(what, Verdict.Ok, $"{primary.Id} accepts it")];
+    }
+
     /// <summary>Whether every node of a cluster can call the other cluster with the token in the configuration.</summary>
     public static Finding OfToken(DrilledPair pair, ProbedCluster cluster)
     {

@@ -70,6 +70,10 @@ internal static class RegionDrill
         yield return new("cluster", ct => ClusterFindings.ReadAsync(pair, ct));
         yield return new("mirroring", ct => PromotionFindings.OfMirroringAsync(pair, ct));
         yield return new("nodes", ct => ProbeNodesAsync(pair, ct));
+        if (pair.Primary is { } primary)
+        {
+            yield return new(FailbackFindings.Configuration, ct => FailbackFindings.OfConfigurationAsync(pair, primary, ct));
+        }
 
         // The primary needs its functions to go on alone, and to become the secondary.
         foreach (var cluster in pair.Responding)

@@ -81,6 +81,14 @@ public sealed class RegionDrillTests : IAsyncLifetime
         AssertFailsAsync("promotion", () => _pair.B.Handler = r => r.Method == "PUT" ? Results.StatusCode(401) : null);
 
     [Fact]
+    public Task An_admin_key_that_the_primary_rejects_fails_it_if_the_failback_is_manual() =>
+        AssertFailsAsync("configuration", () => _pair.A.Handler = r => r.Method == "PUT" ? Results.StatusCode(401) : null);
+
+    [Fact]
+    public Task A_change_of_the_configuration_that_has_not_reached_the_secondary_fails_it() =>
+        AssertFailsAsync("configuration", () => ScriptedPair.Configure(_pair.A, "a", _pair.Attached(new TopicFilter(["orders"], []))));
+
+    [Fact]
     public Task A_client_secret_that_only_the_secondary_accepts_fails_it() =>
         AssertFailsAsync("client secret", () => _pair.A.Answers["/metadata/nodes"] = () => Results.StatusCode(401));
 
