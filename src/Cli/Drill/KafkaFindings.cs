@@ -17,7 +17,7 @@ namespace Baton.Cli.Drill;
 /// </summary>
 internal static class KafkaFindings
 {
-    private const string Login = "Kafka login", Read = "Kafka read";
+    private const string Login = "Kafka login", Read = "Kafka read", Address = "Kafka address";
     private const string User = "baton-drill";
     private const int MaxPartitions = 100, FetchWaitMs = 5_000, FetchBytes = 1_024;
     private const long Latest = -1, Earliest = -2;
@@ -28,12 +28,33 @@ internal static class KafkaFindings
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
     /// <summary>The login, and the read if that has passed.</summary>
-    /// <param name="secondary">The cluster.</param>
+    /// <param name="pair">The clusters.</param>
     /// <param name="usesTls">Null for TLS unless a gateway on this machine has none: SASL/PLAIN sends the secret as it is.</param>
     /// <param name="ct">Ends it.</param>
-    public static async Task<IEnumerable<Finding>> ProbeAsync(DrilledCluster secondary, bool? usesTls, CancellationToken ct)
+    public static async Task<IEnumerable<Finding>> ProbeAsync(DrilledPair pair, bool? usesTls, CancellationToken ct)
     {
-        var text = await AttachedCluster.KafkaOfAsync(secondary.Api, ct) ?? secondary.View.Configuration!.Find(secondary.Id)!.Kafka;
+        var secondary = pair.Secondary;
+        var configuration = secondary.View.Configuration!;
+        var (advertised, configured) = (await AttachedCluster.KafkaOfAsync(secondary.Api, ct), configuration.Find(secondary.Id)!.Kafka);
+        var findings = await ProbeAsync(secondary, advertised ?? configured, usesTls, ct);
+        if (advertised is null || advertised == configured || configuration.Topics is null)
+        {
+            return findings;
+        }
+
+        // The primary tells its clients the address in the configuration. That may be another gateway's, or an old one.
+        var fix = $"Run `{pair.AttachCommand}`, which stores {advertised}.";
+        if (configured is null)
+        {
+            return [.. findings, new(Address, Verdict.Note, $"the configuration has none, so clients must know {advertised}.", fix)];
+        }
+
+        var login = (await ProbeAsync(secondary, configured, usesTls, ct))[0];
+        return [.. findings, login with { What = Address, Fix = login.Verdict == Verdict.Ok ? null : $"Clients are sent there. {fix}" }];
+    }
+
+    private static async Task<List<Finding>> ProbeAsync(DrilledCluster secondary, string? text, bool? usesTls, CancellationToken ct)
+    {
         if (KafkaAddress.Parse(text) is not { } address)
         {
             var fix = "If it has Kafka clients, set Kafka:Port on its gateway, connect it with --gateway, and attach it again.";

@@ -62,11 +62,11 @@ internal static class RegionDrill
 
     private static IEnumerable<Check> Checks(Asked asked, DrilledPair pair)
     {
-        var (secondary, probeSeconds) = (pair.Secondary, asked.Parsed.GetValue(TriggerFindings.Timeout));
+        var probeSeconds = asked.Parsed.GetValue(TriggerFindings.Timeout);
         yield return new("promotion", ct => PromotionFindings.OfDryRunAsync(pair, ct));
         yield return new(SecretFindings.Replication, ct => SecretFindings.OfReplicationAsync(pair, ct));
         yield return new(SecretFindings.Client, async ct => [await SecretFindings.OfClientAsync(pair, ct)]);
-        yield return new("Kafka login", ct => KafkaFindings.ProbeAsync(secondary, asked.Parsed.GetValue(KafkaTls), ct));
+        yield return new("Kafka login", ct => KafkaFindings.ProbeAsync(pair, asked.Parsed.GetValue(KafkaTls), ct));
         yield return new("cluster", ct => ClusterFindings.ReadAsync(pair, ct));
         yield return new("mirroring", ct => PromotionFindings.OfMirroringAsync(pair, ct));
         yield return new("nodes", ct => ProbeNodesAsync(pair, ct));

@@ -209,6 +209,19 @@ public sealed class RegionDrillTests : IAsyncLifetime
     public Task A_Kafka_address_that_serves_something_else_fails_it() =>
         AssertFailsAsync("Kafka login", () => _pair.B.Answer("/health", new { kafka = _pair.B.Address.Authority }), "--kafka-tls");
 
+    [Fact]
+    public async Task The_Kafka_address_that_the_primary_gives_its_clients_is_tried_too()
+    {
+        var pair = _pair.Attached(TopicFilter.All);
+        var old = _pair.GatewayOfA.Address.Authority;
+        ScriptedPair.Configure(_pair.B, "b", pair with { Clusters = [pair.Find("a"), pair.Find("b")! with { Kafka = old }] });
+        _pair.B.Answer("/health", new { kafka = _pair.B.Address.Authority });
+
+        var run = await _pair.Operator.RunAsync("drill", "--region", "--kafka-tls", "--cluster", "a");
+
+        Assert.Single(run.Lines, l => l.StartsWith($"WRONG  Kafka address: {old} ", StringComparison.Ordinal));
+    }
+
     private async Task<string> AssertFailsAsync(string check, Action fault, params string[] options)
     {
         fault();
