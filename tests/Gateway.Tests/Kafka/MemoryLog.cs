@@ -86,6 +86,15 @@ internal sealed class MemoryLog
         }
     }
 
+    /// <summary>From now on each producer may continue at any sequence, with a batch that is not pipelined.</summary>
+    public void ForgetProducers()
+    {
+        lock (_lock)
+        {
+            _next.Clear();
+        }
+    }
+
     public void Watch(string channel, ChangeLog session)
     {
         lock (_lock)

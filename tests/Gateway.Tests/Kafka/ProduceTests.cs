@@ -5,6 +5,7 @@ using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
+using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Gateway.Tests.Kafka;
@@ -136,23 +137,85 @@ public sealed class ProduceTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData(0, 1)]
-    [InlineData(1, 2)]
-    public async Task Librdkafka_retries_from_its_oldest_batch_before_it_may_skip_sequences(params int[] retried)
+    [InlineData("librdkafka", 0, 1)]
+    [InlineData("librdkafka", 1, 2)]
+    [InlineData("apache-kafka-java", 0, 1)]
+    public async Task A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences(
+        string software, params int[] retried)
+    {
+        await StartAsync();
+        await _client.CallAsync(new ApiVersionsRequest(software, "2.6.1"));
+
+        Assert.Equal([KafkaError.RequestTimedOut, KafkaError.RequestTimedOut], await SendInTurnAsync(1, 2));
+
+        Assert.Equal([KafkaError.None, KafkaError.None], await SendInTurnAsync(retried));
+        Assert.Equal(retried, Written());
+    }
+
+    [Theory]
+    [InlineData("librdkafka", KafkaError.RequestTimedOut)]
+    [InlineData("", KafkaError.OutOfOrderSequenceNumber)]
+    public async Task No_batch_overtakes_a_failed_one_of_a_forgotten_producer_however_late_it_arrives(string software, KafkaError error)
+    {
+        var time = new ShiftedTime();
+        await StartAsync(time);
+        await _client.CallAsync(new ApiVersionsRequest(software, "2.6.1"));
+        await SendInTurnAsync(0);
+        _scene.Logs["t-0"].ForgetProducers();
+        Refuse(_ => true, ApiErrorCode.CorruptMessage);
+        await SendInTurnAsync(1);
+        Refuse(_ => false, ApiErrorCode.CorruptMessage);
+
+        foreach (var sequence in new[] { 2, 3 })
+        {
+            time.Skip(TimeSpan.FromSeconds(10));
+            Assert.Equal([error], await SendInTurnAsync(sequence));
+        }
+
+        await SendInTurnAsync(1, 2, 3);
+        Assert.Equal([0, 1, 2, 3], Written());
+    }
+
+    [Fact]
+    public async Task A_connection_that_has_written_before_cannot_overtake_a_batch_on_another_connection()
     {
         await StartAsync();
         await _client.CallAsync(new ApiVersionsRequest("librdkafka", "2.6.1"));
+        await SendInTurnAsync(0);
+        _scene.Logs["t-0"].ForgetProducers();
 
-        await _client.SendAsync(Produce(Batch(1, sequence: 1)));
+        Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None, KafkaError.None], await SendInTurnAsync(2, 1, 2));
+    }
 
-        Assert.Equal(KafkaError.RequestTimedOut, (await ProducedAsync()).Error);
-        foreach (var sequence in retried)
+    [Fact]
+    public async Task A_forgotten_producer_continues_at_once_on_the_connection_that_wrote_its_last_batch()
+    {
+        await StartAsync();
+        await _client.CallAsync(new ApiVersionsRequest("librdkafka", "2.6.1"));
+        await SendInTurnAsync(0);
+        _scene.Logs["t-0"].ForgetProducers();
+
+        Assert.Equal([KafkaError.None], await SendInTurnAsync(1));
+    }
+
+    [Fact]
+    public async Task A_client_that_was_sent_to_another_cluster_and_returns_with_later_sequences_gets_no_fatal_error()
+    {
+        await StartAsync();
+        _scene.Fault = async (context, request) =>
         {
-            await _client.SendAsync(Produce(Batch(1, sequence)));
-            Assert.Equal(KafkaError.None, (await ProducedAsync()).Error);
-        }
+            if (request.Path != Appends || RecordBatch.First(request.Body).FirstSequence != 0)
+            {
+                return false;
+            }
 
-        Assert.Equal(retried, _scene.Logs["t-0"].Batches.Select(b => RecordBatch.First(b).FirstSequence));
+            var error = ApiError.ReplicateViolation("this cluster is a secondary") with { Primary = "b" };
+            context.Response.StatusCode = StatusCodes.Status409Conflict;
+            await context.Response.WriteAsJsonAsync(Problem.From(error), BatonJson.Options, Problem.MediaType);
+            return true;
+        };
+
+        Assert.Equal([KafkaError.NotLeaderOrFollower, KafkaError.RequestTimedOut, KafkaError.None], await SendInTurnAsync(0, 50, 50));
     }
 
     [Fact]
@@ -201,9 +264,11 @@ public sealed class ProduceTests : IAsyncLifetime
 
     private static ProduceRequest Produce(byte[] batch, int partition = 0) => new(null, -1, 30_000, [new("t", [new(partition, batch)])]);
 
-    private async Task StartAsync(params (string Key, string Value)[] settings)
+    private Task StartAsync(params (string Key, string Value)[] settings) => StartAsync(TimeProvider.System, settings);
+
+    private async Task StartAsync(TimeProvider time, params (string Key, string Value)[] settings)
     {
-        _scene = await KafkaScene.StartAsync(settings);
+        _scene = await KafkaScene.StartAsync(time, settings);
         _client = await RawClient.ConnectAsync(_scene.Port);
         await _client.AskAsync<CreateTopicsRequest, CreateTopicsResponse>(new([new("t", 2, -1, [], [])], 60_000, false));
     }
@@ -219,6 +284,21 @@ public sealed class ProduceTests : IAsyncLifetime
         await FakeNode.Refused(context, code);
         return true;
     };
+
+    /// <summary>Sends each batch when the one before it has its response.</summary>
+    private async Task<List<KafkaError>> SendInTurnAsync(params int[] sequences)
+    {
+        var errors = new List<KafkaError>();
+        foreach (var sequence in sequences)
+        {
+            await _client.SendAsync(Produce(Batch(1, sequence)));
+            errors.Add((await ProducedAsync()).Error);
+        }
+
+        return errors;
+    }
+
+    private IEnumerable<int> Written() => _scene.Logs["t-0"].Batches.Select(b => RecordBatch.First(b).FirstSequence);
 
     private async Task<ProducedPartition> ProducedAsync() =>
         (await _client.ReadAsync<ProduceRequest, ProduceResponse>()).Topics[0].Partitions[0];

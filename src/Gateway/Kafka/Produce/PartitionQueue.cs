@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Baton.Core.Api;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -18,13 +19,10 @@ namespace Baton.Gateway.Kafka.Produce;
 /// is rejected for good               go on; the leader finds the gap, and those with the queue's id get a new one
 /// </code>
 /// A batch that is sent behind another is marked as pipelined, so no leader accepts it before that one. Therefore nothing is written
-/// behind a batch that is not, and renumbering cannot write a batch twice.
+/// behind a batch that is not, and renumbering cannot write a batch twice. A batch that <see cref="MayHaveOvertaken"/> is marked too.
 /// </remarks>
-internal sealed class PartitionQueue(string topic, int partition, BatchSender sender, TimeProvider time)
+internal sealed class PartitionQueue(string topic, int partition, BatchSender sender)
 {
-    /// <summary>A batch that arrives later than this after a failure was sent by a client that knew of it.</summary>
-    private static readonly TimeSpan GapKnownAfter = TimeSpan.FromSeconds(5);
-
     private readonly Lock _lock = new();
     private readonly List<QueuedBatch> _batches = [];
 
@@ -37,12 +35,8 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     private long _producerId = NewProducerId();
     private int _sequence;
 
-    /// <summary>The earliest batch of an idempotent producer that has failed since the last write.</summary>
-    private KafkaStamp? _gap;
-    private long _gapAt;
-
-    /// <summary>Since the client moved the partition here, a batch was written or it was asked to start from its oldest.</summary>
-    private bool _isInOrder;
+    /// <summary>The last batch of an idempotent producer that has left the queue as its oldest.</summary>
+    private Completed? _last;
 
     public string Topic => topic;
 
@@ -122,6 +116,9 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     private static long NewProducerId() => KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId();
 
+    private static bool IsRetriable(KafkaError error) =>
+        error is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower or KafkaError.UnknownTopicOrPartition;
+
     private async Task SendWhenKnownAsync(Task transaction)
     {
         // A failure is reported when the batch is the oldest.
@@ -153,7 +150,8 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         lock (_lock)
         {
             _batches.RemoveAt(0);
-            (_inFlight, _isProbing, _gap, _isInOrder) = (Math.Max(_inFlight - 1, 0), false, null, true);
+            (_inFlight, _isProbing) = (Math.Max(_inFlight - 1, 0), false);
+            Complete(batch, KafkaError.None);
             SendMore();
             if (_inFlight == 0)
             {
@@ -176,23 +174,17 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
             _batches.RemoveAt(0);
             (_producerId, _sequence) = (NewProducerId(), 0);
             var error = (failure as ApiException)?.ToPartitionError();
-            _isInOrder &= error != KafkaError.NotLeaderOrFollower;
-            if (error == KafkaError.OutOfOrderSequenceNumber && MayHaveOvertaken(batch))
+            if (error == KafkaError.OutOfOrderSequenceNumber && MayHaveOvertaken(batch) && NeedsRetriableError(batch))
             {
-                (error, _isInOrder) = (KafkaError.RequestTimedOut, true);
-            }
-
-            if (batch.IsIdempotent && error != KafkaError.DuplicateSequenceNumber && !FollowsGap(batch))
-            {
-                _gap = new KafkaStamp(batch.Records.ProducerId, batch.Records.ProducerEpoch, batch.Records.FirstSequence);
-                _gapAt = time.GetTimestamp();
+                error = KafkaError.RequestTimedOut;
             }
 
             // An idempotent producer retries a corrupt batch too.
             var retried = error == KafkaError.CorruptMessage && batch.IsIdempotent ? KafkaError.RequestTimedOut : error;
-            if (retried is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower or KafkaError.UnknownTopicOrPartition)
+            Complete(batch, error == KafkaError.DuplicateSequenceNumber ? KafkaError.None : retried ?? KafkaError.RequestTimedOut);
+            if (retried is { } retriable && IsRetriable(retriable))
             {
-                var behind = new ProducedPartition(partition, retried.Value, ErrorMessage: "the previous batch was not written");
+                var behind = new ProducedPartition(partition, retriable, ErrorMessage: "the previous batch was not written");
                 _batches.ForEach(later => later.Response.SetResult(behind));
                 _batches.Clear();
             }
@@ -217,7 +209,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         while (_pipeline is not null && _inFlight < _batches.Count && _batches[_inFlight] is { TxnId.IsCompletedSuccessfully: true } batch
             && _inFlight < (_isProbing ? 1 : batch.IsIdempotent ? KafkaBatch.MostUnderWay : KafkaBatch.MaxInFlightOfGateway))
         {
-            var isPipelined = _inFlight > 0 || FollowsGap(batch) || MayHaveOvertaken(batch);
+            var isPipelined = _inFlight > 0 || MayHaveOvertaken(batch);
             batch.Sent = _pipeline.Send(Number(batch), isPipelined, batch.TxnId.Result, batch.Records.Bytes);
             _inFlight++;
         }
@@ -234,16 +226,55 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         return batch.Stamp;
     }
 
-    // A leader accepts any sequence of an unknown producer, and the client would then report the overtaken batch as delivered. So such a
-    // batch is accepted only when the client has retried, which it does from its oldest batch.
-    private bool MayHaveOvertaken(QueuedBatch batch) =>
-        !_isInOrder && batch is { CanOvertake: true, IsIdempotent: true, Records.FirstSequence: > 0 };
+    private void Complete(QueuedBatch batch, KafkaError error)
+    {
+        if (batch is { IsIdempotent: true, Records: var records })
+        {
+            _last = new Completed(records.ProducerId, records.ProducerEpoch, records.FirstSequence, records.Count, error);
+        }
+    }
 
-    // Not for ever: the client may fill the gap at another cluster, and return to this one after a forced promotion.
-    private bool FollowsGap(QueuedBatch batch) =>
-        _gap is { } gap && (gap.ProducerId, gap.Epoch) == (batch.Records.ProducerId, batch.Records.ProducerEpoch)
-        && time.GetElapsedTime(_gapAt, batch.Arrived) < GapKnownAfter
-        && ((batch.Records.FirstSequence - gap.FirstSequence) & int.MaxValue) is > 0 and < int.MaxValue / 2;
+    private Completed? PredecessorOf(QueuedBatch batch) =>
+        _last is { } last && (last.ProducerId, last.Epoch) == (batch.Records.ProducerId, batch.Records.ProducerEpoch) ? last : null;
+
+    /// <summary>
+    /// Whether the client may still have an earlier batch to send. A partition that has forgotten the producer cannot tell, and the client
+    /// would report the overtaken batch as delivered. A client retries from its oldest batch, so a retry has overtaken nothing.
+    /// </summary>
+    private bool MayHaveOvertaken(QueuedBatch batch)
+    {
+        if (!batch.IsIdempotent || batch.Records.FirstSequence == 0)
+        {
+            return false;
+        }
+
+        if (PredecessorOf(batch) is not { } previous)
+        {
+            return batch.CanOvertake;
+        }
+
+        var distance = (batch.Records.FirstSequence - previous.FirstSequence) & int.MaxValue;
+        if (previous.Error == KafkaError.None)
+        {
+            return batch.CanOvertake && distance != previous.Count;
+        }
+
+        var isRetry = distance is 0 or > int.MaxValue / 2;
+        return !isRetry;
+    }
+
+    /// <summary>
+    /// Whether the batches before this one may have been written through another connection. Then it is the client's oldest, for which
+    /// a sequence error is fatal.
+    /// </summary>
+    private bool NeedsRetriableError(QueuedBatch batch) => PredecessorOf(batch)?.Error switch
+    {
+        null or KafkaError.None or KafkaError.NotLeaderOrFollower => true,
+        { } error => batch.CanOvertake && IsRetriable(error),
+    };
+
+    [StructLayout(LayoutKind.Auto)]
+    private readonly record struct Completed(long ProducerId, short Epoch, int FirstSequence, int Count, KafkaError Error);
 }
 
 /// <summary>A batch in a <see cref="PartitionQueue"/>.</summary>
@@ -263,9 +294,7 @@ internal sealed class QueuedBatch(RecordBatch records, long arrived, Cancellatio
 
     public bool IsTransactional => !ReferenceEquals(TxnId, NoTransaction);
 
-    /// <summary>
-    /// librdkafka has a thread for each broker. After a change of leader, one can send before the other has requeued a rejected batch.
-    /// </summary>
+    /// <summary>After a change of leader, its client can send to the new one while an earlier batch is in flight to the old one.</summary>
     public bool CanOvertake { get; init; }
 
     public CancellationToken Aborted => aborted;

@@ -9,7 +9,7 @@ internal sealed class PartitionQueues
     private readonly Dictionary<(string Topic, int Partition), PartitionQueue> _queues = [];
     private int _sweepAt = FirstSweepAt;
 
-    public PartitionQueue Of(string topic, int partition, BatchSender sender, TimeProvider time)
+    public PartitionQueue Of(string topic, int partition, BatchSender sender)
     {
         lock (_lock)
         {
@@ -29,7 +29,7 @@ internal sealed class PartitionQueues
                 _sweepAt = Math.Max(FirstSweepAt, 2 * _queues.Count);
             }
 
-            return _queues[(topic, partition)] = new PartitionQueue(topic, partition, sender, time);
+            return _queues[(topic, partition)] = new PartitionQueue(topic, partition, sender);
         }
     }
 }

@@ -91,9 +91,9 @@ internal sealed class ProduceHandler(BatchSender sender, TransactionRequests tra
         var queued = new QueuedBatch(batch, time.GetTimestamp(), request.Acks == 0 ? default : call.Aborted)
         {
             TxnId = batch.IsTransactional ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
-            CanOvertake = call.Client.Library == ClientLibrary.Librdkafka,
+            CanOvertake = call.Client.Library is ClientLibrary.Librdkafka or ClientLibrary.Java,
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
-        return call.Client.Queues.Of(topic, partition.Index, sender, time).AddAsync(queued);
+        return call.Client.Queues.Of(topic, partition.Index, sender).AddAsync(queued);
     }
 }
