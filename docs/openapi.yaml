@@ -2239,6 +2239,19 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/TransactionFound'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /transactions/producer-id:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: issueProducerId
+      summary: Issues the id of an idempotent Kafka producer. Any node forwards it to the metadata leader.
+      tags: [between nodes]
+      security: [clientSecret: []]
+      responses:
+        '200':
+          description: An id that no other producer has.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ProducerIdResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /transactions/partitions:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     post:
@@ -4381,6 +4394,11 @@ components:
           has the node''s id.'}
         primary: {type: string}
         limit: {type: string, description: 'The name of the [limit](reference/limits.md) that the request exceeded.'}
+    ProducerIdResponse:
+      type: object
+      required: [producerId]
+      properties:
+        producerId: {type: integer, format: int64}
     ProducerStamp:
       description: >-
         A producer id and the sequence of its write. A retry with both appends nothing and gets the same response.

@@ -40,6 +40,9 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// </summary>
     public bool IsPipelined { get; init; }
 
+    /// <summary>It is accepted only at sequence 0: see <see cref="Producers.NewProducers"/>.</summary>
+    public bool IsOfNewProducer { get; init; }
+
     /// <summary>The transaction that included its partition when it reached the gateway; 0 if it is not transactional.</summary>
     public long TxnId { get; init; }
 
@@ -84,7 +87,7 @@ public sealed record KafkaStamp(long ProducerId, short Epoch, int FirstSequence)
     /// <summary>Producer ids from here on are those that gateways give to the batches of clients without idempotence.</summary>
     public const long FirstGatewayId = 1L << 62;
 
-    /// <summary>An id for a client. It has 62 random bits, so it is unique without being stored.</summary>
+    /// <summary>An id of 62 random bits, which is unique without a record. Most clients get an <see cref="Producers.IssuedId"/>.</summary>
     public static long NewProducerId() => (long)(BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) >> 2);
 
     /// <summary>Stands before the id of a Kafka producer, where no other producer's id can begin so.</summary>

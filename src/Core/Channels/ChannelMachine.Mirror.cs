@@ -123,6 +123,12 @@ public sealed partial class ChannelMachine
             _transactions.ForgetEndedAfter(gap.KeptLsn);
         }
 
+        // What a promotion has lost is covered by the epoch in a producer's id.
+        if (!gap.Epochs.Any(start => start.Lsn == lsn && start.PreviousLsn <= LastLsn))
+        {
+            _producers.MissRecords();
+        }
+
         RollBack(open, lsn, record);
         (_epochs, LastLsn, LastTimeTick) = (gap.Epochs, lsn, record.TimeTick);
         return new Applied(null, open);

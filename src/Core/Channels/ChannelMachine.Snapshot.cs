@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Producers;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
@@ -71,12 +72,22 @@ public sealed partial class ChannelMachine
     /// <param name="content">The snapshot.</param>
     /// <param name="problem">Why the answer is null.</param>
     /// <param name="limits">Bounds. Where they are lower than those it was written under, the tables shrink as they next grow.</param>
+    /// <param name="forgotten">
+    /// Its <see cref="Forgotten"/>, which a partition's leader needs. It is stored apart, so that versions before 0.5.0 can read the rest.
+    /// </param>
     /// <returns>Null where the content is damaged, of an unknown version, or another channel's: the log itself is then to be read.</returns>
-    public static ChannelMachine? TryRestore(string clusterId, string channel, ReadOnlyMemory<byte> content, out string? problem, ChannelLimits? limits = null)
+    public static ChannelMachine? TryRestore(
+        string clusterId,
+        string channel,
+        ReadOnlyMemory<byte> content,
+        out string? problem,
+        ChannelLimits? limits = null,
+        ForgottenProducers? forgotten = null)
     {
         try
         {
             var machine = Read(clusterId, channel, content.Span, limits ?? ChannelLimits.Of(channel), out var version);
+            machine._producers.Forgotten = forgotten ?? ForgottenProducers.None;
 
             // One state has one form, in each version: rows twice or out of order, numbers or JSON in another form, all show here.
             problem = machine.Encode(version).AsSpan().SequenceEqual(content.Span) ? null : "its encoding is not canonical";

@@ -61,10 +61,14 @@ public sealed partial class ChannelMachine
     public Prepared<WriteAnswer>? PrepareTimeTick(Moment now)
     {
         var tick = NextTick(now);
-        return _transactions.EarliestExpiryTick <= tick
-            ? Append(new WriteAnswer(LastLsn + 1, LastLsn + 1, tick), [new WalRecord { Type = WalRecordType.TimeTick, TimeTick = tick }])
-            : null;
+        return _transactions.EarliestExpiryTick <= tick ? AppendTimeTick(tick) : null;
     }
+
+    /// <summary>Prepares a record that only takes a tick: the next that is a multiple of <paramref name="step"/>.</summary>
+    public Prepared<WriteAnswer> PrepareAlignedTick(long step, Moment now) => AppendTimeTick((NextTick(now) + step - 1) / step * step);
+
+    private Prepared<WriteAnswer> AppendTimeTick(long tick) =>
+        Append(new WriteAnswer(LastLsn + 1, LastLsn + 1, tick), [new WalRecord { Type = WalRecordType.TimeTick, TimeTick = tick }]);
 
     /// <param name="batch">The batch.</param>
     /// <param name="stamp">The sender's, for a batch that has none of its own.</param>
@@ -88,7 +92,7 @@ public sealed partial class ChannelMachine
 
         var wrong = CheckKafka(batch)
             ?? _gate.CheckLocal()
-            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch.Count, batch.IsPipelined, EpochStartLsn)
+            ?? (batch.Stamp is { } next ? _producers.CheckNext(next, batch, EpochStartLsn)
                 : stamp is null ? null
                 : _producers.CheckNext(stamp));
         if (wrong is not null)

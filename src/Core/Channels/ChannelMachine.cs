@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
+using Baton.Core.Producers;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
@@ -94,6 +95,9 @@ public sealed partial class ChannelMachine
     /// <summary>The replicated transaction that has not come whole yet, by its id in the source.</summary>
     public long? ReplicatedTxnId => _gate.Transaction?.TxnId;
 
+    /// <summary>A bound on the Kafka producers that it has forgotten. It is stored beside <see cref="EncodeSnapshot"/>.</summary>
+    public ForgottenProducers Forgotten => _producers.Forgotten;
+
     /// <summary>Open transactions, by begin.</summary>
     public IReadOnlyList<TransactionSession> OpenTransactions => _transactions.Open;
 
@@ -117,6 +121,9 @@ public sealed partial class ChannelMachine
 
     /// <summary>The LSN of each known producer's last write.</summary>
     public IReadOnlySet<long> ProducerLsns() => _producers.LastLsns();
+
+    /// <summary>Whether it remembers a Kafka producer, in any epoch.</summary>
+    public bool KnowsProducer(KafkaStamp producer) => _producers.Knows(producer);
 
     /// <summary>How many of a Kafka producer's batches lie behind <paramref name="lsn"/>.</summary>
     public int BatchesAfter(KafkaStamp producer, long lsn) => _producers.CountAfter(producer, lsn);

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Api;
+using Baton.Core.Producers;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
@@ -21,6 +22,12 @@ internal sealed class ProducerTable(int producers, int sequences)
     private const long InFlightTicks = 10_000L * TimeTicks.PerMillisecond;
 
     private readonly RecencyTable<ProducerKey, Producer> _table = new();
+
+    /// <summary>A bound on the producers that it had, or would have if it had seen every record.</summary>
+    public ForgottenProducers Forgotten { get; set; } = ForgottenProducers.None;
+
+    /// <summary>Whether it has the producer, in any epoch.</summary>
+    public bool Knows(KafkaStamp stamp) => Find(stamp) is not null;
 
     /// <summary>The first answer where <paramref name="stamp"/> is a repeat.</summary>
     public WriteAnswer? FindRepeat(ProducerStamp stamp) => stamp.Sequence is { } sequence && Names.IsValidId(stamp.Id)
@@ -44,15 +51,17 @@ internal sealed class ProducerTable(int producers, int sequences)
 
     /// <summary>
     /// Null where the batch may be the producer's next. Its sequences have no gaps: were a later batch taken first, the one before it
-    /// would be refused for ever. Of a producer that is not known any sequence is taken, since it may have been forgotten.
+    /// would be refused for ever. A new producer starts at 0. Any other that is not known may have been forgotten, and starts anywhere.
     /// A producer whose last batch is at or before <paramref name="promotedAtLsn"/> may skip ahead: the batches between were lost with the
     /// old primary, and clients treat a sequence error as fatal. Neither exception holds for a pipelined batch.
     /// </summary>
-    public ApiError? CheckNext(KafkaStamp stamp, int count, bool isPipelined, long promotedAtLsn)
+    public ApiError? CheckNext(KafkaStamp stamp, KafkaBatch batch, long promotedAtLsn)
     {
+        var (count, isPipelined) = (batch.Count, batch.IsPipelined);
         if (Find(stamp) is not { Writes: var writes })
         {
-            return !isPipelined ? null : new ApiError(
+            var overtakes = isPipelined || (batch.IsOfNewProducer && stamp.FirstSequence != 0);
+            return !overtakes ? null : new ApiError(
                 ApiErrorCode.OutOfOrderSequence,
                 $"producer {stamp.ProducerId}: the batch before sequence {stamp.FirstSequence} is missing");
         }
@@ -103,6 +112,11 @@ internal sealed class ProducerTable(int producers, int sequences)
     /// <summary>A record is in the log. A full table forgets the oldest producer that has no open transaction.</summary>
     public void Apply(long lsn, WalRecord record, TransactionTable transactions)
     {
+        if (record.Type == WalRecordType.Hole)
+        {
+            MissRecords();
+        }
+
         if (record.ProducerId is not { } id)
         {
             return;
@@ -116,9 +130,12 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
     }
 
+    /// <summary>The log has skipped records, which may have been any producer's.</summary>
+    public void MissRecords() => Forgotten = Forgotten with { LacksRecords = true };
+
     /// <summary>Forgets the Kafka producers that last wrote before <paramref name="tick"/> and have no open transaction.</summary>
     public void Expire(long tick, TransactionTable transactions) =>
-        _table.RemoveOldest(p => p.Last.TimeTick < tick, key => key.KafkaId is not { } id || transactions.IsOpenFor(id));
+        _table.RemoveOldest(p => p.Last.TimeTick < tick, key => key.KafkaId is not { } id || transactions.IsOpenFor(id), OnForgotten);
 
     /// <summary>Forgets the writes behind <paramref name="lsn"/>, which are void: sent again, they are new.</summary>
     public void ForgetAfter(long lsn) =>
@@ -222,7 +239,15 @@ internal sealed class ProducerTable(int producers, int sequences)
     private Producer? Find(KafkaStamp stamp) => _table.Find(new ProducerKey(stamp.ProducerId));
 
     private void MakeRoom(TransactionTable transactions) =>
-        _table.RemoveOldest(_ => _table.Count > producers, key => key.KafkaId is { } id && transactions.IsOpenFor(id));
+        _table.RemoveOldest(_ => _table.Count > producers, key => key.KafkaId is { } id && transactions.IsOpenFor(id), OnForgotten);
+
+    private void OnForgotten(ProducerKey key, Producer producer)
+    {
+        if (key.KafkaId is { } id)
+        {
+            Forgotten = Forgotten.With(id, LastOf(id, producer).Epoch);
+        }
+    }
 
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Write(long Sequence, long FirstLsn, long LastLsn, long TimeTick)

@@ -48,7 +48,7 @@ internal sealed class RecencyTable<TKey, TValue>
     }
 
     /// <summary>Removes the entries before the first that is not due, except the pinned ones.</summary>
-    public void RemoveOldest(Func<TValue, bool> isDue, Func<TKey, bool> isPinned)
+    public void RemoveOldest(Func<TValue, bool> isDue, Func<TKey, bool> isPinned, Action<TKey, TValue>? removed = null)
     {
         for (var next = _oldestFirst.First; next is { } node && isDue(node.Value.Value);)
         {
@@ -56,6 +56,7 @@ internal sealed class RecencyTable<TKey, TValue>
             if (!isPinned(node.Value.Key))
             {
                 Remove(node);
+                removed?.Invoke(node.Value.Key, node.Value.Value);
             }
         }
 

@@ -93,6 +93,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<AlterConfigsHandler>();
         services.AddSingleton<BatchSender>();
         services.AddSingleton<ProduceHandler>();
+        services.AddSingleton<InitProducerIdHandler>();
         services.AddSingleton<ChannelReads>();
         services.AddSingleton<FetchHandler>();
         services.AddSingleton<ClientSessions>();

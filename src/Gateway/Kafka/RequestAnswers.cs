@@ -30,6 +30,7 @@ internal sealed class RequestAnswers(
     DescribeConfigsHandler describeConfigs,
     AlterConfigsHandler alterConfigs,
     ProduceHandler produce,
+    InitProducerIdHandler producerIds,
     FetchHandler fetches,
     ClientSessions sessions,
     OffsetLists offsets,
@@ -164,9 +165,7 @@ internal sealed class RequestAnswers(
         FindCoordinatorRequest r => await coordinators.HandleAsync(r, call),
         _ when TransactionRequests.Handles(request) => await transactions.HandleAsync(request, call),
         DescribeProducersRequest r => await producers.HandleAsync(r, call.Aborted),
-
-        // An idempotent producer raises its epoch itself.
-        InitProducerIdRequest => new InitProducerIdResponse(0, KafkaError.None, KafkaStamp.NewProducerId(), 0),
+        InitProducerIdRequest => await producerIds.HandleAsync(call.Aborted),
         CreateTopicsRequest r => await createTopics.HandleAsync(r, call.Aborted),
         DeleteTopicsRequest r => await deleteTopics.HandleAsync(r, call.Aborted),
         CreatePartitionsRequest r => await createPartitions.HandleAsync(r, call.Aborted),

@@ -71,7 +71,7 @@ internal sealed partial class ChannelOpener(
         // It may have been repaired since, here or by another node.
         store.ReadFailures.Forget(channel);
         var started = time.GetTimestamp();
-        var recovery = new ChannelRecovery(cluster.Value.Id, channel, log);
+        var recovery = new ChannelRecovery(cluster.Value.Id, channel, log) { OpenedAt = time.GetUtcNow() };
         var replay = recovery.Replay with { Resume = recovery.Metadata is null ? null : held => recovery.Resume(metadataCopy, held) };
         var writer = await ClaimAsync(channel, term, replay, withdrawn);
         var machine = recovery.Machine;

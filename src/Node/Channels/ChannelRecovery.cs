@@ -1,6 +1,7 @@
 using Baton.Core.Channels;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Producers;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Broadcasts;
@@ -21,6 +22,9 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
     private WalEntry? _last;
     private WalSeekIndex? _seekIndex;
     private LogPosition _storedLastRecord;
+
+    /// <summary>When a leader began to open the log: see <see cref="ForgottenProducers.Unknown"/>.</summary>
+    public DateTimeOffset OpenedAt { get; init; } = DateTimeOffset.UnixEpoch;
 
     /// <summary>Hands a log on to this.</summary>
     public WalReplay Replay => new(TakeRecordAsync, TakeSnapshotAsync)
@@ -75,7 +79,10 @@ internal sealed partial class ChannelRecovery(string clusterId, string channel, 
     public ValueTask<bool> TakeSnapshotAsync(WalSnapshot snapshot)
     {
         var content = ChannelSnapshot.TryDecode(snapshot.Content.Span, out var problem);
-        var machine = content is null ? null : ChannelMachine.TryRestore(clusterId, channel, content.Machine, out problem);
+        var forgotten = content?.Forgotten ?? ForgottenProducers.Unknown(OpenedAt);
+        var machine = content is null
+            ? null
+            : ChannelMachine.TryRestore(clusterId, channel, content.Machine, out problem, forgotten: forgotten);
         if (machine is not null && machine.LastLsn != snapshot.Lsn)
         {
             (problem, machine) = ($"its state is at LSN {machine.LastLsn}", null);

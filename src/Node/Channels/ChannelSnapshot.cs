@@ -36,6 +36,9 @@ internal sealed record ChannelSnapshot(
     /// <summary>The commit markers whose decisions the metadata may lack. Earlier versions ignore them, and write none.</summary>
     public Core.Mirror.MarkerRun? Pending { get; init; }
 
+    /// <summary>The bound on the producers that the machine has forgotten. Versions before 0.5.0 ignore it, and write none.</summary>
+    public Core.Producers.ForgottenProducers? Forgotten { get; init; }
+
     /// <summary>In a journal only: the last LSN that Kafka consumers pass, if no transaction is open and all have the same.</summary>
     public long? EndLsn { get; init; }
 

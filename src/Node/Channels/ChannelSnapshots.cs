@@ -134,6 +134,7 @@ internal sealed partial class ChannelSnapshots(
         {
             Aborts = led.Transactions.EncodeAborts(),
             Pending = led.Cut.ForSnapshot(),
+            Forgotten = machine.Forgotten,
         };
         var (all, committed) = led.Kafka.Applied;
         long? lastMessageLsn = machine.OpenTransactionCount == 0 && all > 0 && all == committed ? all : null;

@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Metadata;
+using Baton.Core.Producers;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
@@ -210,6 +211,19 @@ internal sealed partial class LedChannel
         return (lsn, durable);
     }
 
+    /// <summary>Queues the record of a new producer id. The id may be given out when that record, or a later one, is durable.</summary>
+    public async Task<(long ProducerId, Task Durable)> QueueProducerIdAsync()
+    {
+        var producerId = 0L;
+        var durable = await WriteLockedAsync(() =>
+        {
+            var hasPeers = _around.Heard.Now is { Replicates: true };
+            (producerId, var record) = Metadata!.ProducerIds.Prepare(_machine, Metadata.Head, hasPeers, _around.Now);
+            return PutAsync(record);
+        });
+        return (producerId, durable);
+    }
+
     /// <summary>Records of the source cluster.</summary>
     public async Task<ReplicateResponse> ReplicateAsync(ReplicateRequest request)
     {
@@ -332,6 +346,13 @@ internal sealed partial class LedChannel
 
     private Prepared<WriteAnswer> PrepareKafka(AppendRequest request, KafkaBatch batch, Moment now)
     {
+        // Under the lock, so that the metadata is no older than the gap of a promotion.
+        if (batch.Stamp is { FirstSequence: > 0 } stamp && _machine.IsNewProducer(_around.Mirror.Metadata, stamp))
+        {
+            batch = batch with { IsOfNewProducer = true };
+            request = request with { Kafka = batch };
+        }
+
         var prepared = _machine.PrepareAppend(batch.TxnId == 0 ? request : request with { Kafka = Transactions.Check(batch) }, now);
         ThrowIfFenced(batch.TxnId, prepared.DurableLsn);
         if (batch.UsesAppendTime && prepared.Records is [var record])

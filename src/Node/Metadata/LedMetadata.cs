@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Core.Metadata;
+using Baton.Core.Producers;
 using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
@@ -22,6 +23,9 @@ internal sealed class LedMetadata(MetadataState recovered, MetadataCopy copy) : 
 
     /// <summary>The state with everything that was handed to the log. Changed in the channel's turn only; may be ahead of what is durable.</summary>
     public MetadataState Head { get; private set; } = recovered;
+
+    /// <summary>Use it under the channel's lock.</summary>
+    public ProducerIdIssuer ProducerIds { get; } = new();
 
     /// <summary>A transaction has its markers, and its completion is not durable yet.</summary>
     public bool HasQueuedCompletion => copy.State.Transactions.ById.Keys.Any(IsComplete);

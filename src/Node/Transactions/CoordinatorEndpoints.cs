@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Producers;
 using Baton.Core.Transactions;
 using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
@@ -25,6 +26,7 @@ internal static class CoordinatorEndpoints
         routes.MapPost("/transactions/describe", DescribeAsync).Takes(Caller.Client);
         routes.MapPost("/transactions/list", ListAsync).Takes(Caller.Client);
         routes.MapPost("/transactions/lookup", LookUpAsync).Takes(Caller.Client);
+        routes.MapPost("/transactions/producer-id", IssueProducerIdAsync).Takes(Caller.Client);
         routes.MapPost($"/{PartitionCalls.Path}", ServePartitionsAsync).Takes(Caller.Control);
         routes.MapGet("/channels/{channel}/producers", ProducersAsync).Takes(Caller.Client);
     }
@@ -78,6 +80,15 @@ internal static class CoordinatorEndpoints
             return Results.Json(await handlers.LookUpAsync(led, lookup, ct), BatonJson.Options);
         });
     }
+
+    // A secondary issues ids too: a client that knows both clusters asks any broker.
+    private static Task<IResult> IssueProducerIdAsync(HttpRequest request) =>
+        AtLeaderAsync(request.HttpContext, ReadOnlyMemory<byte>.Empty, async (led, _) =>
+        {
+            var (producerId, durable) = await led.QueueProducerIdAsync();
+            await led.SettledAsync(durable);
+            return Results.Json(new ProducerIdResponse(producerId), BatonJson.Options);
+        });
 
     private static Task<IResult> AtLeaderAsync(
         HttpContext context, ReadOnlyMemory<byte> body, Func<LedChannel, CancellationToken, Task<IResult>> handleAsync) =>

@@ -78,8 +78,13 @@ internal sealed class ProducerHandlers(
 
         var who = new ProducerIdentity(r.TransactionalId!, r.ProducerId, r.ProducerEpoch);
         await FinishPreviousAsync(who.TransactionalId, call);
+
+        // The decision follows the id's record in the log, so it need not wait for that.
+        var newId = new TransactionCoordinator(copy.State, time.GetUtcNow()).MayNeedProducerId(who.TransactionalId)
+            ? (await call.Led.QueueProducerIdAsync()).ProducerId
+            : KafkaStamp.NewProducerId();
         var (decision, state) = await DecideAsync(
-            who, call, (rules, _) => rules.Init(who, r.TransactionTimeoutMs, KafkaStamp.NewProducerId(), call.SeenVersion));
+            who, call, (rules, _) => rules.Init(who, r.TransactionTimeoutMs, newId, call.SeenVersion));
         if (decision.Error != TransactionError.None)
         {
             return TransactionResponses.With(r, Of(decision.Error));

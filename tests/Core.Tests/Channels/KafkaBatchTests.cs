@@ -93,7 +93,7 @@ public sealed class KafkaBatchTests
     }
 
     [Fact]
-    public void A_producer_that_is_not_known_may_begin_anywhere() => Assert.Null(_channel.Append(Batch(1, sequence: 77)).Error);
+    public void A_producer_that_may_be_forgotten_begins_anywhere() => Assert.Null(_channel.Append(Batch(1, sequence: 77)).Error);
 
     [Theory]
     [InlineData(true)]

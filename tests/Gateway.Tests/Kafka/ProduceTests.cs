@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Baton.Core.Api;
+using Baton.Core.Producers;
 using Baton.Core.Wal;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
@@ -216,6 +217,32 @@ public sealed class ProduceTests : IAsyncLifetime
         };
 
         Assert.Equal([KafkaError.NotLeaderOrFollower, KafkaError.RequestTimedOut, KafkaError.None], await SendInTurnAsync(0, 50, 50));
+    }
+
+    [Fact]
+    public async Task An_idempotent_producer_gets_its_id_from_the_metadata_leader()
+    {
+        await StartAsync();
+        _scene.Fault = async (context, request) =>
+        {
+            var isAsked = request.Path == "/transactions/producer-id";
+            await (isAsked ? context.Response.WriteAsJsonAsync(new ProducerIdResponse(4_711), BatonJson.Options) : Task.CompletedTask);
+            return isAsked;
+        };
+
+        Assert.Equal(new InitProducerIdResponse(0, KafkaError.None, 4_711, 0), await _client.CallAsync(new InitProducerIdRequest(null, 0)));
+    }
+
+    [Fact]
+    public async Task An_idempotent_producer_gets_a_random_id_where_the_metadata_leader_issues_none()
+    {
+        await StartAsync();
+
+        var first = await _client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(new(null, 0));
+        var second = await _client.AskAsync<InitProducerIdRequest, InitProducerIdResponse>(new(null, 0));
+
+        Assert.Equal((KafkaError.None, KafkaError.None), (first.Error, second.Error));
+        Assert.NotEqual(first.ProducerId, second.ProducerId);
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
         "POST /groups/consumer-heartbeat", "POST /groups/consumer-describe",
         "POST /transactions/init", "POST /transactions/add-partitions", "POST /transactions/add-offsets", "POST /transactions/end",
         "POST /transactions/commit-offsets", "POST /transactions/describe", "POST /transactions/list", "POST /transactions/lookup",
-        "POST /transactions/partitions", "GET /channels/{channel}/producers",
+        "POST /transactions/partitions", "POST /transactions/producer-id", "GET /channels/{channel}/producers",
         "POST /channels/open", "POST /channels/{channel}/open", "POST /channels/{channel}/close", "POST /channels/{channel}/control",
         "POST /channels/{channel}/replicate", "GET /channels/{channel}/feed", "GET /channels/{channel}/history",
         "POST /channels/{channel}/replicas/{nodeId}", "GET /feeds",

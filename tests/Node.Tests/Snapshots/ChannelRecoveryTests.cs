@@ -2,6 +2,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Channels;
+using Baton.Core.Producers;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
 using Baton.Storage.Wal;
@@ -44,6 +45,17 @@ public sealed class ChannelRecoveryTests
         Assert.False(await recovery.TakeSnapshotAsync(new WalSnapshot(1, Encoding.UTF8.GetBytes(content))));
         Assert.Equal(0, recovery.Machine.LastLsn);
         Assert.Empty(recovery.Owed);
+    }
+
+    [Fact]
+    public async Task A_snapshot_of_an_earlier_version_may_have_forgotten_any_producer_from_before_the_opening()
+    {
+        var now = DateTimeOffset.UnixEpoch.AddDays(20_000);
+        var recovery = new ChannelRecovery("b", "ch", NullLogger.Instance) { OpenedAt = now };
+
+        await recovery.TakeSnapshotAsync(new WalSnapshot(1, Content(Machine())));
+
+        Assert.Equal(ForgottenProducers.Unknown(now), recovery.Machine.Forgotten);
     }
 
     [Fact]

@@ -124,6 +124,21 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
     }
 
     [Fact]
+    public async Task Behind_a_promotion_only_an_older_producer_may_skip_its_first_sequences()
+    {
+        await Eventually.HoldsAsync(() => Copy(_b).State.Mirror is not null, "b has its slot");
+        long[] older = [await TestProducer.IssueIdAsync(_a.Leader), await TestProducer.IssueIdAsync(_b.Leader)];
+        Assert.Equal(nameof(ApiErrorCode.OutOfOrderSequence), await _atA.ProduceAsync(older[1], sequence: 5));
+
+        Tell(_b, 2, new(TopicFilter.All, null, []) { PrimarySince = 2 });
+        await Eventually.HoldsAsync(() => Copy(_b).State.Transactions.Recovery is { Epoch: 1, IsDone: true }, "b has recovered");
+
+        Assert.Equal(nameof(ApiErrorCode.OutOfOrderSequence), await _atB.ProduceAsync(await TestProducer.IssueIdAsync(_b.Leader), 5));
+        Assert.Null(await _atB.ProduceAsync(older[0], sequence: 5));
+        Assert.Null(await _atB.ProduceAsync(older[1], sequence: 5));
+    }
+
+    [Fact]
     public async Task An_idle_partition_forgets_its_producer_after_a_day_on_both_clusters()
     {
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1");

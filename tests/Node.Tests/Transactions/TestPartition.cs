@@ -50,6 +50,14 @@ internal sealed class TestPartition(Func<TestNode> leader, string channel)
         return response;
     }
 
+    /// <summary>Sends one message of an idempotent producer, or of its transaction. Returns the error's code; null if written.</summary>
+    public async Task<string?> ProduceAsync(long producerId, int sequence, long txnId = 0)
+    {
+        var batch = TestBatches.Of([new Message("k", "v", 1_000)], producerId: producerId, sequence: sequence, isTransactional: txnId != 0);
+        var request = ProduceMessages.Write(new BatchHeader(channel, 0, null, false, txnId), batch);
+        return ProduceMessages.ReadResponse((await Leader.Link.CallAsync(LinkApi.Produce, request, default)).Span).Problem?.Code;
+    }
+
     public async Task MarkAsync(Txn txn, bool commit)
     {
         var request = new PartitionsRequest([channel], txn.Id, txn.ProducerId, commit);

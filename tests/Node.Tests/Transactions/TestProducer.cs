@@ -1,4 +1,5 @@
 using Baton.Core.Metadata;
+using Baton.Core.Producers;
 using Baton.Core.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -34,6 +35,10 @@ internal sealed record TestProducer(Func<TestNode> Node, string Id = "app", long
         await log.Leader.LeadsAsync(channel, scene.Plane.State.Channels[channel].Term);
         return log;
     }
+
+    /// <summary>The id of a new idempotent producer.</summary>
+    public static async Task<long> IssueIdAsync(TestNode node) =>
+        (await TestNode.OkAsync<ProducerIdResponse>(node.PostRawAsync("transactions/producer-id", "{}"))).ProducerId;
 
     public async Task<TestProducer> InitAsync(int timeoutMs = 600_000)
     {

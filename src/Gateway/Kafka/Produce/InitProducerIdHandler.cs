@@ -1,0 +1,37 @@
+using Baton.Core.Api;
+using Baton.Core.Producers;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Produce;
+
+/// <summary>InitProducerId without a transactional id. Such a producer always gets a new id, and raises its epoch itself.</summary>
+internal sealed class InitProducerIdHandler(LeaderCalls leaders, ILogger<InitProducerIdHandler> log)
+{
+    /// <summary>Outlasts a failover of the metadata leader. A longer outage must not keep producers from healthy partitions.</summary>
+    private static readonly TimeSpan Hold = TimeSpan.FromSeconds(5);
+
+    public async Task<InitProducerIdResponse> HandleAsync(CancellationToken ct) => new(0, KafkaError.None, await IssueAsync(ct), 0);
+
+    private async Task<long> IssueAsync(CancellationToken ct)
+    {
+        try
+        {
+            var issued = await leaders.Within(Hold, TimeSpan.Zero)
+                .PostAsync<ProducerIdResponse>(null, "/transactions/producer-id", new object(), isAppend: false, ct);
+            return issued.ProducerId;
+        }
+        catch (ApiException e)
+        {
+            // A node before 0.5.0 has no such route.
+            var id = KafkaStamp.NewProducerId();
+            log.Log(
+                e.Error.Code == ApiErrorCode.NotFound ? LogLevel.Debug : LogLevel.Warning,
+                "Failed to get a producer id from the metadata leader: {Reason}. The producer gets the random id {ProducerId}, "
+                    + "whose first sequence partitions cannot check",
+                e.Message,
+                id);
+            return id;
+        }
+    }
+}
