@@ -213,9 +213,9 @@ internal sealed class ProducerTable(int producers, int sequences)
     /// <summary>The array has no spare room, since most producers write little. It is reused where its length stays.</summary>
     private static Write[] WithWrite(Write[] writes, ProducerKey key, WalRecord record, long lsn, int keep)
     {
-        // The records of one write follow each other in the log, since they were one batch.
+        // The messages of one append follow each other in the log. A Kafka batch is one record, and may reuse a forgotten sequence.
         var sequence = record.ProducerSequence;
-        if (writes.Length > 0 && writes[^1].Sequence == sequence)
+        if (record.Type != WalRecordType.KafkaBatch && writes.Length > 0 && writes[^1].Sequence == sequence)
         {
             writes[^1] = writes[^1] with { LastLsn = lsn, TimeTick = record.TimeTick };
             return writes;

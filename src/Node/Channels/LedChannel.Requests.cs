@@ -347,7 +347,9 @@ internal sealed partial class LedChannel
     private Prepared<WriteAnswer> PrepareKafka(AppendRequest request, KafkaBatch batch, Moment now)
     {
         // Under the lock, so that the metadata is no older than the gap of a promotion.
-        if (batch.Stamp is { FirstSequence: > 0 } stamp && _machine.IsNewProducer(_around.Mirror.Metadata, stamp))
+        var metadata = _around.Mirror.Metadata;
+        now = _machine.ForgetProducersBeforeRestore(metadata, now);
+        if (batch.Stamp is { FirstSequence: > 0 } stamp && _machine.IsNewProducer(metadata, stamp))
         {
             batch = batch with { IsOfNewProducer = true };
             request = request with { Kafka = batch };

@@ -95,6 +95,19 @@ public sealed class KafkaBatchTests
     [Fact]
     public void A_producer_that_may_be_forgotten_begins_anywhere() => Assert.Null(_channel.Append(Batch(1, sequence: 77)).Error);
 
+    [Fact]
+    public void A_replay_keeps_apart_two_batches_with_one_sequence_between_which_their_producer_was_forgotten()
+    {
+        _channel.Append(Batch(2, sequence: 0));
+        _channel.Machine.ExpireProducers(_channel.Now.Date.AddSeconds(1), sinceTxnId: 0);
+        var second = _channel.Append(Batch(2, sequence: 0)).Answer;
+
+        var next = _channel.With(_channel.Replay());
+
+        Assert.Equal(second, next.Append(Batch(2, sequence: 0)).Answer);
+        Assert.Equal(5, next.Append(Batch(1, sequence: 2)).Answer?.FirstLsn);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

@@ -57,6 +57,33 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(["new"], await Leader.TextsAsync("t-0-g2"));
     }
 
+    [Theory]
+    [InlineData(null, false, 0, 1)]
+    [InlineData(null, true, 7, 2)]
+    [InlineData("other", false, 0, 2)]
+    public async Task A_running_producer_is_deduplicated_across_a_restore_only_if_no_other_log_has_had_the_name(
+        string? newName, bool wasReplaced, int sequence, long lastLsn)
+    {
+        var producer = await TestProducer.IssueIdAsync(Leader);
+        Assert.Null(await _first.ProduceAsync(producer, sequence: 0));
+        await DeleteAsync();
+        if (wasReplaced)
+        {
+            await WriteAsync(new CreateTopic("t"));
+            await WriteAsync(new DeleteTopic("t"));
+        }
+
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await WriteAsync(_restore with { NewName = newName });
+        await LedAsync(_first.Channel);
+        _time.Advance(TimeSpan.FromSeconds(-1));
+
+        Assert.Null(await _first.ProduceAsync(producer, sequence));
+        Assert.Null(await _first.ProduceAsync(producer, sequence));
+
+        Assert.Equal(lastLsn, _first.Led.LastDurableLsn);
+    }
+
     [Fact]
     public async Task A_retired_topic_takes_over_the_channels_that_are_still_open()
     {
