@@ -1,17 +1,18 @@
-// Transactional producers, a read_committed consumer and an exactly-once copier of kafkajs, for the chaos rounds.
+// Transactional producers, a read_committed consumer and an exactly-once copier of kafkajs, for the chaos rounds and the demo.
 // Each line of output is one event, which KafkaTransactions.cs reads. A line on standard input stops the producers.
 // kafkajs neither retries a failed commit nor gets a new producer id, so every error is handled with a new client.
 const { setTimeout: delay } = require('timers/promises');
 const { logLevel } = require('kafkajs');
 const { options, print, connect, createTopic, describe } = require('./kafka-setup.cjs');
+const { leaveSilentBrokers } = require('./silent-brokers.cjs');
 
 const PAUSE_MS = 50;
 const BACKOFF_MS = 200;
 const ABORT_EVERY = 4;
 
-const { topic, copyTopic, partitions, group, producers } = options;
+const { topic, copyTopic, partitions, group, producers, silenceMs } = options;
 const retry = { retries: 5, maxRetryTime: 1000 };
-const settings = { logLevel: logLevel.NOTHING };
+const settings = { logLevel: logLevel.NOTHING, ...(silenceMs ? { socketFactory: leaveSilentBrokers(silenceMs) } : {}) };
 const kafka = connect(settings);
 let stopped = false;
 

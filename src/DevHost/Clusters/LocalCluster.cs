@@ -165,6 +165,16 @@ public sealed class LocalCluster : IAsyncDisposable
         await host.WaitForLineAsync(l => l == HostCommand.CrashMark + crashAt, _options.StartTimeout, cancellationToken);
     }
 
+    /// <summary>The process id of the function app, which is a child of the control plane's host.</summary>
+    public async Task<int> FunctionAppProcessIdAsync(CancellationToken cancellationToken)
+    {
+        var host = _host ?? throw new InvalidOperationException("The control plane was never started.");
+        await host.SayAsync(HostCommand.WorkerMark, cancellationToken);
+        var line = await host.WaitForLineAsync(
+            l => l.StartsWith(HostCommand.WorkerMark, StringComparison.Ordinal), _options.StartTimeout, cancellationToken);
+        return int.Parse(line[HostCommand.WorkerMark.Length..], CultureInfo.InvariantCulture);
+    }
+
     /// <summary>Starts node <paramref name="index"/>, again after it was killed.</summary>
     public async Task StartNodeAsync(int index, CancellationToken cancellationToken)
     {

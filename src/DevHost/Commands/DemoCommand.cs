@@ -20,7 +20,7 @@ internal static class DemoCommand
 
     private static readonly Option<bool> Automatic = new("--automatic")
     {
-        Description = "Give the pair a witness, and lose each region in turn under Kafka transactions, with no operator's command.",
+        Description = "Give the pair a witness, and lose each region by a kill and by silence under Kafka transactions, with no operator.",
     };
 
     private static readonly Option<int?> Delay = WholeNumber.Optional(

@@ -28,6 +28,9 @@ internal static class HostCommand
     /// <summary>A line on standard input, with a crash point behind it, sets that point; the same line on standard output says that it is set.</summary>
     public const string CrashMark = "Baton control plane crashes at ";
 
+    /// <summary>This line on standard input is repeated on standard output, with the function app's process id behind it.</summary>
+    public const string WorkerMark = "Baton function app runs as process ";
+
     // An orderly stop waits for storage; when the parent was killed, storage died with it, and nobody may be kept waiting for the ports.
     private static readonly TimeSpan StopGrace = TimeSpan.FromSeconds(4);
 
@@ -86,6 +89,10 @@ internal static class HostCommand
             var point = CrashPoint.Parse(line[CrashMark.Length..]);
             host.CrashAt(point);
             Console.WriteLine(CrashMark + point);
+        }
+        else if (host is not null && line == WorkerMark)
+        {
+            Console.WriteLine(FormattableString.Invariant($"{WorkerMark}{host.WorkerPid}"));
         }
     }
 }

@@ -5,8 +5,9 @@ using Baton.DevHost.Commands;
 
 namespace Baton.DevHost.Demo;
 
-/// <summary>One run of a demo: its folder, its two clusters and its narrator.</summary>
-internal sealed record DemoRun(Narrator Narrator, string Folder, LocalCluster A, LocalCluster B)
+/// <summary>One run of a demo: its folder, its two clusters, the machine that has each one's storage, and its narrator.</summary>
+internal sealed record DemoRun(
+    Narrator Narrator, string Folder, LocalCluster A, LocalCluster B, IReadOnlyDictionary<string, LocalMachine> Machines)
 {
     /// <summary>Nodes of each cluster.</summary>
     public const int Nodes = 2;
@@ -27,6 +28,7 @@ internal sealed record DemoRun(Narrator Narrator, string Folder, LocalCluster A,
     /// <param name="dataFolder">Where each run makes its folder.</param>
     /// <param name="conditions">The storage profile, pacing and TLS.</param>
     /// <param name="gatewaySettings">Of both gateways.</param>
+    /// <param name="sharesStorage">False gives each cluster a subfolder and a storage service of its own, which can fail with it.</param>
     /// <param name="demoAsync">The demo.</param>
     /// <param name="cancellationToken">Ctrl-C.</param>
     /// <returns>0 when every observation was as expected, else 1.</returns>
@@ -34,6 +36,7 @@ internal sealed record DemoRun(Narrator Narrator, string Folder, LocalCluster A,
         string dataFolder,
         Conditions conditions,
         IReadOnlyDictionary<string, string> gatewaySettings,
+        bool sharesStorage,
         Func<DemoRun, Task> demoAsync,
         CancellationToken cancellationToken)
     {
@@ -43,22 +46,23 @@ internal sealed record DemoRun(Narrator Narrator, string Folder, LocalCluster A,
         try
         {
             narrator.Chapter("Two clusters on this machine");
-            await using var machine = await LocalMachine.StartAsync(
-                folder, ClusterIds, keepData: true, conditions.Storage, cancellationToken);
-            narrator.Say($"Azurite runs with an account for each cluster; data and logs in {folder}");
+            await using var ofA = await (sharesStorage ? StartAsync(folder, ClusterIds) : StartAsync(Path.Combine(folder, "a"), ["a"]));
+            await using var ofB = sharesStorage ? null : await StartAsync(Path.Combine(folder, "b"), ["b"]);
+            var machines = new Dictionary<string, LocalMachine>(StringComparer.Ordinal) { ["a"] = ofA, ["b"] = ofB ?? ofA };
+            narrator.Say($"Azurite runs {(sharesStorage ? "with an account" : "once")} for each cluster; data and logs in {folder}");
             if (conditions.Storage is { } profile)
             {
                 narrator.Say($"storage and queues have the latencies and limits of profile {profile.Name}");
             }
 
-            var clusters = await StartClustersAsync(machine, conditions, gatewaySettings, cancellationToken);
+            var clusters = await StartClustersAsync(machines, conditions, gatewaySettings, cancellationToken);
             foreach (var cluster in clusters)
             {
                 narrator.Say($"cluster {cluster.ClusterId}: control plane {cluster.ControlPlane}, {Nodes} nodes, a gateway, "
                     + $"channels {string.Join(" and ", cluster.Channels)}");
             }
 
-            await demoAsync(new DemoRun(narrator, folder, clusters[0], clusters[1]));
+            await demoAsync(new DemoRun(narrator, folder, clusters[0], clusters[1], machines));
         }
         catch (OperationCanceledException) when (cancellationToken.IsCancellationRequested)
         {
@@ -73,15 +77,22 @@ internal sealed record DemoRun(Narrator Narrator, string Folder, LocalCluster A,
 
         narrator.Conclude();
         return narrator.AllSeen ? 0 : 1;
+
+        Task<LocalMachine> StartAsync(string path, string[] clusterIds) =>
+            LocalMachine.StartAsync(path, clusterIds, keepData: true, conditions.Storage, cancellationToken);
     }
 
     private static Task<LocalCluster[]> StartClustersAsync(
-        LocalMachine machine, Conditions conditions, IReadOnlyDictionary<string, string> gatewaySettings, CancellationToken ct)
+        Dictionary<string, LocalMachine> machines,
+        Conditions conditions,
+        IReadOnlyDictionary<string, string> gatewaySettings,
+        CancellationToken ct)
     {
+        // Both clusters get the certificates of one machine, so that they and their clients trust one CA.
         var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
-        return Task.WhenAll(ClusterIds.Select(id => machine.StartClusterAsync(
+        return Task.WhenAll(ClusterIds.Select(id => machines[id].StartClusterAsync(
             id,
-            o => conditions.Apply(machine, o) with
+            o => conditions.Apply(machines["a"], o) with
             {
                 Nodes = Nodes,
                 Secrets = o.Secrets with { ClientSecret = clientSecret },

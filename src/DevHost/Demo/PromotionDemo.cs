@@ -68,6 +68,7 @@ internal sealed class PromotionDemo
             dataFolder,
             new Conditions(profile),
             GatewaySettings,
+            sharesStorage: true,
             run => new PromotionDemo(run.Narrator, run.A, run.B, messages, cancellationToken).TellAsync(),
             cancellationToken);
 

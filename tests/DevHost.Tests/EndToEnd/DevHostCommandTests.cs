@@ -25,16 +25,31 @@ public sealed class DevHostCommandTests : IDisposable
 
     [LongFact]
     [Trait("Gate", "true")]
-    public Task The_automatic_demo_passes_as_deployed() => RunDemoAsync("--automatic", "--as-deployed", "--delay", "15");
+    public async Task The_automatic_demo_loses_each_region_by_a_kill_and_by_silence_as_deployed()
+    {
+        var lines = await RunDemoAsync("--automatic", "--as-deployed", "--delay", "15");
 
-    private async Task RunDemoAsync(params string[] options)
+        string[] faults = ["SIGKILL to all of b", "SIGKILL to all of a", "SIGSTOP to all of a", "SIGSTOP to all of b"];
+        Assert.Equal(faults, lines.SelectMany(l => faults.Where(f => l.Contains(f, StringComparison.Ordinal))), StringComparer.Ordinal);
+    }
+
+    private async Task<IReadOnlyList<string>> RunDemoAsync(params string[] options)
     {
         await using var demo = DevHostProcess.Start(["demo", "--data", _folder, .. options]);
+        var lines = new List<string>();
 
-        await demo.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(10));
+        await demo.WaitForLineAsync(IsLast, TimeSpan.FromMinutes(10), CancellationToken.None);
+        await demo.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1));
 
         Assert.True(demo.ExitCode == 0, demo.LastLines());
         Assert.Contains("observations were as expected", demo.LastLines(), StringComparison.Ordinal);
+        return lines;
+
+        bool IsLast(string line)
+        {
+            lines.Add(line);
+            return line.Contains("observations were", StringComparison.Ordinal);
+        }
     }
 
     // The gate sees it by `baton local`, which is the same code: tests/Cli.Tests/Local.

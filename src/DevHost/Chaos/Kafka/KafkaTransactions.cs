@@ -21,14 +21,14 @@ internal sealed class KafkaTransactions : IAsyncDisposable
     private volatile bool _isFlushed;
     private int _errors;
 
-    private KafkaTransactions(string topic, string script, LocalCluster primary, LocalCluster secondary)
+    private KafkaTransactions(string topic, string script, LocalCluster primary, LocalCluster secondary, TimeSpan? silence)
     {
         Topic = topic;
         _producers = [.. Enumerable.Range(1, Producers).Select(n => FormattableString.Invariant($"{topic}-producer{n}"))];
         _log = new LogFile(primary.LogOf($"kafkajs-{topic}"));
         string[] brokers = [primary.Kafka.ToString(), secondary.Kafka.ToString()];
-        var (group, producers) = ($"{topic}-consumer", _producers);
-        var options = new { brokers, primary.Tls?.CaFile, topic, CopyTopic, SentTransaction.Partitions, group, producers };
+        var (group, producers, silenceMs) = ($"{topic}-consumer", _producers, silence?.TotalMilliseconds);
+        var options = new { brokers, primary.Tls?.CaFile, topic, CopyTopic, SentTransaction.Partitions, group, producers, silenceMs };
         string[] arguments = [script, JsonSerializer.Serialize(options, BatonJson.Options)];
         _process = NodeJs.Start(new ChildProcessStart("kafkajs", "node", arguments, OnLine: Record));
     }
@@ -46,11 +46,16 @@ internal sealed class KafkaTransactions : IAsyncDisposable
     public int Errors => Volatile.Read(ref _errors);
 
     /// <summary>Starts the clients, and waits until they have created the topic.</summary>
+    public static Task<KafkaTransactions> StartAsync(
+        string topic, LocalCluster primary, LocalCluster secondary, CancellationToken cancellationToken) =>
+        StartAsync(topic, primary, secondary, silence: null, cancellationToken);
+
+    /// <summary>The same, with clients that leave a gateway once it has not responded for <paramref name="silence"/>.</summary>
     public static async Task<KafkaTransactions> StartAsync(
-        string topic, LocalCluster primary, LocalCluster secondary, CancellationToken cancellationToken)
+        string topic, LocalCluster primary, LocalCluster secondary, TimeSpan? silence, CancellationToken cancellationToken)
     {
         var script = Path.Combine(await AzuriteFolder.FindAsync(cancellationToken), "kafka-transactions.cjs");
-        var clients = new KafkaTransactions(topic, script, primary, secondary);
+        var clients = new KafkaTransactions(topic, script, primary, secondary, silence);
         try
         {
             await clients._process.WaitForLineAsync(l => l == "created", TwoClusters.Patience, cancellationToken);
