@@ -5,7 +5,6 @@ using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
 using Baton.ReleasedData;
-using Baton.Testing;
 using Confluent.Kafka;
 using static Baton.ReleasedData.PairWithWitness;
 
