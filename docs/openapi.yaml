@@ -3014,6 +3014,7 @@ components:
       properties:
         name: {type: string}
         topicId: {type: integer, format: int64}
+        term: {type: integer, format: int64, description: The term at which its leader has closed it. At any other term it stays.}
     ChannelSalvage:
       description: The records of a channel that only this cluster has.
       type: object

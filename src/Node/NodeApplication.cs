@@ -336,6 +336,7 @@ internal static class NodeApplication
         services.AddSingleton<ForwardStamps>();
         services.AddSingleton<TopicInitializer>();
         services.AddSingleton<DeletedTopics>();
+        services.AddSingleton<DeletedChannels>();
         services.AddSingleton<TopicRestorer>();
         services.AddSingleton<NodeVersions>();
         services.AddHostedService<UpgradeGate>();

@@ -445,7 +445,11 @@ public sealed record DeleteTopicChannelsRequest(long MetadataTerm, IReadOnlyList
 
 /// <summary>A channel, and the topic that must own it for it to be deleted.</summary>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ChannelOfTopic(string Name, long TopicId);
+public sealed record ChannelOfTopic(string Name, long TopicId)
+{
+    /// <summary>The term at which its leader has closed it. At any other term it stays.</summary>
+    public long? Term { get; init; }
+}
 
 /// <summary>200 of <c>DELETE /api/topics/channels</c>.</summary>
 /// <param name="Version">The version of the state that does not have them.</param>

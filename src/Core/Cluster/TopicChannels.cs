@@ -52,7 +52,11 @@ public static class TopicChannels
         }
 
         // What clusters replicate stays until a configuration is in force that does not name it; the others need not wait for that.
-        var gone = request.Channels.Where(c => state.Channels.TryGetValue(c.Name, out var known) && known.TopicId == c.TopicId && !replicated.Contains(c.Name)).Select(c => c.Name).ToList();
+        var gone = request.Channels
+            .Where(c => state.Channels.TryGetValue(c.Name, out var known) && known.TopicId == c.TopicId
+                && (c.Term is null || c.Term == known.Term) && !replicated.Contains(c.Name))
+            .Select(c => c.Name)
+            .ToList();
         return gone.Count == 0
             ? new TopicChannelsResult(state, [])
             : new TopicChannelsResult(state with { Version = state.Version + 1, Channels = state.Channels.ExceptBy(gone, c => c.Key, StringComparer.Ordinal).ToDictionary(StringComparer.Ordinal) }, gone);

@@ -28,9 +28,23 @@ public static class CatalogueDifference
             }
         }
 
-        // A topic that is younger than this state is not known to be gone.
-        var topics = state.Topics.Values.Select(t => t.TopicId).Concat(state.Retired.Keys).ToHashSet();
-        return (commands, [.. channels.Values.Where(c => c.TopicId <= state.LastLsn && !topics.Contains(c.TopicId.Value)).Select(c => new ChannelOfTopic(c.Name, c.TopicId!.Value))]);
+        return (commands, [.. OfDeletedTopics(state, topology)]);
+    }
+
+    /// <summary>The channels that deleted topics with one of these <paramref name="names"/> still have in the cluster.</summary>
+    public static IReadOnlyList<ChannelOfTopic> PredecessorsOf(IReadOnlySet<string> names, MetadataState state, TopologyView topology)
+    {
+        ArgumentNullException.ThrowIfNull(names);
+        ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(topology);
+
+        // The channels of a topic that was restored under another name do not have that name.
+        return
+        [
+            .. OfDeletedTopics(state, topology)
+                .Where(c => (state.Restorable.Find(c.TopicId)?.Name ?? PartitionChannels.OwnerOf(c.Name)?.Topic) is { } name
+                    && names.Contains(name)),
+        ];
     }
 
     /// <summary>The place of a partition, as the cluster's state has it.</summary>
@@ -41,6 +55,14 @@ public static class CatalogueDifference
         ArgumentNullException.ThrowIfNull(topic);
         ArgumentNullException.ThrowIfNull(channel);
         return new AssignPartition(topic.Name, partition, channel.Name, [.. Owners(channel, failed)], channel.Leader, channel.Term, topic.TopicId);
+    }
+
+    // A topic that is younger than this state is not known to be gone.
+    private static IEnumerable<ChannelOfTopic> OfDeletedTopics(MetadataState state, TopologyView topology)
+    {
+        var topics = state.Topics.Values.Select(t => t.TopicId).Concat(state.Retired.Keys).ToHashSet();
+        return topology.Channels.Where(c => c.TopicId <= state.LastLsn && !topics.Contains(c.TopicId.Value))
+            .Select(c => new ChannelOfTopic(c.Name, c.TopicId!.Value));
     }
 
     private static void AddNodes(List<MetadataCommand> commands, MetadataState state, TopologyView topology)

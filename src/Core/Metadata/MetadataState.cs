@@ -68,6 +68,9 @@ public sealed partial record MetadataState
     /// <summary>The generation of the next topic called <paramref name="name"/>, which has none now.</summary>
     public long NextGeneration(string name) => (Deleted.TryGetValue(name, out var deleted) ? deleted.Generation : GenerationFloor) + 1;
 
+    /// <summary>Whether a topic called <paramref name="name"/> may have been deleted. It may exist again.</summary>
+    public bool WasDeleted(string name) => (Topics.TryGetValue(name, out var topic) ? topic.Generation : NextGeneration(name)) > 1;
+
     /// <summary>
     /// The state with the record at <paramref name="lsn"/>, which has <paramref name="command"/>. A record that is in it already gives the same object; a command that does not apply any more moves the LSN only.
     /// </summary>

@@ -15,12 +15,12 @@ namespace Baton.Node.Metadata;
 /// decides who leads. A former leader can do no harm: the log takes nothing of it, and the control plane looks at the term.
 /// </summary>
 internal sealed partial class CatalogueKeeper(
-    ControlPlaneClient controlPlane,
     ICluster cluster,
     MetadataCopy copy,
     ChannelTable channels,
     TopicInitializer initializer,
     DeletedTopics deletedTopics,
+    DeletedChannels deletedChannels,
     TimeProvider time,
     ILogger<CatalogueKeeper> log) : BackgroundService
 {
@@ -109,18 +109,13 @@ internal sealed partial class CatalogueKeeper(
             await WriteAsync(led, some);
         }
 
-        var deleted = 0;
-        foreach (var some in retired.Chunk(CreateTopicChannelsRequest.MaxChannels))
+        if (await deletedChannels.RemoveAsync(led, topology, retired, ct) is { } problem)
         {
-            deleted += (await controlPlane.DeleteTopicChannelsAsync(new DeleteTopicChannelsRequest(led.Term, some), ct)).Deleted.Count;
+            LogNotRemoved(log, problem);
+            return false;
         }
 
-        if (deleted > 0)
-        {
-            LogRetired(log, deleted);
-        }
-
-        return commands.Count + deleted + unassigned.Count == 0;
+        return commands.Count + unassigned.Count == 0;
     }
 
     // All or none is right for a client's commands. Of these each stands for itself: one that is refused, because somebody has put something else there by hand, must not hold up the others.
@@ -163,8 +158,8 @@ internal sealed partial class CatalogueKeeper(
         Message = "Failed to sync the metadata with the cluster state at term {Term}, retrying: {Reason}")]
     private static partial void LogNotAligned(ILogger log, long term, string reason);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Removed {Count} channels of deleted topics from the cluster")]
-    private static partial void LogRetired(ILogger log, int count);
+    [LoggerMessage(Level = LogLevel.Information, Message = "Some channels of deleted topics are not removed yet, retrying: {Reason}")]
+    private static partial void LogNotRemoved(ILogger log, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "The metadata rejected {Command} while syncing with the cluster state: {Reason}")]
     private static partial void LogRefused(ILogger log, string command, string reason);

@@ -27,6 +27,7 @@ internal sealed class MetadataWriter(
     NodeVersions versions,
     IdleEviction eviction,
     DeletedTopics deletedTopics,
+    DeletedChannels deletedChannels,
     TopicRestorer restorer,
     AuditTrail audit,
     MetadataMetrics metrics,
@@ -66,6 +67,9 @@ internal sealed class MetadataWriter(
             await restorer.PrepareAsync(copy.State, whole, ct);
         }
 
+        // Before the write, because a client takes "already exists" for the success of an attempt that timed out.
+        await deletedChannels.RemovePredecessorsAsync(led, whole.SelectMany(NamesTakenBy), ct);
+
         var deleted = whole.OfType<DeleteTopic>().Select(c => copy.State.Topics.GetValueOrDefault(c.Name ?? "")).OfType<TopicState>();
         await secondary.CheckDeleteAsync([.. deleted], ct);
         var awaitedBy = AwaitedBy(whole);
@@ -83,6 +87,8 @@ internal sealed class MetadataWriter(
             await initializer.InitializeAsync(led, toPlace, TimeSpan.FromMilliseconds(settings.Value.ForwardTimeoutMs), ct);
         }
 
+        // And again, for a topic that this request or a concurrent one has deleted since.
+        await deletedChannels.RemovePredecessorsAsync(led, whole.SelectMany(NamesTakenBy), ct);
         if (awaitedBy is not null)
         {
             await led.Secondaries.ConfirmAsync(written.LastLsn, awaitedBy);
@@ -134,6 +140,13 @@ internal sealed class MetadataWriter(
     /// <exception cref="ApiException">Unavailable.</exception>
     public Task AdmitAsync(LedChannel led) =>
         role.Mirror is { MaxLagMs: > 0 } && role.CheckGroups() is null ? led.Secondaries.AdmitAsync() : Task.CompletedTask;
+
+    private static IEnumerable<string> NamesTakenBy(MetadataCommand command) => command switch
+    {
+        CreateTopic { Name: { } name } => [name],
+        RestoreTopic { Name: { } name } restore => [name, restore.Target()],
+        _ => [],
+    };
 
     private MirrorStanding? AwaitedBy(IReadOnlyList<MetadataCommand> commands) => role.Mirror is { } mirror
         && commands.Any(c => !c.IsInternal && MirrorAccess.ChangesMirrored(c, copy.State, mirror.Topics!)) ? mirror : null;

@@ -54,6 +54,13 @@ public sealed class TopicChannelsTests
     }
 
     [Fact]
+    public void A_channel_that_has_a_new_term_since_it_was_closed_stays()
+    {
+        Assert.Same(Begin, TopicChannels.Delete(Begin, new(7, [new("orders-0", 4) { Term = 1 }]), NoneReplicated).State);
+        Assert.Equal(["orders-0"], TopicChannels.Delete(Begin, new(7, [new("orders-0", 4) { Term = 2 }]), NoneReplicated).Changed);
+    }
+
+    [Fact]
     public void A_former_leader_deletes_nothing() =>
         Assert.Equal(ApiErrorCode.Conflict, TopicChannels.Delete(Begin, new(6, [new("orders-0", 4)]), NoneReplicated).Error?.Code);
 

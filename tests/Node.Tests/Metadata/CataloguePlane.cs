@@ -27,6 +27,9 @@ internal sealed class CataloguePlane : IAsyncDisposable
     /// <summary>Nodes are recorded as if they ran a version without the consumer protocol.</summary>
     public bool DropsConsumerProtocol { get; set; }
 
+    /// <summary>A request to remove channels at given terms gets 400, as from a control plane before 0.5.0.</summary>
+    public bool RejectsTerms { get; set; }
+
     /// <summary>While false, a node that leaves is not heard.</summary>
     public volatile bool TakesLeavings = true;
 
@@ -155,6 +158,11 @@ internal sealed class CataloguePlane : IAsyncDisposable
         app.MapDelete("/api/topics/channels", async (HttpContext context) =>
         {
             var request = (await context.Request.ReadFromJsonAsync<DeleteTopicChannelsRequest>(BatonJson.Options))!;
+            if (RejectsTerms && request.Channels.Any(c => c.Term is not null))
+            {
+                return Results.StatusCode(400);
+            }
+
             TopicChannelsResult result = null!;
             Change(s => (result = TopicChannels.Delete(s, request, new HashSet<string>(StringComparer.Ordinal))).State);
             return result.Error is { } error
