@@ -1452,7 +1452,7 @@ paths:
     get:
       operationId: openLink
       summary: Upgrades the connection to a link, for gateways and other nodes.
-      description: Requires an HTTP/1.1 upgrade to `baton-link/1`. Replication on it requires the control secret.
+      description: Requires an HTTP/1.1 upgrade to `baton-link/1` or `baton-link/2`. Replication on it requires the control secret.
       tags: [between nodes]
       security: [clientSecret: []]
       responses:

@@ -327,6 +327,7 @@ internal static class NodeApplication
     {
         services.AddSingleton<MetadataCopy>();
         services.AddSingleton<TopicPolicies>();
+        services.AddSingleton<TopicGuard>();
         services.AddSingleton<BatchValidator>();
         services.AddSingleton<CleanupLimits>();
         services.AddHostedService<LogCleaner>();

@@ -11,6 +11,12 @@ public static class BatonHeaders
     /// </summary>
     public const string Producer = "X-Baton-Producer";
 
+    /// <summary>
+    /// The id of the topic that a request is meant for; one for each of its channels, separated by commas. The channel's leader responds
+    /// <c>NotFound</c> if the channel carries another topic, or none. 0 names no topic.
+    /// </summary>
+    public const string TopicId = "X-Baton-Topic-Id";
+
     /// <summary>The node that has sent a request on to the one that it takes for the leader. Whoever gets it answers it or says that it does not lead: one hop, never more.</summary>
     public const string Forwarded = "X-Baton-Forwarded";
 

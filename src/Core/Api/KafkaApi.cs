@@ -28,7 +28,12 @@ public sealed record FetchRequest(
 /// <param name="Term">Its term by the route; 0 where that is not known.</param>
 /// <param name="MaxBytes">Bytes of it.</param>
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
-public sealed record ChannelToFetch(string Channel, long FromLsn, long Term = 0, int MaxBytes = int.MaxValue);
+public sealed record ChannelToFetch(string Channel, long FromLsn, long Term = 0, int MaxBytes = int.MaxValue)
+{
+    /// <summary>The topic that it must carry; 0 for any. Only the link has it.</summary>
+    [JsonIgnore]
+    public long TopicId { get; init; }
+}
 
 /// <summary>The JSON in front of the batches.</summary>
 /// <param name="Channels">As asked for, in that order.</param>
@@ -36,7 +41,10 @@ public sealed record FetchHead(IReadOnlyList<FetchedChannel> Channels);
 
 /// <summary>What there is of a channel.</summary>
 /// <param name="Channel">The channel.</param>
-/// <param name="Error">NotLeader, Unavailable, CorruptMessage where it is damaged, or RangeNotSatisfiable where it has no such LSN.</param>
+/// <param name="Error">
+/// NotLeader, Unavailable, CorruptMessage where it is damaged, RangeNotSatisfiable where it has no such LSN, or NotFound where it carries
+/// another topic.
+/// </param>
 /// <param name="FirstLsn">The first LSN that is retained.</param>
 /// <param name="EndLsn">Behind the last message.</param>
 /// <param name="StableLsn">Behind the last message that readers of what is committed are shown.</param>
@@ -60,6 +68,10 @@ public sealed record ChannelTime(string Channel, long Timestamp, long Term = 0)
 {
     /// <summary>The timestamp that asks for the beginning. The leader reports the log's size with it.</summary>
     public const long Earliest = -2;
+
+    /// <summary>The topic that the channel must carry; 0 for any. It is sent as <see cref="BatonHeaders.TopicId"/>.</summary>
+    [JsonIgnore]
+    public long TopicId { get; init; }
 }
 
 /// <summary>200 of <c>POST /channels/offsets</c>.</summary>
@@ -68,7 +80,7 @@ public sealed record OffsetsAnswer(IReadOnlyList<FoundOffset> Channels);
 
 /// <summary>Where it begins.</summary>
 /// <param name="Channel">The channel.</param>
-/// <param name="Error">NotLeader, Unavailable or CorruptMessage.</param>
+/// <param name="Error">NotLeader, Unavailable, CorruptMessage, or NotFound where it carries another topic.</param>
 /// <param name="Lsn">The LSN; 0 where no message is as late.</param>
 /// <param name="Timestamp">The time of that message, or −1.</param>
 public sealed record FoundOffset(string Channel, ApiErrorCode? Error, long Lsn = 0, long Timestamp = -1)

@@ -31,15 +31,19 @@ public sealed record SessionResponse(
 /// <summary>The request and the response of <see cref="LinkApi.Fetch"/>. Numbers and lengths are varints.</summary>
 /// <remarks>
 /// <code>
-/// request    session:16 changes [channel fromLsn term maxBytes] waitMs maxBytes isCommitted roomBytes
+/// request    session:16 changes [channel fromLsn term maxBytes] waitMs maxBytes isCommitted roomBytes, each channel's topicId or none
 /// response   session:16 changes [channel] neededBytes [error firstLsn endLsn stableLsn bytes hasMore isWatched], the batches
 /// </code>
+/// A gateway before 0.5.0 sends no topic ids, and cannot read the error NotFound.
 /// </remarks>
 public static class FetchMessages
 {
     /// <summary>By their numbers on the link. Any other error is sent as the first.</summary>
     private static readonly ApiErrorCode?[] Errors =
-        [ApiErrorCode.Unavailable, null, ApiErrorCode.NotLeader, ApiErrorCode.CorruptMessage, ApiErrorCode.RangeNotSatisfiable];
+    [
+        ApiErrorCode.Unavailable, null, ApiErrorCode.NotLeader, ApiErrorCode.CorruptMessage, ApiErrorCode.RangeNotSatisfiable,
+        ApiErrorCode.NotFound,
+    ];
 
     /// <summary>A request.</summary>
     public static ReadOnlyMemory<byte>[] Write(SessionRequest request)
@@ -53,6 +57,11 @@ public static class FetchMessages
         }
 
         to.Numbers(fetch.WaitMs, fetch.MaxBytes, fetch.Isolation == Isolation.Committed ? 1 : 0, request.RoomBytes);
+        if (fetch.Channels.Any(channel => channel.TopicId != 0))
+        {
+            to.Numbers([.. fetch.Channels.Select(channel => channel.TopicId)]);
+        }
+
         return [((MemoryStream)to.BaseStream).ToArray()];
     }
 
@@ -81,7 +90,13 @@ public static class FetchMessages
     {
         var channels = from.Items(FetchRequest.MaxChannels, r => new ChannelToFetch(r.ReadString(), r.Number(), r.Number(), r.Size()));
         var fetch = new FetchRequest(channels, from.Size(), 1, from.Size(), from.ReadBoolean() ? Isolation.Committed : Isolation.All);
-        return new SessionRequest(since, fetch, from.Size());
+        var roomBytes = from.Size();
+        if (from.BaseStream.Position < from.BaseStream.Length)
+        {
+            fetch = fetch with { Channels = Array.ConvertAll(channels, channel => channel with { TopicId = from.Number() }) };
+        }
+
+        return new SessionRequest(since, fetch, roomBytes);
     });
 
     /// <summary>Reads a response. Its batches stay parts of <paramref name="message"/>.</summary>

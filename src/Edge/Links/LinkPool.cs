@@ -10,7 +10,11 @@ namespace Baton.Edge.Links;
 /// <param name="ClusterId">The nodes' cluster; null while it is unknown.</param>
 /// <param name="PingInterval">How often it pings.</param>
 /// <param name="Silence">How long a node may be silent, also before it accepts the link.</param>
-public sealed record LinkPoolOptions(string? Secret, Func<string?> ClusterId, TimeSpan PingInterval, TimeSpan Silence);
+public sealed record LinkPoolOptions(string? Secret, Func<string?> ClusterId, TimeSpan PingInterval, TimeSpan Silence)
+{
+    /// <summary>What it asks nodes for.</summary>
+    public string Protocol { get; init; } = LinkPool.Protocol;
+}
 
 /// <summary>One link to each node, opened by an HTTP upgrade when it is first needed. Retries and backoff are the callers'.</summary>
 public sealed partial class LinkPool(
@@ -22,6 +26,9 @@ public sealed partial class LinkPool(
 
     /// <summary>The value of the <c>Upgrade</c> header.</summary>
     public const string Protocol = "baton-link/1";
+
+    /// <summary>The same for gateways, whose batches name their topic. A node before 0.5.0 cannot read those, and declines it.</summary>
+    public const string GatewayProtocol = "baton-link/2";
 
     /// <summary>How long a node that has declined is not asked again, unless it restarts.</summary>
     private static readonly TimeSpan DeclinedFor = TimeSpan.FromSeconds(10);
@@ -105,7 +112,7 @@ public sealed partial class LinkPool(
     {
         try
         {
-            await using var stream = await UpgradeAsync(node, Path, Protocol);
+            await using var stream = await UpgradeAsync(node, Path, options.Protocol);
             var end = await link.RunAsync(stream, _stop.Token);
             LogEnded(log, _stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Information, null, node.Endpoint, end.Message);
         }

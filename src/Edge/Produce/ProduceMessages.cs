@@ -11,7 +11,11 @@ namespace Baton.Edge.Produce;
 /// <param name="Stamp">The gateway's producer id and sequence, for a batch that has none. Its epoch is 0.</param>
 /// <param name="IsPipelined">See <see cref="KafkaBatch.IsPipelined"/>.</param>
 /// <param name="TxnId">See <see cref="KafkaBatch.TxnId"/>.</param>
-public sealed record BatchHeader(string Channel, long Term, KafkaStamp? Stamp, bool IsPipelined, long TxnId = 0);
+public sealed record BatchHeader(string Channel, long Term, KafkaStamp? Stamp, bool IsPipelined, long TxnId = 0)
+{
+    /// <summary>The topic that the channel must carry; 0 for any. It needs <see cref="Links.LinkPool.GatewayProtocol"/>.</summary>
+    public long TopicId { get; init; }
+}
 
 /// <summary>A node's response to a batch: either <paramref name="Written"/> or <paramref name="Problem"/>.</summary>
 public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = null);
@@ -19,7 +23,7 @@ public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = n
 /// <summary>The request and the response of <see cref="Links.LinkApi.Produce"/>. Numbers are little endian, and -1 is none.</summary>
 /// <remarks>
 /// <code>
-/// request    term:8 producerId:8 sequence:4 pipelined:1 channelLength:1 txnId:8, the channel, the record batch
+/// request    term:8 producerId:8 sequence:4 flags:1 channelLength:1 txnId:8, the channel, topicId:8 if flagged, the record batch
 /// response   firstLsn:8 lastLsn:8 timeTick:8 term:8 startLsn:8 appendTimeMs:8, the problem as JSON
 /// </code>
 /// </remarks>
@@ -29,16 +33,25 @@ public static class ProduceMessages
     internal const int ChannelLengthAt = 21;
     internal const int ResponseBytes = 48;
 
+    private const int FlagsAt = 20;
+    private const int Pipelined = 1;
+    private const int HasTopicId = 2;
+
     /// <summary>A request. The batch is not copied.</summary>
     public static ReadOnlyMemory<byte>[] Write(BatchHeader header, ReadOnlyMemory<byte> batch)
     {
-        var head = new byte[HeaderBytes + header.Channel.Length];
+        var head = new byte[HeaderBytes + header.Channel.Length + (header.TopicId == 0 ? 0 : sizeof(long))];
         WriteInt64LittleEndian(head, header.Term);
         WriteInt64LittleEndian(head.AsSpan(8), header.Stamp?.ProducerId ?? -1);
         WriteInt32LittleEndian(head.AsSpan(16), header.Stamp?.FirstSequence ?? 0);
-        head[20] = header.IsPipelined ? (byte)1 : (byte)0;
+        head[FlagsAt] = (byte)((header.IsPipelined ? Pipelined : 0) | (header.TopicId == 0 ? 0 : HasTopicId));
         head[ChannelLengthAt] = checked((byte)Encoding.ASCII.GetBytes(header.Channel, head.AsSpan(HeaderBytes)));
         WriteInt64LittleEndian(head.AsSpan(22), header.TxnId);
+        if (header.TopicId != 0)
+        {
+            WriteInt64LittleEndian(head.AsSpan(^sizeof(long)), header.TopicId);
+        }
+
         return [head, batch];
     }
 
@@ -46,22 +59,24 @@ public static class ProduceMessages
     /// <exception cref="ApiException">InvalidArgument: it has none.</exception>
     public static (BatchHeader Header, int BatchAt) ReadHeader(ReadOnlySpan<byte> request)
     {
-        if (request.Length < HeaderBytes || request.Length < HeaderBytes + request[ChannelLengthAt])
+        if (request.Length < HeaderBytes || request.Length < BatchAt(request))
         {
             throw new ApiException(ApiErrorCode.InvalidArgument, "the request ends inside its batch header");
         }
 
         var (term, producerId, txnId) = (Int64(request, 0), Int64(request, 8), Int64(request, 22));
-        var (sequence, flags) = (ReadInt32LittleEndian(request[16..]), request[20]);
-        if ((term != 0 && !ExactNumbers.IsPosition(term)) || sequence < 0 || flags > 1 || (txnId != 0 && !ExactNumbers.IsPosition(txnId)))
+        var (sequence, flags) = (ReadInt32LittleEndian(request[16..]), request[FlagsAt]);
+        var topicId = (flags & HasTopicId) == 0 ? 0 : Int64(request, BatchAt(request) - sizeof(long));
+        if (!IsPositionOrNone(term) || sequence < 0 || flags > (Pipelined | HasTopicId) || !IsPositionOrNone(txnId)
+            || !IsPositionOrNone(topicId))
         {
-            var fields = $"term {term}, sequence {sequence}, flags {flags}, transaction {txnId}";
+            var fields = $"term {term}, sequence {sequence}, flags {flags}, transaction {txnId}, topic {topicId}";
             throw new ApiException(ApiErrorCode.InvalidArgument, $"invalid batch header: {fields}");
         }
 
         var channel = Encoding.ASCII.GetString(request.Slice(HeaderBytes, request[ChannelLengthAt]));
         var stamp = producerId < 0 ? null : new KafkaStamp(producerId, 0, sequence);
-        return (new BatchHeader(channel, term, stamp, flags == 1, txnId), HeaderBytes + channel.Length);
+        return (new BatchHeader(channel, term, stamp, (flags & Pipelined) != 0, txnId) { TopicId = topicId }, BatchAt(request));
     }
 
     /// <summary>A response.</summary>
@@ -90,6 +105,11 @@ public static class ProduceMessages
             new(null, problem),
         _ => throw new JsonException("the response to a batch has neither its place nor a problem"),
     };
+
+    private static int BatchAt(ReadOnlySpan<byte> request) =>
+        HeaderBytes + request[ChannelLengthAt] + ((request[FlagsAt] & HasTopicId) == 0 ? 0 : sizeof(long));
+
+    private static bool IsPositionOrNone(long number) => number == 0 || ExactNumbers.IsPosition(number);
 
     private static long Int64(ReadOnlySpan<byte> bytes, int at) => ReadInt64LittleEndian(bytes[at..]);
 }

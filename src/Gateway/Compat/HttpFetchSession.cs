@@ -11,7 +11,7 @@ using Baton.Gateway.Forwarding;
 namespace Baton.Gateway.Compat;
 
 /// <summary>
-/// The fetch session of a node before 0.4.0, on <c>POST /channels/fetch</c>. A poll finds changes by comparing ends. That may be after a
+/// The fetch session of a node before 0.5.0, on <c>POST /channels/fetch</c>. A poll finds changes by comparing ends. That may be after a
 /// producer has heard of them, so every fetch reads all its partitions once.
 /// </summary>
 internal sealed class HttpFetchSession(LinkPeer node, NodeConnections nodes, TimeProvider time)

@@ -11,7 +11,7 @@ using Baton.Gateway.Forwarding;
 namespace Baton.Gateway.Compat;
 
 /// <summary>
-/// Batches for a node before 0.4.0, on its produce stream. An older node declines that too, and gets them as HTTP appends. The stream
+/// Batches for a node before 0.5.0, on its produce stream. An older node declines that too, and gets them as HTTP appends. The stream
 /// closes when it breaks, and when it has been silent or idle for too long.
 /// </summary>
 [SuppressMessage("Design", "CA1001", Justification = "The token source's timer always fires, and closes the stream.")]
@@ -38,7 +38,8 @@ internal sealed class ProduceStream
     public async Task<ReadOnlyMemory<byte>> SendAsync(IReadOnlyList<ReadOnlyMemory<byte>> request, CancellationToken ct)
     {
         var id = Interlocked.Increment(ref _lastId);
-        var (frame, header) = (ProduceStreamFrames.Write(id, request), ProduceMessages.ReadHeader(request[0].Span).Header);
+        var header = ProduceMessages.ReadHeader(request[0].Span).Header with { TopicId = 0 };
+        var frame = ProduceStreamFrames.Write(id, ProduceMessages.Write(header, request[1]));
 
         // After the copy: the bytes of a cancelled call may be another request's by now.
         ct.ThrowIfCancellationRequested();

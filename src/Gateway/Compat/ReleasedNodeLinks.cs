@@ -4,7 +4,7 @@ using Baton.Gateway.Forwarding;
 
 namespace Baton.Gateway.Compat;
 
-/// <summary>The gateway's links. Calls to a node before 0.4.0, which declines the link, are translated to that node's routes.</summary>
+/// <summary>The gateway's links. Calls to a node before 0.5.0, which declines the link, are translated to that node's routes.</summary>
 internal sealed class ReleasedNodeLinks(NodeConnections nodes, TimeProvider time) : ILinks
 {
     private readonly Dictionary<LinkPeer, ProduceStream> _streams = [];

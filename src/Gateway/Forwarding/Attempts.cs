@@ -153,6 +153,11 @@ internal sealed class Attempts(
             message.Headers.TryAddWithoutValidation(BatonHeaders.Term, leader.Term.ToString(CultureInfo.InvariantCulture));
         }
 
+        if (request.TopicIds is { } topicIds)
+        {
+            message.Headers.TryAddWithoutValidation(BatonHeaders.TopicId, string.Join(',', topicIds));
+        }
+
         if (stamp is not null)
         {
             message.Headers.TryAddWithoutValidation(BatonHeaders.Producer, stamp);

@@ -33,6 +33,9 @@ internal sealed record ForwardedRequest(HttpMethod Method, string? Channel, stri
     /// <summary>Who asks, if it changes the metadata.</summary>
     public AuthorHeaders? Author { get; init; }
 
+    /// <summary>The topic that each of its channels must carry; null where it names none.</summary>
+    public IReadOnlyList<long>? TopicIds { get; init; }
+
     /// <summary>It is an append, which takes a stamp, so that it may be sent again when nobody knows whether it arrived.</summary>
     public bool IsAppend { get; init; }
 

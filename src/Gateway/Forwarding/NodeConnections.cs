@@ -45,7 +45,7 @@ internal sealed class NodeConnections : IDisposable
         }));
         Silence = TimeSpan.FromMilliseconds(Math.Max(4_000, settings.Value.ConnectTimeoutMs + settings.Value.AttemptTimeoutMs));
         var options = new LinkPoolOptions(cluster.Value.SecretForNodes, () => routes.ClusterId, TimeSpan.FromSeconds(1), Silence);
-        Links = new LinkPool(_http.SendAsync, options, time, log);
+        Links = new LinkPool(_http.SendAsync, options with { Protocol = LinkPool.GatewayProtocol }, time, log);
     }
 
     public LinkPool Links { get; }

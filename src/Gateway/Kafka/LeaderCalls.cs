@@ -17,6 +17,12 @@ internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings>
     /// <summary>How much longer than <c>Gateway:AttemptTimeoutMs</c> a node may work on a POST.</summary>
     private TimeSpan Slack { get; init; }
 
+    /// <summary>The topic that the channel must carry.</summary>
+    private long[]? TopicIds { get; init; }
+
+    /// <summary>The same calls for a partition. Its leader responds NotFound if the channel carries another topic.</summary>
+    public LeaderCalls OfTopic(long topicId) => new(forwarder, settings) { Hold = Hold, Slack = Slack, TopicIds = [topicId] };
+
     /// <summary>The same calls for a request with a timeout of its own. A call is retried until then, with the same sequence.</summary>
     public LeaderCalls Within(TimeSpan hold, TimeSpan slack) => new(forwarder, settings) { Hold = hold, Slack = slack };
 
@@ -46,7 +52,7 @@ internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings>
     }
 
     private Task<NodeAnswer> AskAsync(ForwardedRequest request, CancellationToken ct) =>
-        forwarder.AnswerAsync(request, Hold ?? TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
+        forwarder.AnswerAsync(request with { TopicIds = TopicIds }, Hold ?? TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
 
     private static async Task<T> ReadAsync<T>(NodeAnswer answer, CancellationToken ct)
     {

@@ -7,6 +7,7 @@ using Baton.Edge.Produce;
 using Baton.Node.Channels;
 using Baton.Node.Kafka;
 using Baton.Node.Leadership;
+using Baton.Node.Metadata;
 using Baton.Node.Status;
 
 namespace Baton.Node.Append;
@@ -24,6 +25,7 @@ namespace Baton.Node.Append;
 /// </remarks>
 internal sealed class ProduceHandler(
     ChannelTable channels,
+    TopicGuard topics,
     BatchValidator validator,
     StateFollower follower,
     RequestMetrics metrics,
@@ -65,7 +67,7 @@ internal sealed class ProduceHandler(
             }
 
             ct.ThrowIfCancellationRequested();
-            var led = channels.Led(header.Channel);
+            var led = topics.Led(header.Channel, header.TopicId);
             if (header.TxnId != 0)
             {
                 limits.Observe(ChannelMachine.OpenTransactionsLimit, led.OpenTransactions);
@@ -107,7 +109,7 @@ internal sealed class ProduceHandler(
         }
 
         // Only a leader waits for the topic's policy.
-        _ = channels.Led(header.Channel);
+        _ = topics.Led(header.Channel, header.TopicId);
         if (bytes.Length > BodyLimits.SmallBytes)
         {
             // Large batches are checked and decompressed in parallel, off the read loop.

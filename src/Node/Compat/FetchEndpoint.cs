@@ -8,6 +8,7 @@ using Baton.Node.Fetch;
 using Baton.Node.Kafka;
 using Baton.Node.Leadership;
 using Baton.Node.Messages;
+using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 
 namespace Baton.Node.Compat;
@@ -18,7 +19,13 @@ internal static class FetchEndpoint
     public static void MapFetch(this IEndpointRouteBuilder routes) => routes.MapPost("/channels/fetch", FetchAsync).Takes(Caller.Client);
 
     private static async Task<IResult> FetchAsync(
-        HttpContext context, ChannelTable channels, WaitingReaders readers, SlowReads slowReads, Drain drain, TimeProvider time)
+        HttpContext context,
+        ChannelTable channels,
+        TopicGuard topics,
+        WaitingReaders readers,
+        SlowReads slowReads,
+        Drain drain,
+        TimeProvider time)
     {
         var body = await RequestBody.ReadAsync(context.Request);
         var request = JsonBody.Parse<FetchRequest>(body.Span);
@@ -33,7 +40,7 @@ internal static class FetchEndpoint
         using var place = request.WaitMs > 0 ? readers.Enter() : null;
         return await drain.AnswerAsync(context, context.WhileAllowed(async ct =>
         {
-            var (reader, started) = (new FetchReader(request, roomBytes: int.MaxValue, slowReads, time), time.GetTimestamp());
+            var (reader, started) = (new FetchReader(request, roomBytes: int.MaxValue, topics, slowReads, time), time.GetTimestamp());
             while (true)
             {
                 // Taken before the read, so that no change in between is missed.

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Edge.Fetch;
 using Baton.Node.Channels;
 using Baton.Node.Kafka;
+using Baton.Node.Metadata;
 
 namespace Baton.Node.Fetch;
 
@@ -11,9 +12,10 @@ namespace Baton.Node.Fetch;
 /// </summary>
 /// <param name="request">What is wanted.</param>
 /// <param name="roomBytes">The caller's memory. A first batch that exceeds it is kept for the caller's retry, like a slow read.</param>
+/// <param name="topics">Checks each channel's topic.</param>
 /// <param name="slowReads">Keeps slow reads for the next fetch.</param>
 /// <param name="time">The clock.</param>
-internal sealed class FetchReader(FetchRequest request, int roomBytes, SlowReads slowReads, TimeProvider time)
+internal sealed class FetchReader(FetchRequest request, int roomBytes, TopicGuard topics, SlowReads slowReads, TimeProvider time)
 {
     /// <summary>Bytes of one response, but for one batch that is larger.</summary>
     private const int MaxBytes = 64 * 1024 * 1024;
@@ -89,6 +91,11 @@ internal sealed class FetchReader(FetchRequest request, int roomBytes, SlowReads
     {
         var (from, isolation) = (part.NextLsn, request.Isolation);
         part.Pending = null;
+        if (topics.Check(part.Wanted.Channel, led, part.Wanted.TopicId) is { } mismatch)
+        {
+            return Failed(mismatch.Code);
+        }
+
         if (led is null || (giveUp.IsCancellationRequested && !led.Kafka.KnowsEnds))
         {
             return Failed(led is null ? ApiErrorCode.NotLeader : ApiErrorCode.Unavailable);

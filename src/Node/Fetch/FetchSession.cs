@@ -5,6 +5,7 @@ using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Kafka;
 using Baton.Node.Messages;
+using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Baton.Node.Status;
 
@@ -17,6 +18,7 @@ namespace Baton.Node.Fetch;
 internal sealed class FetchSession(
     LinkServer link,
     ChannelTable channels,
+    TopicGuard topics,
     SlowReads slowReads,
     WaitingReaders readers,
     MirrorRole role,
@@ -74,12 +76,19 @@ internal sealed class FetchSession(
     {
         // Checking and copying megabytes would hold up the link's other calls.
         await Task.Yield();
-        var reader = new FetchReader(fetch, roomBytes, slowReads, time);
+        var reader = new FetchReader(fetch, roomBytes, topics, slowReads, time);
         var bytes = await reader.ReadAsync([.. fetch.Channels!.Select(Watch)], ct);
         return bytes > roomBytes ? changes with { NeededBytes = bytes }
-            : bytes <= SmallBytes || link.QueuedBytes < MaxQueuedBytes ? changes with { Reads = reader.Reads() }
+            : bytes <= SmallBytes || link.QueuedBytes < MaxQueuedBytes
+                ? changes with { Reads = [.. reader.Reads().Zip(fetch.Channels!, Readable)] }
             : throw new ApiException(ApiErrorCode.Overloaded, $"the link has {MaxQueuedBytes} bytes of responses queued");
     }
+
+    // A gateway that names no topic is older than that error. A retired partition has it too.
+    private static ChannelRead Readable(ChannelRead read, ChannelToFetch wanted) =>
+        read.Found.Error == ApiErrorCode.NotFound && wanted.TopicId == 0
+            ? read with { Found = read.Found with { Error = ApiErrorCode.Unavailable } }
+            : read;
 
     private LedChannel? Watch(ChannelToFetch wanted)
     {

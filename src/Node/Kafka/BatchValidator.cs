@@ -26,7 +26,7 @@ internal sealed class BatchValidator(
     private readonly TopicPolicy _default = TopicPolicy.Of(new Dictionary<string, string>(StringComparer.Ordinal), policies.Defaults);
 
     /// <summary>The batch with the policy's verdict. Its header is corrected in the request's own buffer.</summary>
-    /// <exception cref="ApiException">Unavailable: this node's copy of the metadata does not have the partition yet.</exception>
+    /// <exception cref="ApiException">Unavailable: this node's metadata lacks the partition yet. NotFound: its topic is gone.</exception>
     public async ValueTask<KafkaBatch> ValidateAsync(string channel, KafkaBatch batch, CancellationToken ct)
     {
         var policy = policies.Find(channel) ?? await AwaitPolicyAsync(channel, ct);
@@ -101,14 +101,19 @@ internal sealed class BatchValidator(
     private async Task<TopicPolicy> AwaitPolicyAsync(string channel, CancellationToken ct)
     {
         var waitMs = settings.Value.ReadWaitMs;
-        return await copy.WaitAsync(IsKnown, TimeSpan.FromMilliseconds(waitMs), ct)
-            ? policies.Find(channel) ?? _default
-            : throw new ApiException(
+        if (!await copy.WaitAsync(IsKnown, TimeSpan.FromMilliseconds(waitMs), ct))
+        {
+            throw new ApiException(
                 ApiErrorCode.Unavailable,
                 $"the metadata of this node lacks the topic of channel {channel} after {waitMs} ms (Metadata:ReadWaitMs): send it again")
             {
                 RetryAfterSeconds = 1,
             };
+        }
+
+        return policies.Find(channel) ?? (policies.IsPlain(channel)
+            ? _default
+            : throw new ApiException(ApiErrorCode.NotFound, $"the topic of channel {channel} was deleted or retired"));
 
         bool IsKnown(MetadataState state) =>
             state.FindPartition(channel) is not null || policies.IsPlain(channel) || state.IsOfFormerTopic(channel);

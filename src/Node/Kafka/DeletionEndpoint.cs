@@ -4,6 +4,7 @@ using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Node.Messages;
 using Baton.Node.Metadata;
 using Baton.Node.Replication;
 
@@ -23,7 +24,7 @@ internal static class DeletionEndpoint
     private static async Task<IResult> DeleteAsync(
         string channel,
         HttpRequest request,
-        ChannelTable channels,
+        TopicGuard topics,
         MetadataCopy copy,
         SecondaryTopicGuard secondary,
         SlowReads slowReads,
@@ -38,7 +39,7 @@ internal static class DeletionEndpoint
 
         return await drain.AnswerAsync(request.HttpContext, async ct =>
         {
-            var led = channels.Led(channel);
+            var led = topics.Led(channel, TopicIdHeader.Read(request));
             await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct);
             var topic = copy.State.FindPartition(channel)?.Topic
                 ?? throw new ApiException(

@@ -1,13 +1,15 @@
 using Baton.Core.Api;
 using Baton.Node.Channels;
+using Baton.Node.Metadata;
 
 namespace Baton.Node.Kafka;
 
 /// <summary>One lookup of offsets in several channels. A channel whose lookup is slow is unavailable until that has finished.</summary>
 /// <param name="request">What is wanted.</param>
 /// <param name="ledOf">The channel, where it is led here at that term or a later one.</param>
+/// <param name="topics">Checks each channel's topic.</param>
 /// <param name="slowReads">Keeps slow lookups for the retry.</param>
-internal sealed class ListOffsets(OffsetsRequest request, Func<string, long, LedChannel?> ledOf, SlowReads slowReads)
+internal sealed class ListOffsets(OffsetsRequest request, Func<string, long, LedChannel?> ledOf, TopicGuard topics, SlowReads slowReads)
 {
     private const long Latest = -1;
     private const long HighestTime = -3;
@@ -26,7 +28,13 @@ internal sealed class ListOffsets(OffsetsRequest request, Func<string, long, Led
     private async Task<FoundOffset> FindAsync(ChannelTime wanted, CancellationToken giveUp)
     {
         var (channel, timestamp, term) = wanted;
-        if (ledOf(channel, term) is not { } led)
+        var led = ledOf(channel, term);
+        if (topics.Check(channel, led, wanted.TopicId) is { } mismatch)
+        {
+            return new FoundOffset(channel, mismatch.Code);
+        }
+
+        if (led is null)
         {
             return new FoundOffset(channel, ApiErrorCode.NotLeader);
         }

@@ -5,6 +5,8 @@ using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
+using Baton.Node.Messages;
+using Baton.Node.Metadata;
 
 namespace Baton.Node.Kafka;
 
@@ -14,14 +16,17 @@ internal static class OffsetsEndpoint
     public static void MapOffsets(this IEndpointRouteBuilder routes) =>
         routes.MapPost("/channels/offsets", OffsetsAsync).Takes(Caller.Client);
 
-    private static async Task<IResult> OffsetsAsync(HttpContext context, ChannelTable channels, SlowReads slowReads, Drain drain)
+    private static async Task<IResult> OffsetsAsync(
+        HttpContext context, ChannelTable channels, TopicGuard topics, SlowReads slowReads, Drain drain)
     {
         var body = await RequestBody.ReadAsync(context.Request);
         var request = JsonBody.Parse<OffsetsRequest>(body.Span);
         CheckChannels(request.Channels);
         await context.UserOf().RequireOnChannelsAsync(AclOperation.Describe, [.. request.Channels!.Select(c => c.Channel)]);
 
-        var lookup = new ListOffsets(request, channels.Find, slowReads);
+        var topicIds = TopicIdHeader.Read(context.Request, request.Channels!.Count);
+        request = request with { Channels = [.. request.Channels.Zip(topicIds, (channel, id) => channel with { TopicId = id })] };
+        var lookup = new ListOffsets(request, channels.Find, topics, slowReads);
         return await drain.AnswerAsync(context, async ct => Results.Json(await lookup.RunAsync(ct), BatonJson.Options));
     }
 

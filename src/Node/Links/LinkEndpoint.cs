@@ -44,7 +44,8 @@ internal static partial class LinkEndpoint
     {
         var log = services.GetRequiredService<ILogger<LinkServer>>();
         var server = new LinkServer(services.GetRequiredService<BodyBudget>(), services.GetRequiredService<TimeProvider>(), log);
-        var stream = await UpgradeAsync(context, LinkPool.Protocol);
+        var isOfGateway = context.Request.Headers.Upgrade == LinkPool.GatewayProtocol;
+        var stream = await UpgradeAsync(context, isOfGateway ? LinkPool.GatewayProtocol : LinkPool.Protocol);
         var end = await server.RunAsync(stream, CreateHandler, services.GetRequiredService<Drain>().Over, context.RequestAborted);
         LogEnded(log, end.Fault == LinkFault.Closed ? LogLevel.Debug : LogLevel.Warning, context.Connection.RemoteIpAddress, end.Message);
 

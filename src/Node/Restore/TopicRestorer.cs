@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
-using Baton.Node.Metadata;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Restore;
@@ -18,11 +17,8 @@ namespace Baton.Node.Restore;
 /// Step 1 and the sweep change a manifest conditionally, so one of them wins. If the sweep has won any log, nothing is restored. Each
 /// attempt at step 3 repeats step 1, so the logs outlast a wait for room in the cluster.
 /// </summary>
-internal sealed class TopicRestorer(WalStore store, ICluster cluster, TimeProvider time)
+internal sealed class TopicRestorer(WalStore store, ICluster cluster)
 {
-    private static readonly TimeSpan RemovalWait = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
-
     /// <summary>Step 1 for a client's commands. What the metadata rejects, or has done already, is left to it.</summary>
     /// <exception cref="ApiException">Conflict: a log is gone. Unavailable: storage does not respond.</exception>
     public async Task PrepareAsync(MetadataState state, IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
@@ -34,7 +30,7 @@ internal sealed class TopicRestorer(WalStore store, ICluster cluster, TimeProvid
 
         foreach (var restore in commands.OfType<RestoreTopic>())
         {
-            if (state.Restorable.Find(restore.TopicId) is { } topic && await ReclaimAsync(topic, restore.Target(), ct) is { } problem)
+            if (state.Restorable.Find(restore.TopicId) is { } topic && await ReclaimAsync(topic, ct) is { } problem)
             {
                 throw new ApiException(ApiErrorCode.Conflict, $"Topic '{topic.KafkaName()}' cannot be restored: {problem}.");
             }
@@ -56,7 +52,7 @@ internal sealed class TopicRestorer(WalStore store, ICluster cluster, TimeProvid
         {
             result.Add(
                 command is MirrorTopic { Topic: var topic } && !state.Topics.ContainsKey(topic.Name)
-                && state.Restorable.FindCopyOf(topic) is { } kept && await ReclaimAsync(kept, topic.Name, ct) is null
+                && state.Restorable.FindCopyOf(topic) is { } kept && await ReclaimAsync(kept, ct) is null
                     ? new RestoreMirroredTopic(kept.TopicId, topic)
                     : command);
             state = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, result[^1]);
@@ -66,22 +62,13 @@ internal sealed class TopicRestorer(WalStore store, ICluster cluster, TimeProvid
     }
 
     /// <summary>Why the logs cannot be had; null once they are safe.</summary>
-    private async Task<string?> ReclaimAsync(RestorableTopic topic, string newName, CancellationToken ct)
+    private async Task<string?> ReclaimAsync(RestorableTopic topic, CancellationToken ct)
     {
         try
         {
             var channels = topic.Channels().ToHashSet(StringComparer.Ordinal);
-            var limit = new TimeLimit(newName == topic.Name ? TimeSpan.Zero : topic.DeletedAt + RemovalWait - time.GetUtcNow(), time);
-            List<ChannelView> present;
-
-            // Gateways map the old name to these channels until they see them leave the route.
-            while ((present = [.. (await cluster.TopologyAsync(ct)).Channels.Where(c => channels.Contains(c.Name))]).Count > 0
-                && limit.Left > TimeSpan.Zero)
-            {
-                await Task.Delay(PollInterval, time, ct);
-            }
-
-            return present.Find(c => c.TopicId is null) is { } taken ? $"channel {taken.Name} now exists without a topic"
+            var taken = (await cluster.TopologyAsync(ct)).Channels.FirstOrDefault(c => c.TopicId is null && channels.Contains(c.Name));
+            return taken is not null ? $"channel {taken.Name} now exists without a topic"
                 : await store.ReclaimAsync(channels, ct) is null ? "its logs were erased after Wal:RetainDeletedMs"
                 : null;
         }

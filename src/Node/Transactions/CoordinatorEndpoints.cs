@@ -9,6 +9,7 @@ using Baton.Node.Answers;
 using Baton.Node.Channels;
 using Baton.Node.Kafka;
 using Baton.Node.Leadership;
+using Baton.Node.Messages;
 using Baton.Node.Metadata;
 
 namespace Baton.Node.Transactions;
@@ -111,9 +112,10 @@ internal static class CoordinatorEndpoints
         return await drain.AnswerAsync(context, async ct => Results.Json(await partitions.ServeAsync(request, ct), BatonJson.Options));
     }
 
-    private static async Task<IResult> ProducersAsync(string channel, ChannelTable channels)
+    private static async Task<IResult> ProducersAsync(string channel, HttpRequest request, TopicGuard topics)
     {
         ChannelNames.Check(channel);
-        return Results.Json(await channels.Led(channel).Transactions.ProducersAsync(), BatonJson.Options);
+        var led = topics.Led(channel, TopicIdHeader.Read(request));
+        return Results.Json(await led.Transactions.ProducersAsync(), BatonJson.Options);
     }
 }

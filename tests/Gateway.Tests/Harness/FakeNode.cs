@@ -28,6 +28,9 @@ internal sealed record ReceivedRequest(
 
     /// <summary>The transaction that such a batch is bound to; 0 for none.</summary>
     public long TxnId { get; init; }
+
+    /// <summary>The topic that it names for each of its channels.</summary>
+    public IReadOnlyList<long> TopicIds { get; init; } = [];
 }
 
 /// <summary>A node whose answers the test writes. Its address stays its own while it is down.</summary>
@@ -223,7 +226,10 @@ internal sealed class FakeNode : IAsyncDisposable
             headers.Authorization,
             headers[BatonHeaders.Term],
             headers[BatonHeaders.Producer],
-            body.ToArray());
+            body.ToArray())
+        {
+            TopicIds = [.. headers.GetCommaSeparatedValues(BatonHeaders.TopicId).Select(id => long.Parse(id, provider: null))],
+        };
         await ReceiveAsync(context, received);
     }
 

@@ -20,7 +20,9 @@ internal sealed class DescribeLogDirsHandler(TopicDirectory topics, ChannelReads
         {
             var wanted = await FindAsync(request, ct);
             var found = await reads.LookUpAsync(
-                wanted.ConvertAll(w => new ChannelTime(w.Channel, ChannelTime.Earliest)), Isolation.All, ct);
+                wanted.ConvertAll(w => new ChannelTime(w.Partition.Channel, ChannelTime.Earliest) { TopicId = w.Partition.TopicId }),
+                Isolation.All,
+                ct);
             var sized = wanted.Zip(found, (w, offset) => (w.Topic, w.Index, Bytes: offset?.SizeBytes))
                 .Where(w => w.Bytes is not null).GroupBy(w => w.Topic, StringComparer.Ordinal)
                 .Select(t => new LogDirTopic(t.Key, [.. t.Select(w => new LogDirPartition(w.Index, w.Bytes!.Value))]));
@@ -37,10 +39,10 @@ internal sealed class DescribeLogDirsHandler(TopicDirectory topics, ChannelReads
         var asked = request.Topics?.SelectMany(t => t.Partitions.Select(p => (t.Name, p))).ToHashSet();
         return
         [
-            .. (await topics.AllAsync(ct)).SelectMany(t => t.Partitions.Select((p, i) => new Wanted(t.Name, i, p.Channel)))
+            .. (await topics.AllAsync(ct)).SelectMany(t => t.Partitions.Select((p, i) => new Wanted(t.Name, i, p)))
                 .Where(w => asked?.Contains((w.Topic, w.Index)) != false),
         ];
     }
 
-    private sealed record Wanted(string Topic, int Index, string Channel);
+    private sealed record Wanted(string Topic, int Index, KnownPartition Partition);
 }

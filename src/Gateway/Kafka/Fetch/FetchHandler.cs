@@ -38,17 +38,13 @@ internal sealed class FetchHandler(
 
     public async Task<FetchResponse> HandleAsync(FetchRequest request, KafkaCall call)
     {
-        var wanted = await FindAsync(request, call.Header.Version >= FetchTopic.FirstVersionById, call.Client, call.Aborted);
-        var known = wanted.FindAll(w => w.Partition is not null);
-        if (call.Client.HasWritten)
+        var (began, wait) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(Math.Min(request.MaxWaitMs, MaxWaitMs)));
+        var wanted = await ReadAsync(request, call, wait);
+        if (wanted.Exists(w => w.IsTopicGone) && wanted.TrueForAll(w => w.Records.IsEmpty))
         {
-            await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
+            wanted = await ReadAsync(request, call, wait - time.GetElapsedTime(began));
         }
 
-        var waits = request.MinBytes > 0 && wanted.TrueForAll(w => w.Error == KafkaError.None);
-        var fetch = new PendingFetch(request, known, call, SessionOf, routes, demand, memory, attempts.Timeout, time);
-        call.Keep(fetch);
-        await fetch.RunAsync(TimeSpan.FromMilliseconds(waits ? Math.Min(request.MaxWaitMs, MaxWaitMs) : 0), stopping.Token);
         Fit(wanted, request.MaxBytes);
         if (wanted.Exists(w => !w.Records.IsEmpty))
         {
@@ -60,6 +56,27 @@ internal sealed class FetchHandler(
         var topicAnswers = request.Topics.Select(
             t => new FetchedTopic(t.Name, t.TopicId, [.. t.Partitions.Select(_ => answers.Dequeue())]));
         return new FetchResponse(0, KafkaError.None, 0, [.. topicAnswers]);
+    }
+
+    private async Task<List<PartitionFetch>> ReadAsync(FetchRequest request, KafkaCall call, TimeSpan wait)
+    {
+        var wanted = await FindAsync(request, call.Header.Version >= FetchTopic.FirstVersionById, call.Client, call.Aborted);
+        var known = wanted.FindAll(w => w.Partition is not null);
+        if (call.Client.HasWritten)
+        {
+            await reads.AwaitRoutesAsync(known.Select(w => w.Partition!.Channel), call.Aborted);
+        }
+
+        var waits = request.MinBytes > 0 && wanted.TrueForAll(w => w.Error == KafkaError.None);
+        var fetch = new PendingFetch(request, known, call, SessionOf, routes, demand, memory, attempts.Timeout, time);
+        call.Keep(fetch);
+        await fetch.RunAsync(waits ? wait : TimeSpan.Zero, stopping.Token);
+        foreach (var stale in known.Where(w => w.IsTopicGone))
+        {
+            topics.Forget(stale.Partition!);
+        }
+
+        return wanted;
     }
 
     // Each leader has kept to the bound by itself, and has given its first batch whole.

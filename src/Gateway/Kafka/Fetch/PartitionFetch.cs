@@ -25,6 +25,9 @@ internal sealed class PartitionFetch(FetchPartition asked, KnownPartition? parti
     /// <summary>More than fits: waiting would add nothing.</summary>
     public bool HasMore { get; set; }
 
+    /// <summary>Its leader has said that the channel does not carry the topic any more.</summary>
+    public bool IsTopicGone { get; private set; }
+
     /// <summary>This fetch has asked its leader.</summary>
     public bool WasRead { get; set; }
 
@@ -41,6 +44,12 @@ internal sealed class PartitionFetch(FetchPartition asked, KnownPartition? parti
         var found = ends.Found;
         if (found.Error is ApiErrorCode.NotLeader or ApiErrorCode.Unavailable)
         {
+            return false;
+        }
+
+        if (found.Error == ApiErrorCode.NotFound)
+        {
+            (IsTopicGone, partition!.Ends) = (true, null);
             return false;
         }
 

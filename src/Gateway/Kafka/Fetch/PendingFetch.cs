@@ -45,7 +45,7 @@ internal sealed class PendingFetch(
     private bool _lacksLeader;
     private bool _demandsRoute;
 
-    private bool IsEnough => partitions.Exists(p => p.HasMore || p.Error != KafkaError.None)
+    private bool IsEnough => partitions.Exists(p => p.HasMore || p.IsTopicGone || p.Error != KafkaError.None)
         || (_heldBytes > 0 && partitions.Sum(p => p.Records.Length) >= (memory.IsScarce ? 1 : _minBytes));
 
     /// <summary>Reads until there is enough, the time is over, or a later request waits for this one.</summary>
@@ -183,7 +183,10 @@ internal sealed class PendingFetch(
         var bytes = 0;
         try
         {
-            var wanted = stale.Select(p => new ChannelToFetch(p.Channel, p.Fetch.NextLsn, p.Route.Leader!.Term, p.Fetch.BytesLeft));
+            var wanted = stale.Select(p => new ChannelToFetch(p.Channel, p.Fetch.NextLsn, p.Route.Leader!.Term, p.Fetch.BytesLeft)
+            {
+                TopicId = p.Fetch.Partition!.TopicId,
+            });
             var fetch = new NodeFetch([.. wanted], MaxBytes: Math.Clamp(request.MaxBytes, 0, MaxBytes), Isolation: _isolation);
             var response = await stale[0].Session.SendAsync(fetch, roomBytes, stale[0].Route.Left, call.Aborted);
             bytes = response?.Reads.Sum(read => read.Found.Bytes) ?? 0;

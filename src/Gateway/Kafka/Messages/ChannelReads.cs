@@ -81,7 +81,7 @@ internal sealed class ChannelReads(
             var body = new OffsetsRequest([.. asked.Select(w => wanted[w.Index] with { Term = w.Route.Leader!.Term })], isolation);
             foreach (var ((index, _), offset) in asked.Zip((await SendAsync(asked[0].Route, body, ct))?.Channels ?? []))
             {
-                found[index] = offset.Error is null or ApiErrorCode.CorruptMessage ? offset : null;
+                found[index] = offset.Error is null or ApiErrorCode.CorruptMessage or ApiErrorCode.NotFound ? offset : null;
             }
         }
     }
@@ -106,7 +106,10 @@ internal sealed class ChannelReads(
 
         var request = new ForwardedRequest(
             HttpMethod.Post, null, "/channels/offsets", QueryString.Empty, new RepeatableBody(
-                JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options), "application/json"));
+                JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options), "application/json"))
+        {
+            TopicIds = [.. body.Channels!.Select(c => c.TopicId)],
+        };
 
         // The terms are in the body, one a channel.
         var (answer, setback) = await attempts.SendAsync(

@@ -16,6 +16,13 @@ internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, Bro
 
     public async Task<ListOffsetsResponse> AnswerAsync(ListOffsetsRequest request, KafkaClient? reader, CancellationToken ct)
     {
+        var (response, wasStale) = await ListAsync(request, reader, ct);
+        return wasStale ? (await ListAsync(request, reader, ct)).Response : response;
+    }
+
+    private async Task<(ListOffsetsResponse Response, bool WasStale)> ListAsync(
+        ListOffsetsRequest request, KafkaClient? reader, CancellationToken ct)
+    {
         var wanted = new List<Wanted>();
         foreach (var topic in request.Topics)
         {
@@ -30,16 +37,20 @@ internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, Bro
         }
 
         var isolation = request.IsolationLevel == 0 ? Isolation.All : Isolation.Committed;
-        var lookups = wanted.Where(w => w.Partition is not null).Select(w => new ChannelTime(w.Partition!.Channel, w.Asked.Timestamp));
-        var found = new Queue<FoundOffset?>(await reads.LookUpAsync([.. lookups], isolation, ct));
+        var known = wanted.FindAll(w => w.Partition is not null);
+        var lookups = known.ConvertAll(w => new ChannelTime(w.Partition!.Channel, w.Asked.Timestamp) { TopicId = w.Partition.TopicId });
+        var found = new Queue<FoundOffset?>(await reads.LookUpAsync(lookups, isolation, ct));
+        var stale = known.Zip(found).Where(pair => pair.Second?.Error == ApiErrorCode.NotFound).ToList();
+        stale.ForEach(pair => topics.Forget(pair.First.Partition!));
         var answers = new Queue<ListedOffset>(wanted.Select(w => (w.Partition is null ? null : found.Dequeue()) switch
         {
             null => new ListedOffset(w.Asked.Index, w.Error),
             { Error: null } offset => new ListedOffset(w.Asked.Index, KafkaError.None, offset.Timestamp, offset.Lsn - 1),
+            { Error: ApiErrorCode.NotFound } => new ListedOffset(w.Asked.Index, KafkaError.UnknownTopicOrPartition),
             _ => new ListedOffset(w.Asked.Index, KafkaError.CorruptMessage),
         }));
         var topicAnswers = request.Topics.Select(t => new ListedOffsetsTopic(t.Name, [.. t.Partitions.Select(_ => answers.Dequeue())]));
-        return new ListOffsetsResponse(0, [.. topicAnswers]);
+        return (new ListOffsetsResponse(0, [.. topicAnswers]), stale.Count > 0);
     }
 
     private async ValueTask<Wanted> FindAsync(string topic, ListOffsetsPartition asked, CancellationToken ct)

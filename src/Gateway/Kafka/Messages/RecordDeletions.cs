@@ -64,7 +64,7 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
             }
 
             var body = new DeleteMessagesRequest(before.Offset + 1);
-            var deleted = await leaders.PostAsync<DeletedMessages>(
+            var deleted = await leaders.OfTopic(known.View.TopicId).PostAsync<DeletedMessages>(
                 channel, $"/channels/{channel}/messages/delete", body, isAppend: false, ct);
             return new DeletedRecordsPartition(asked.Index, deleted.FirstLsn - 1, KafkaError.None);
         }

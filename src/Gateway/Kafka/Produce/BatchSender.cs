@@ -66,7 +66,7 @@ internal sealed class BatchSender(
                 var outcome = await forwarder.HoldAsync(
                     known.Channel,
                     redirects.IsCopy(queue.Topic) ? RedirectCheckEvery : LeftFor(batch),
-                    (to, destination, holdLeft) => AttemptAsync(queue, batch, known.Channel, to, destination, holdLeft),
+                    (to, destination, holdLeft) => AttemptAsync(queue, batch, known, to, destination, holdLeft),
                     outcome => outcome.Setback,
                     batch.Aborted);
                 return outcome.Written ?? throw outcome.Error!.ToException();
@@ -104,10 +104,10 @@ internal sealed class BatchSender(
     }
 
     private async Task<BatchOutcome> AttemptAsync(
-        PartitionQueue queue, QueuedBatch batch, string channel, RouteEntry to, Destination destination, TimeSpan holdLeft)
+        PartitionQueue queue, QueuedBatch batch, KnownPartition partition, RouteEntry to, Destination destination, TimeSpan holdLeft)
     {
         redirects.CheckWrite(queue.Topic, queue.Partition);
-        queue.Open(new Pipeline(links.To(NodeConnections.PeerOf(to)), channel, to, destination, routes, batch.Aborted));
+        queue.Open(new Pipeline(links.To(NodeConnections.PeerOf(to)), partition, to, destination, routes, batch.Aborted));
         return await OutcomeAsync(queue, batch, holdLeft);
     }
 
@@ -128,10 +128,10 @@ internal sealed class BatchSender(
         return outcome;
     }
 
-    // A channel that no node has was deleted, or is still being created: a partition is in the metadata before it has a channel.
+    // The topic was deleted or replaced, or is still being created: a partition is in the metadata before it has a channel.
     private async Task AwaitCreationAsync(PartitionQueue queue, QueuedBatch batch, KnownPartition missing)
     {
-        if ((await topics.LookUpAsync(queue.Topic, batch.Aborted))?.Find(queue.Partition)?.Channel != missing.Channel)
+        if ((await topics.LookUpAsync(queue.Topic, batch.Aborted))?.Find(queue.Partition)?.TopicId != missing.TopicId)
         {
             return;
         }

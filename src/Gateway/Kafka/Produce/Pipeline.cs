@@ -4,6 +4,7 @@ using Baton.Edge.Answers;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Kafka.Produce;
@@ -12,27 +13,30 @@ namespace Baton.Gateway.Kafka.Produce;
 internal sealed class Pipeline : IDisposable
 {
     private readonly ILink _link;
-    private readonly string _channel;
+    private readonly KnownPartition _partition;
     private readonly CancellationTokenSource _over;
 
     // Only Dispose cancels it, so that the link has let go of the batches' bytes when that returns.
     private readonly CancellationTokenSource _withdrawn = new();
     private readonly LeaveWatch _watch;
 
-    public Pipeline(ILink link, string channel, RouteEntry to, Destination destination, RouteTable routes, CancellationToken aborted)
+    public Pipeline(
+        ILink link, KnownPartition partition, RouteEntry to, Destination destination, RouteTable routes, CancellationToken aborted)
     {
-        (_link, _channel, Leader, Destination) = (link, channel, to, destination);
+        (_link, _partition, Leader, Destination) = (link, partition, to, destination);
         _over = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        _watch = new LeaveWatch(destination, () => routes.Find(channel), to.Term, _over);
+        _watch = new LeaveWatch(destination, () => routes.Find(partition.Channel), to.Term, _over);
     }
 
     public RouteEntry Leader { get; }
 
     public Destination Destination { get; }
 
-    public Task<ReadOnlyMemory<byte>> Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes) =>
-        _link.CallAsync(
-            LinkApi.Produce, ProduceMessages.Write(new(_channel, Leader.Term, stamp, isPipelined, txnId), bytes), _withdrawn.Token);
+    public Task<ReadOnlyMemory<byte>> Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes)
+    {
+        var header = new BatchHeader(_partition.Channel, Leader.Term, stamp, isPipelined, txnId) { TopicId = _partition.TopicId };
+        return _link.CallAsync(LinkApi.Produce, ProduceMessages.Write(header, bytes), _withdrawn.Token);
+    }
 
     /// <summary>Waits for the outcome of <paramref name="batch"/>. The pipeline has one timer for all its batches.</summary>
     /// <param name="batch">The oldest batch in flight.</param>

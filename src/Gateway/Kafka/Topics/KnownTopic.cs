@@ -17,9 +17,15 @@ internal sealed record KnownTopic(TopicView View, IReadOnlyList<KnownPartition> 
 }
 
 /// <summary>A partition, and where its log ended when that was last heard. All fetches of this gateway share that.</summary>
-internal sealed class KnownPartition(string channel)
+internal sealed class KnownPartition(string topic, long topicId, string channel)
 {
     private KnownEnds? _ends;
+
+    /// <summary>What Kafka's clients call its topic.</summary>
+    public string Topic => topic;
+
+    /// <summary>Its topic's id in this cluster. Every request names it, because the channel may carry another by now.</summary>
+    public long TopicId => topicId;
 
     /// <summary>Its channel.</summary>
     public string Channel => channel;

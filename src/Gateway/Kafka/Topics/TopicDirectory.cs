@@ -7,8 +7,8 @@ using Baton.Kafka;
 namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>
-/// Which channels the partitions of a topic are. Each look into the catalogue is remembered, so that batches and reads need none; what
-/// the route does not know any more is looked up again.
+/// Which channels the partitions of a topic are. Each lookup is cached, so that batches and reads need none. An entry may be stale for any
+/// time: a request names the topic's id, and the topic is looked up again when the leader responds NotFound or the route lacks the channel.
 /// </summary>
 internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
 {
@@ -116,6 +116,18 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         }
     }
 
+    /// <summary>Forgets the topic of a partition that its leader has rejected, unless a newer one has replaced it.</summary>
+    public void Forget(KnownPartition stale)
+    {
+        lock (_lock)
+        {
+            if (Cached(stale.Topic)?.View.TopicId == stale.TopicId)
+            {
+                Forget(stale.Topic);
+            }
+        }
+    }
+
     /// <summary>Forgets the topics of deleted channels. Nobody may ever ask again for a topic that was deleted elsewhere.</summary>
     public void ForgetTopicsOf(IReadOnlySet<string> channels)
     {
@@ -184,9 +196,10 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     /// <summary>Keeps a topic that the metadata leader has just described.</summary>
     public KnownTopic Remember(TopicView view)
     {
-        var before = _known.GetValueOrDefault(KafkaNames.Of(view));
+        var name = KafkaNames.Of(view);
+        var before = Cached(name) is { } cached && cached.View.TopicId == view.TopicId ? cached : null;
         var partitions = view.Partitions.Select(
-            p => before?.Find(p.Partition) is { } same && same.Channel == p.Channel ? same : new KnownPartition(p.Channel));
+            p => before?.Find(p.Partition) is { } same && same.Channel == p.Channel ? same : new(name, view.TopicId, p.Channel));
         var topic = new KnownTopic(view, [.. partitions]);
         var id = IdOf(topic);
         lock (_lock)

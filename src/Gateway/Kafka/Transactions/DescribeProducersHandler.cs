@@ -17,9 +17,10 @@ internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCall
         foreach (var topic in request.Topics)
         {
             var partitions = new List<PartitionProducers>();
+            var lookup = new Lazy<Task<KnownTopic?>>(() => topics.LookUpAsync(topic.Name, ct));
             foreach (var some in topic.Partitions.Chunk(CallsInFlight))
             {
-                partitions.AddRange(await Task.WhenAll(some.Select(p => DescribeAsync(topic.Name, p, ct))));
+                partitions.AddRange(await Task.WhenAll(some.Select(p => DescribeAsync(lookup.Value, p, ct))));
             }
 
             described.Add(new TopicProducers(topic.Name, partitions));
@@ -31,12 +32,12 @@ internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCall
     // The coordinator has no epoch that a client could use.
     private static ActiveProducer Of(KnownProducer p) => new(p.ProducerId, p.Epoch, p.LastSequence, p.LastWriteMs, -1, p.OpenFromLsn - 1);
 
-    private async Task<PartitionProducers> DescribeAsync(string topic, int partition, CancellationToken ct)
+    private async Task<PartitionProducers> DescribeAsync(Task<KnownTopic?> lookup, int partition, CancellationToken ct)
     {
         try
         {
-            var known = await topics.FindAsync(topic, partition, ct) is { Channel: var channel }
-                ? await leaders.GetAsync<KnownProducers>(channel, $"/channels/{channel}/producers", QueryString.Empty, ct)
+            var known = (await lookup)?.Find(partition) is { Channel: var channel, TopicId: var topicId }
+                ? await leaders.OfTopic(topicId).GetAsync<KnownProducers>(channel, $"/channels/{channel}/producers", QueryString.Empty, ct)
                 : null;
             return known is null
                 ? new PartitionProducers(partition, KafkaError.UnknownTopicOrPartition, null, [])
