@@ -4391,6 +4391,7 @@ components:
           read.'}
         departure: {$ref: '#/components/schemas/ReplicateDeparture', description: 'With ReplicateViolation to a former source: the
             channel''s position at the forced promotion.'}
+        channel: {type: string, description: 'With NotFound for a partition''s path: the channel that the partition has now.'}
         heldBy: {type: string, format: uri, description: 'With Conflict to a join: the address of the other process that
           has the node''s id.'}
         primary: {type: string}

@@ -109,8 +109,10 @@ internal static class NodeApplication
         app.Use(app.Services.GetRequiredService<RequestMetrics>().CountAsync);
         app.UseProblemAnswers();
         app.UseRouting();
+        app.Use(app.Services.GetRequiredService<PartitionPaths>().ResolveAsync);
         app.UseAccessCheck();
         app.UseQueryCheck();
+        app.Use(PartitionPaths.RejectAsync);
         app.UseChannelNames();
         app.UseTermHeader();
         app.MapStatus();
@@ -328,6 +330,7 @@ internal static class NodeApplication
         services.AddSingleton<MetadataCopy>();
         services.AddSingleton<TopicPolicies>();
         services.AddSingleton<TopicGuard>();
+        services.AddSingleton<PartitionPaths>();
         services.AddSingleton<BatchValidator>();
         services.AddSingleton<CleanupLimits>();
         services.AddHostedService<LogCleaner>();

@@ -116,6 +116,9 @@ public sealed record ApiError(ApiErrorCode Code, string Detail)
     /// <summary>With <see cref="ApiErrorCode.InvalidArgument"/> for a Kafka batch: the records that break the topic's policy.</summary>
     public IReadOnlyList<RejectedRecord>? Records { get; init; }
 
+    /// <summary>With <see cref="ApiErrorCode.NotFound"/> for a partition's path: the channel that the partition has now.</summary>
+    public string? Channel { get; init; }
+
     /// <summary>The limit that the request exceeded. Repeating the request unchanged does not help.</summary>
     public Limit? Limit { get; init; }
 
@@ -195,6 +198,9 @@ public sealed record Problem(
     /// <summary>With <c>InvalidArgument</c> for a Kafka batch: the records that break the topic's policy.</summary>
     public IReadOnlyList<RejectedRecord>? Records { get; init; }
 
+    /// <summary>With <c>NotFound</c> for a partition's path: the channel that the partition has now.</summary>
+    public string? Channel { get; init; }
+
     /// <summary>The name of the limit that the request exceeded.</summary>
     public string? Limit { get; init; }
 
@@ -208,6 +214,7 @@ public sealed record Problem(
             HeldBy = error.HeldBy,
             Primary = error.Primary,
             Records = error.Records,
+            Channel = error.Channel,
             Limit = error.LimitName,
         };
     }

@@ -36,6 +36,6 @@ public static class TopicIdentity
     /// Whether <paramref name="term"/> may come from a restore that <paramref name="cluster"/> lacks. A restore raises the term above the
     /// state's version, so a new leader after a plain failover rarely waits for the state.
     /// </summary>
-    private static bool MayMissRestore(ClusterState? cluster, string channel, long term) =>
+    public static bool MayMissRestore(ClusterState? cluster, string channel, long term) =>
         cluster is not null && term > cluster.Version && term > (cluster.Channels.GetValueOrDefault(channel)?.Term ?? 0);
 }

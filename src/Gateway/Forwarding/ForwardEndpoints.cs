@@ -16,15 +16,18 @@ internal static class ForwardEndpoints
 
     public static void MapForwarding(this IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/channels/{channel}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel, isAppend: true));
-        routes.MapGet("/channels/{channel}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
+        routes.MapPost("/channels/{channel}/messages", AppendAsync);
+        routes.MapGet("/channels/{channel}/messages", ReadAsync);
         routes.MapGet(
             "/channels/{channel}/checksum",
             (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
-        routes.MapPost("/channels/{channel}/transactions/{id}/messages", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel, isAppend: true));
+        routes.MapPost("/channels/{channel}/transactions/{id}/messages", AppendAsync);
 
         // Beginning again leaves a transaction that nobody knows of, and that expires; ending again is answered as the first time.
-        routes.MapPost("/channels/{channel}/transactions/{**rest}", (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
+        routes.MapPost(
+            "/channels/{channel}/transactions/{**rest}",
+            (string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
+                ForwardAsync(context, forwarder, channel, paths: paths));
 
         routes.MapPost("/channels/offsets", ForwardOffsetsAsync);
 
@@ -37,6 +40,13 @@ internal static class ForwardEndpoints
         routes.MapPost("/metadata/commands", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null, isAppend: true));
         routes.MapPost("/metadata/{**rest}", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
     }
+
+    private static Task AppendAsync(string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
+        ForwardAsync(context, forwarder, channel, isAppend: true, paths);
+
+    // A salvage is of a log, whichever topic has its name now.
+    private static Task ReadAsync(string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
+        ForwardAsync(context, forwarder, channel, paths: context.Request.Query["salvage"] == "true" ? null : paths);
 
     private static Task ForwardSurveyAsync(HttpContext context, Forwarder forwarder)
     {
@@ -60,7 +70,8 @@ internal static class ForwardEndpoints
             context.RequestAborted);
     }
 
-    private static async Task ForwardAsync(HttpContext context, Forwarder forwarder, string? channel, bool isAppend = false)
+    private static async Task ForwardAsync(
+        HttpContext context, Forwarder forwarder, string? channel, bool isAppend = false, PartitionPaths? paths = null)
     {
         var request = context.Request;
         var body = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true ? await RequestBody.ReadAsync(request) : ReadOnlyMemory<byte>.Empty;
@@ -76,6 +87,7 @@ internal static class ForwardEndpoints
                 IsRepeatable = isGet || isAppend || channel is not null,
             },
             context.Response,
+            paths is null ? forwarder.AnswerAsync : paths.AnswerAsync,
             context.RequestAborted);
     }
 }

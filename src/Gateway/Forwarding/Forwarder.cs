@@ -23,13 +23,21 @@ internal sealed class Forwarder(
 
     /// <summary>Forwards <paramref name="request"/> and passes the answer on.</summary>
     /// <exception cref="ApiException">404 for a channel that does not exist; 429 and 503 where it cannot be held, or was for too long.</exception>
-    public async Task ForwardAsync(ForwardedRequest request, HttpResponse response, CancellationToken aborted)
+    public Task ForwardAsync(ForwardedRequest request, HttpResponse response, CancellationToken aborted) =>
+        ForwardAsync(request, response, AnswerAsync, aborted);
+
+    /// <summary>The same, with <paramref name="answerAsync"/> in place of <see cref="AnswerAsync"/>.</summary>
+    public async Task ForwardAsync(
+        ForwardedRequest request,
+        HttpResponse response,
+        Func<ForwardedRequest, TimeSpan, CancellationToken, Task<NodeAnswer>> answerAsync,
+        CancellationToken aborted)
     {
         try
         {
             // Set here, where every HTTP client's request passes: no route can send a user's request with the gateway's secret.
             var ofCaller = request with { UserAuthorization = response.HttpContext.UserAuthorization(), IsOfHttpClient = true };
-            using var answer = await AnswerAsync(ofCaller, TimeSpan.FromMilliseconds(settings.Value.HoldMs), aborted);
+            using var answer = await answerAsync(ofCaller, TimeSpan.FromMilliseconds(settings.Value.HoldMs), aborted);
             await answer.PassOnAsync(response, aborted);
         }
         finally

@@ -19,12 +19,12 @@ internal static class DeletionEndpoint
     private static readonly TimeSpan CatalogueWait = TimeSpan.FromMilliseconds(500);
 
     public static void MapDeletion(this IEndpointRouteBuilder routes) =>
-        routes.MapPost("/channels/{channel}/messages/delete", DeleteAsync).Takes(Caller.Client);
+        routes.MapPost("/channels/{channel}/messages/delete", DeleteAsync).Takes(Caller.Client).WithMetadata(PartitionPaths.Marker);
 
     private static async Task<IResult> DeleteAsync(
         string channel,
         HttpRequest request,
-        TopicGuard topics,
+        PartitionPaths paths,
         MetadataCopy copy,
         SecondaryTopicGuard secondary,
         SlowReads slowReads,
@@ -39,7 +39,7 @@ internal static class DeletionEndpoint
 
         return await drain.AnswerAsync(request.HttpContext, async ct =>
         {
-            var led = topics.Led(channel, TopicIdHeader.Read(request));
+            var led = await paths.LedAsync(request.HttpContext, channel);
             await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct);
             var topic = copy.State.FindPartition(channel)?.Topic
                 ?? throw new ApiException(

@@ -19,9 +19,10 @@ internal static class MessageEndpoints
 {
     public static void MapMessages(this IEndpointRouteBuilder routes)
     {
-        routes.MapPost("/channels/{channel}/messages", AppendAsync).Takes(Caller.Client);
+        routes.MapPost("/channels/{channel}/messages", AppendAsync).Takes(Caller.Client).WithMetadata(PartitionPaths.Marker);
         routes.MapGet("/channels/{channel}/messages", ReadAsync)
             .Takes(Caller.Client)
+            .WithMetadata(PartitionPaths.Marker)
             .TakesQuery("from", "max", "waitMs", "isolation", "local", "salvage");
         routes.MapGet("/channels/{channel}/checksum", ChecksumAsync).Takes(Caller.Client).TakesQuery("from", "through", "keys");
     }
@@ -37,7 +38,13 @@ internal static class MessageEndpoints
     }
 
     private static async Task<IResult> AppendAsync(
-        string channel, HttpRequest request, ChannelTable channels, PartitionForwarder partitions, BatchValidator validator, Drain drain)
+        string channel,
+        HttpRequest request,
+        ChannelTable channels,
+        PartitionPaths paths,
+        PartitionForwarder partitions,
+        BatchValidator validator,
+        Drain drain)
     {
         ChannelNames.Check(channel);
         if (channels.Find(channel) is null ? partitions.Takes(request, channel) : partitions.MaySendOn(request, channel))
@@ -47,7 +54,7 @@ internal static class MessageEndpoints
                 ct => partitions.AppendAsync(
                     channel,
                     request.HttpContext,
-                    ForwardedRequest.Of(request, body),
+                    ForwardedRequest.Of(request, body).ToPartition(channel, PartitionPaths.TopicIdOf(request.HttpContext)),
                     () => AppendBody.Parse(request, body),
                     (write, own) => AppendHereAsync(AppendBody.Stamped(write, own is null ? null : ProducerHeader.Parse(own))),
                     ct));
@@ -57,7 +64,7 @@ internal static class MessageEndpoints
 
         async Task<IResult> AppendHereAsync(AppendRequest write)
         {
-            var led = channels.Led(channel);
+            var led = await paths.LedAsync(request.HttpContext, channel);
             request.HttpContext.RequestServices.GetRequiredService<LimitMonitor>().ObserveMessages(write);
             if (write.Kafka is { } batch)
             {
@@ -70,7 +77,7 @@ internal static class MessageEndpoints
 
     private static async Task<IResult> ReadAsync(
         string channel, HttpContext context, ChannelTable channels, ReplicaTable replicas, WaitingReaders readers, MirrorRole role,
-        Drain drain)
+        PartitionPaths paths, Drain drain)
     {
         ChannelNames.Check(channel);
         var query = context.Request.Query;
@@ -95,7 +102,8 @@ internal static class MessageEndpoints
         return await drain.AnswerAsync(context, context.WhileAllowed(async ct =>
         {
             var answer = own is null
-                ? await channels.Led(channel).Reads.ReadAsync(Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
+                ? await (await paths.LedAsync(context, channel)).Reads.ReadAsync(
+                    Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
                 : await own.ReadAsync(
                     Math.Max(from, 1), max, wait, isolation, showTokens, () => LocalReads.VisibleLsn(role, channel, isolation), ct);
             return Results.Json(answer, BatonJson.Options);

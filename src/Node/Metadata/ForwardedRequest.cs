@@ -26,6 +26,9 @@ internal sealed record ForwardedRequest(HttpMethod Method, string Target, string
     /// <summary>The term of the route by which it came here; 0 = none.</summary>
     public long Term { get; init; }
 
+    /// <summary>The topic that it is meant for; 0 = none.</summary>
+    public long TopicId { get; init; }
+
     /// <summary>It is not a read.</summary>
     public bool ChangesSomething => Method != HttpMethod.Get;
 
@@ -44,6 +47,10 @@ internal sealed record ForwardedRequest(HttpMethod Method, string Target, string
     /// <summary>Whether another node has sent it here.</summary>
     public static bool IsForwarded(HttpRequest request) => request.Headers.ContainsKey(BatonHeaders.Forwarded);
 
+    /// <summary>An append to the partition that this node has resolved its path to; unchanged if that has no topic.</summary>
+    public ForwardedRequest ToPartition(string channel, long topicId) =>
+        topicId == 0 ? this : this with { Target = $"/channels/{channel}/messages", TopicId = topicId };
+
     /// <summary>The request to a leader.</summary>
     /// <param name="to">The leader.</param>
     /// <param name="nodeId">This node.</param>
@@ -55,6 +62,11 @@ internal sealed record ForwardedRequest(HttpMethod Method, string Target, string
         message.Headers.TryAddWithoutValidation(BatonHeaders.Forwarded, nodeId);
         Author?.AddTo(message);
         message.Headers.TryAddWithoutValidation(BatonHeaders.Term, to.Term.ToString(CultureInfo.InvariantCulture));
+        if (TopicId != 0)
+        {
+            message.Headers.TryAddWithoutValidation(BatonHeaders.TopicId, TopicId.ToString(CultureInfo.InvariantCulture));
+        }
+
         if ((Stamp ?? stamp) is { } producer)
         {
             message.Headers.TryAddWithoutValidation(BatonHeaders.Producer, producer);

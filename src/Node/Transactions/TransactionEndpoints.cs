@@ -14,35 +14,43 @@ internal static class TransactionEndpoints
 {
     public static void MapTransactions(this IEndpointRouteBuilder routes)
     {
-        var transactions = routes.MapGroup("/channels/{channel}/transactions").Takes(Caller.Client);
+        var transactions = routes.MapGroup("/channels/{channel}/transactions").Takes(Caller.Client).WithMetadata(PartitionPaths.Marker);
         transactions.MapPost("", BeginAsync);
         transactions.MapPost("/{id:long}/messages", AppendAsync);
-        transactions.MapPost("/{id:long}/commit", (string channel, long id, ChannelTable channels) => EndAsync(channel, id, commit: true, channels));
-        transactions.MapPost("/{id:long}/rollback", (string channel, long id, ChannelTable channels) => EndAsync(channel, id, commit: false, channels));
+        transactions.MapPost("/{id:long}/commit", CommitAsync);
+        transactions.MapPost("/{id:long}/rollback", RollbackAsync);
     }
 
-    private static async Task<IResult> BeginAsync(string channel, HttpRequest request, ChannelTable channels, LimitMonitor limits)
+    private static async Task<IResult> BeginAsync(string channel, HttpRequest request, PartitionPaths paths, LimitMonitor limits)
     {
         ChannelNames.Check(channel);
         var begin = await JsonBody.ReadAsync<BeginTransactionRequest>(request);
-        var led = channels.Led(channel);
+        var led = await paths.LedAsync(request.HttpContext, channel);
         var begun = await led.BeginAsync(begin);
         limits.Observe(Caps.HttpTransactions, led.OpenTransactions);
         return Results.Json(begun, BatonJson.Options, statusCode: StatusCodes.Status201Created);
     }
 
-    private static async Task<IResult> AppendAsync(string channel, long id, HttpRequest request, ChannelTable channels, LimitMonitor limits)
+    private static async Task<IResult> AppendAsync(string channel, long id, HttpRequest request, PartitionPaths paths, LimitMonitor limits)
     {
         ChannelNames.Check(channel);
         var write = (await AppendBody.ReadAsync(request)).OfCaller(request.HttpContext);
         limits.ObserveMessages(write);
-        return Results.Json(await channels.Led(channel).AppendToTransactionAsync(id, write, limits), BatonJson.Options);
+        var led = await paths.LedAsync(request.HttpContext, channel);
+        return Results.Json(await led.AppendToTransactionAsync(id, write, limits), BatonJson.Options);
     }
 
-    private static async Task<IResult> EndAsync(string channel, long id, bool commit, ChannelTable channels)
+    private static async Task<IResult> CommitAsync(string channel, long id, HttpContext context, PartitionPaths paths)
     {
         ChannelNames.Check(channel);
-        var led = channels.Led(channel);
-        return Results.Json(commit ? await led.CommitAsync(id) : await led.RollbackAsync(id), BatonJson.Options);
+        var led = await paths.LedAsync(context, channel);
+        return Results.Json(await led.CommitAsync(id), BatonJson.Options);
+    }
+
+    private static async Task<IResult> RollbackAsync(string channel, long id, HttpContext context, PartitionPaths paths)
+    {
+        ChannelNames.Check(channel);
+        var led = await paths.LedAsync(context, channel);
+        return Results.Json(await led.RollbackAsync(id), BatonJson.Options);
     }
 }

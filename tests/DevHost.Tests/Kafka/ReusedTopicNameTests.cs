@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
@@ -62,6 +63,29 @@ public sealed class ReusedTopicNameTests(ReusedTopicNameTests.TwoNodes fixture) 
 
         Assert.Equal(["new"], Read(servers, "clicks"));
         await Cluster.Client.WaitForNodesAsync(2, Patience, default);
+    }
+
+    [LongFact]
+    public async Task An_http_path_follows_the_name_of_its_topic()
+    {
+        var (topicId, servers) = (await CreateAsync("views"), Cluster.Kafka.ToString());
+        await Cluster.AppendAsync("views-0", "old");
+        await Cluster.RunAsync(new DeleteTopic("views"));
+        await CreateAsync("views");
+        await Cluster.AppendAsync("views-0", "new");
+
+        await Cluster.RunAsync(new RestoreTopic("views", topicId, "views-old"));
+        await Cluster.AppendAsync("views-old-0", "continued");
+        await Cluster.KillGatewayAsync();
+        await Cluster.StartGatewayAsync(default);
+        Assert.Equal(200, await Cluster.CommitAsync("views-0", await Cluster.BeginAsync("views-0", "hello")));
+
+        Assert.Equal(("new hello", "old continued"), (await Cluster.TextsAsync("views-0"), await Cluster.TextsAsync("views-old-0")));
+        Assert.Equal(["new", "hello"], Read(servers, "views"));
+        Assert.Equal(["old", "continued"], Read(servers, "views-old"));
+        await Cluster.RunAsync(new DeleteTopic("views"));
+        await MirrorClient.UntilAsync(
+            "the path is gone", async () => (await Cluster.SendAsync<ReadResponse>("channels/views-0/messages", null)).Status == 404);
     }
 
     private static IProducer<Null, string> Producer(string servers) =>

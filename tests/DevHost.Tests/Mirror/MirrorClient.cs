@@ -90,7 +90,7 @@ internal static class MirrorClient
         {
             foreach (var partition in topic.Partitions)
             {
-                var messages = string.Join(' ', await cluster.ReadAsync(partition.Channel));
+                var messages = string.Join(' ', await cluster.ReadAsync($"{topic.Name}-{partition.Partition}"));
                 lines.Add($"{topic.Name}/{partition.Partition} {string.Join(',', topic.Config)}: {messages}");
             }
         }

@@ -17,10 +17,7 @@ public sealed partial class MirroredTopicsTests
 
         await Primary.RunAsync(restore);
 
-        await MirrorClient.UntilAsync(
-            "the gateway routes to it",
-            async () =>
-                (await Primary.SendAsync<AppendResponse>("channels/u-topic-0/messages", MirrorClient.Messages("new"))).Status == 200);
+        await Primary.AppendAsync("u-back-0", "new");
         Assert.Equal(["u-back/0 : 1:old 2:new"], await AssertEqualAsync("u-"));
         Assert.Equal("u-topic-0", await Secondary.ChannelAsync("u-back"));
         var offset = Assert.Single((await Secondary.SendAsync<MetadataAnswer>("metadata/groups/u", null)).Value.Group!.Offsets!);

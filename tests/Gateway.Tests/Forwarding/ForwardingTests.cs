@@ -243,7 +243,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         Assert.Equal("there is no channel fresh-1", problem.Detail);
         await _gateway.AppendAsync("fresh").ProblemAsync(ApiErrorCode.NotFound);
         await _gateway.GetAsync("channels/fresh-2/messages").ProblemAsync(ApiErrorCode.NotFound);
-        Assert.Equal(2, _node.Received.Count);
+        Assert.Equal(2, _node.Received.Count(r => r.Path != "/metadata/topics/fresh"));
     }
 
     [Fact]

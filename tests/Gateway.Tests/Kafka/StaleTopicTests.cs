@@ -1,10 +1,14 @@
+using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Routing;
+using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Tests.Retention;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using FetchRequest = Baton.Kafka.Messages.FetchRequest;
 
 namespace Baton.Gateway.Tests.Kafka;
 
@@ -47,6 +51,32 @@ public sealed class StaleTopicTests : IAsyncLifetime
 
         Assert.Equal(KafkaError.None, response.Topics[0].Partitions[0].Error);
         Assert.Equal((1, 2), (_scene.Logs["t-0"].Batches.Count, _scene.Logs["t-0-g2"].Batches.Count));
+    }
+
+    [Fact]
+    public async Task An_http_request_goes_to_the_channel_that_the_node_names_and_the_next_goes_there_at_once()
+    {
+        _scene.Fault = async (context, request) =>
+        {
+            if (request.Path == "/channels/t-0/messages")
+            {
+                context.Response.StatusCode = StatusCodes.Status404NotFound;
+                var moved = new ApiError(ApiErrorCode.NotFound, "moved") { Channel = "t-0-g2" };
+                await context.Response.WriteAsJsonAsync(Problem.From(moved), BatonJson.Options);
+            }
+            else if (request.Path == "/channels/t-0-g2/messages")
+            {
+                await FakeNode.Appended(context);
+            }
+
+            return request.Path.StartsWith("/channels/", StringComparison.Ordinal);
+        };
+
+        await _scene.Gateway.AppendAsync("t-0").AppendedAsync();
+        await _scene.Gateway.AppendAsync("t-0").AppendedAsync();
+
+        var appends = _scene.Node.Received.Where(r => r.Method == "POST").Select(r => $"{r.Path.Split('/')[2]} {r.TopicIds[0]}");
+        Assert.Equal(["t-0 0", "t-0-g2 3", "t-0-g2 3"], appends);
     }
 
     [Fact]
