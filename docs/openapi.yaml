@@ -5437,6 +5437,7 @@ components:
         txnId: {type: integer, format: int64}
         notIncluded: {type: array, items: {$ref: '#/components/schemas/PartitionKey'}}
         hasOffsets: {type: boolean}
+        topicIds: {type: object, additionalProperties: {type: integer, format: int64}}
     TransactionLookup:
       description: Without `partitions` it asks for the version. With them it asks for the ongoing transaction of that producer and epoch.
       type: object

@@ -20,6 +20,9 @@ public sealed record TransactionFound(
 {
     /// <summary>The ongoing transaction has offsets to commit.</summary>
     public bool HasOffsets { get; init; }
+
+    /// <summary>For a Produce, the id of each of its topics that exists, by Kafka's name. Absent before 0.5.0.</summary>
+    public IReadOnlyDictionary<string, long>? TopicIds { get; init; }
 }
 
 /// <summary>The coordinator's request to a node, about partitions that the node leads.</summary>

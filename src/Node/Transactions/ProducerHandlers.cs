@@ -45,7 +45,8 @@ internal sealed class ProducerHandlers(
     /// <summary>What a request that reaches a gateway now belongs to.</summary>
     public async Task<TransactionFound> LookUpAsync(LedChannel led, TransactionLookup lookup, CancellationToken ct)
     {
-        var rules = new TransactionCoordinator(copy.State, time.GetUtcNow());
+        var state = copy.State;
+        var rules = new TransactionCoordinator(state, time.GetUtcNow());
         if (lookup.Partitions is null)
         {
             return new TransactionFound(rules.VersionOf(lookup.TransactionalId));
@@ -55,7 +56,13 @@ internal sealed class ProducerHandlers(
         var included = ongoing?.Partitions.Select(p => p.Key).ToHashSet() ?? [];
         PartitionKey[] others = [.. lookup.Partitions.Where(p => !included.Contains(p with { Topic = KafkaNames.TopicOf(p.Topic) }))];
         await (others.Length > 0 ? led.Mirror.ConfirmLeadershipAsync(ct) : Task.CompletedTask);
-        return new TransactionFound(0, error, ongoing?.TxnId ?? 0, others) { HasOffsets = ongoing?.Offsets.Count > 0 };
+        return new TransactionFound(0, error, ongoing?.TxnId ?? 0, others)
+        {
+            HasOffsets = ongoing?.Offsets.Count > 0,
+            TopicIds = lookup.Partitions.Select(p => p.Topic).Distinct(StringComparer.Ordinal)
+                .Where(name => state.Topics.ContainsKey(KafkaNames.TopicOf(name)))
+                .ToDictionary(name => name, name => state.Topics[KafkaNames.TopicOf(name)].TopicId, StringComparer.Ordinal),
+        };
     }
 
     public async Task<object> InitProducerIdAsync(InitProducerIdRequest r, ProducerCall call)

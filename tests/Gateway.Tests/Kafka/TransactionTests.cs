@@ -86,6 +86,23 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_batch_that_was_bound_to_a_deleted_topic_is_not_written_to_the_next_one_of_that_name()
+    {
+        var topicId = _scene.Change([new DeleteTopic("t"), new CreateTopic("t")]).LastLsn;
+        foreach (var (boundId, error) in new[] { (1, KafkaError.InvalidTxnState), (topicId, KafkaError.None) })
+        {
+            var topicIds = new Dictionary<string, long>(StringComparer.Ordinal) { ["t"] = boundId };
+            Found = () => Task.FromResult<TransactionFound?>(new(0, TxnId: 100) { TopicIds = topicIds });
+
+            var response = await _client.AskAsync<ProduceRequest, ProduceResponse>(Produce(sequence: 0));
+
+            Assert.Equal(error, response.Topics[0].Partitions[0].Error);
+        }
+
+        Assert.Single(Batches);
+    }
+
+    [Fact]
     public async Task The_version_is_read_once_for_a_request_and_every_attempt_carries_it()
     {
         Found = () => Task.FromResult<TransactionFound?>(new(Lookups));

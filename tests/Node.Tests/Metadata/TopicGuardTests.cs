@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Transactions;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
@@ -74,6 +75,17 @@ public sealed class TopicGuardTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         Assert.Equal(nameof(ApiErrorCode.NotFound), (await ProduceAsync(topic.Other, HeaderOf(topic.FirstId))).Problem?.Code);
         Assert.Equal(nameof(ApiErrorCode.NotFound), (await ProduceAsync(topic.Other, HeaderOf(0))).Problem?.Code);
+    }
+
+    [Fact]
+    public async Task The_coordinator_names_the_topics_of_a_transactional_batch()
+    {
+        await using var topic = await StartAsync(fixture);
+        var lookup = new TransactionLookup("app", 7, 0, [new("t", 0), new("missing", 0)]);
+
+        var found = await TestNode.OkAsync<TransactionFound>(topic.Coordinator.PostAsync("transactions/lookup", lookup));
+
+        Assert.Equal(KeyValuePair.Create("t", topic.FirstId), Assert.Single(found.TopicIds!));
     }
 
     private static BatchHeader HeaderOf(long topicId) => new(Channel, 0, null, false) { TopicId = topicId };

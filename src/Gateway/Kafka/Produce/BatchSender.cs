@@ -61,6 +61,12 @@ internal sealed class BatchSender(
                 throw new ApiException(ApiErrorCode.NotFound, $"there is no partition {queue.Partition} of topic {queue.Topic}");
             }
 
+            if (batch.Lookups?.IsForEarlierTopic(known) == true)
+            {
+                throw new ApiException(
+                    ApiErrorCode.InvalidTransactionState, $"topic {queue.Topic} was deleted after it was added to the transaction");
+            }
+
             try
             {
                 var outcome = await forwarder.HoldAsync(

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using Baton.Core.Api;
+using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
@@ -291,6 +292,9 @@ internal sealed class QueuedBatch(RecordBatch records, long arrived, Cancellatio
 
     /// <summary>The transaction that it belongs to, asked for when it arrived; 0 for none. It is not sent before that is known.</summary>
     public Task<long> TxnId { get; init; } = NoTransaction;
+
+    /// <summary>What has bound it to that transaction.</summary>
+    public BatchLookups? Lookups { get; init; }
 
     public bool IsTransactional => !ReferenceEquals(TxnId, NoTransaction);
 

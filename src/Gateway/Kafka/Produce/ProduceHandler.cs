@@ -92,6 +92,7 @@ internal sealed class ProduceHandler(BatchSender sender, TransactionRequests tra
         {
             TxnId = batch.IsTransactional ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
             CanOvertake = call.Client.Library is ClientLibrary.Librdkafka or ClientLibrary.Java,
+            Lookups = batch.IsTransactional ? lookups : null,
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
         return call.Client.Queues.Of(topic, partition.Index, sender).AddAsync(queued);

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
@@ -16,6 +17,7 @@ internal sealed class BatchLookups(ProduceRequest request, TransactionRequests c
     private (long ProducerId, short Epoch) _producer;
     private Task<(TransactionFound Found, HashSet<PartitionKey> NotIncluded)>? _lookup;
     private TransactionError _error;
+    private IReadOnlyDictionary<string, long>? _topicIds;
 
     /// <summary>The batch's transaction.</summary>
     /// <exception cref="ApiException">None includes its partition, or the coordinator has not responded.</exception>
@@ -43,6 +45,13 @@ internal sealed class BatchLookups(ProduceRequest request, TransactionRequests c
         static ApiException Invalid(string why) => new(ApiErrorCode.InvalidTransactionState, why);
     }
 
+    /// <summary>
+    /// Whether the transaction includes an earlier topic of the partition's name. A batch in the new topic would get no marker, and be
+    /// aborted although its transaction commits. Call it when <see cref="TxnIdAsync"/> has completed.
+    /// </summary>
+    public bool IsForEarlierTopic(KnownPartition partition) =>
+        _topicIds is not null && _topicIds.TryGetValue(partition.Topic, out var topicId) && topicId < partition.TopicId;
+
     /// <summary>A batch's result, with the error that its client needs if the lookup or the partition found no transaction.</summary>
     public ProducedPartition ForClient(ProducedPartition result) =>
         result.Error == KafkaError.InvalidTxnState ? result with { Error = coordinator.ErrorsFor(call).OfBatch(_error) } : result;
@@ -52,7 +61,7 @@ internal sealed class BatchLookups(ProduceRequest request, TransactionRequests c
         PartitionKey[] partitions = [.. request.Topics.SelectMany(t => t.Partitions.Select(p => new PartitionKey(t.Name, p.Index)))];
         var lookup = new TransactionLookup(request.TransactionalId!, _producer.ProducerId, _producer.Epoch, partitions);
         var found = await coordinator.LookUpAsync(lookup, call.Aborted);
-        _error = found.Error;
+        (_error, _topicIds) = (found.Error, found.TopicIds);
         return (found, [.. found.NotIncluded ?? []]);
     }
 }
