@@ -88,6 +88,21 @@ public sealed class TopicIdTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_topic_is_deleted_by_its_id_although_the_gateway_has_missed_its_restore()
+    {
+        var deleted = _scene.Change([new CreateTopic(Topic)]).Topics!.Single();
+        _scene.Change([new RegisterNode("n1", _scene.Node.Address, 1), new AssignPartition(Topic, 0, "t-0", ["n1"], "n1", 1)]);
+        _scene.Change([new SoftDeleteTopic(Topic, "a"), new RestoreTopic(Topic, deleted.TopicId)]);
+        await DescribeAsync(new(Topic));
+        var directory = _scene.Gateway.Services.GetRequiredService<TopicDirectory>();
+        var id = directory.IdOf(directory.Remember(deleted));
+
+        var response = await _client.AskAsync<DeleteTopicsRequest, DeleteTopicsResponse>(new([new(null, id)], [], 30_000));
+
+        Assert.Equal(KafkaError.None, response.Topics.Single().Error);
+    }
+
+    [Fact]
     public async Task An_id_is_not_called_unknown_while_the_metadata_has_no_leader()
     {
         await _client.AskAsync<MetadataRequest, MetadataResponse>(new(null));

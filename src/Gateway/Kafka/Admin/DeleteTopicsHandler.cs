@@ -16,9 +16,7 @@ internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirecto
 
         async Task<AdminResult> DeleteAsync(TopicToDelete topic, Catalogue held, CancellationToken end)
         {
-            var view = topic.Name is null
-                ? (await topics.ByIdAsync([topic.TopicId], end)).GetValueOrDefault(topic.TopicId)?.View
-                : (await held.FindAsync(topic.Name, end))?.View;
+            var view = topic.Name is null ? await FindAsync(topic.TopicId, held, end) : (await held.FindAsync(topic.Name, end))?.View;
             await (view is null ? held.ConfirmAsync(end) : Task.CompletedTask);
             return view is null ? Unknown(topic)
                 : names.Contains(KafkaNames.Of(view)) && ids.Contains(IdOf(view)) ? AdminResult.Duplicate
@@ -46,6 +44,13 @@ internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirecto
         : AdminResult.UnknownTopic(topic.Name);
 
     private Guid IdOf(TopicView view) => topics.IdOf(new KnownTopic(view, []));
+
+    // A restore keeps Kafka's id and changes the cluster's, so the cache gives only the name.
+    private async Task<TopicView?> FindAsync(Guid id, Catalogue held, CancellationToken ct) =>
+        (await topics.ByIdAsync([id], ct)).TryGetValue(id, out var cached)
+        && await held.FindAsync(cached.Name, ct) is { View: var view } && IdOf(view) == id
+            ? view
+            : null;
 
     /// <summary>False where another request has deleted it first.</summary>
     private async Task<bool> WriteAsync(TopicView view, Catalogue held, CancellationToken ct)
