@@ -37,10 +37,10 @@ internal static class FailbackFindings
     public static Finding OfToken(DrilledPair pair, ProbedCluster cluster)
     {
         var (what, id, peer) = (pair.NameOf("replication token", cluster.Cluster), cluster.Id, cluster.Peer);
-        if (cluster.Nodes.Any(n => n.IsTokenRejected))
+        if (cluster.IsTokenRejected)
         {
-            return new(what, Verdict.Wrong, $"{peer} rejects the token that the configuration gives {id} for it.",
-                $"Put the current replicationSecret of {peer} into its secrets file, and run `{pair.AttachCommand} --rotate-tokens`.");
+            return new(what, Verdict.Wrong, $"{peer} rejects its token in the configuration.",
+                $"Update its secrets file, and run `{pair.AttachCommand} --rotate-tokens`.");
         }
 
         if (cluster.Probe?.Nodes.FirstOrDefault(n => n.Failure is not null) is { } silent)

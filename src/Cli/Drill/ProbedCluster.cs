@@ -15,6 +15,9 @@ internal sealed record ProbedCluster(DrilledCluster Cluster, string Peer, PairPr
     /// <summary>The nodes that have run the probe.</summary>
     public IReadOnlyList<NodeProbeResult> Nodes => [.. (Probe?.Nodes ?? []).Where(n => n is { IsOutdated: false, Failure: null })];
 
+    /// <summary>Whether the other cluster has rejected the token of one of them.</summary>
+    public bool IsTokenRejected => Nodes.Any(n => n.IsTokenRejected);
+
     /// <summary>Why the results do not cover every node; null if they do.</summary>
     public string? NotChecked =>
         Probe is null ? $"the control plane of {Id} is older than 0.5.0"

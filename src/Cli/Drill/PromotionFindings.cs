@@ -4,6 +4,7 @@ using Baton.Cli.Promotion;
 using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Mirror;
+using Baton.Core.Witness;
 
 namespace Baton.Cli.Drill;
 
@@ -20,8 +21,9 @@ internal static class PromotionFindings
             await PromotionChecks.DryRunAsync(secondary.Api, secondary.View, PromotionChecks.Request(secondary.View), ct);
         if (!accepted.Passed || witness is { Passed: false })
         {
+            // The witness has a check of its own, and its refusal advises an override that is meant for an emergency.
             var (refusal, fix) = accepted.Passed
-                ? (witness!.Detail, $"`baton witness{secondary.Api.Cluster.Argument}` shows its state.")
+                ? ("the witness forbids it", $"`baton witness{secondary.Api.Cluster.Argument}` says why.")
                 : (accepted.Detail, $"Check the settings of {secondary.Id}'s control plane.");
             return [new("promotion", Verdict.Wrong, $"{secondary.Id} refused a dry run: {refusal.TrimEnd('.')}.", fix)];
         }
@@ -44,7 +46,7 @@ internal static class PromotionFindings
     }
 
     /// <summary>The lag and the witness. Each cluster knows things that the other does not, so both are asked.</summary>
-    public static async Task<IEnumerable<Finding>> OfMirroringAsync(DrilledPair pair, CancellationToken ct)
+    public static async Task<IEnumerable<Finding>> OfMirroringAsync(DrilledPair pair, bool isTokenRejected, CancellationToken ct)
     {
         if (pair.Secondary.View.Configuration!.Topics is null)
         {
@@ -60,11 +62,18 @@ internal static class PromotionFindings
             { IsConnected: true, LagMs: { } ms } when problem is null => new(Lag, Verdict.Ok, $"{Lines.Span(ms)} behind {source}"),
             not { IsConnected: true } when pair.IsPrimaryDown || (pair.Primary is not null && ofPrimary is null) => new(
                 Lag, Verdict.Note, $"nothing arrives from {source}, which is down.", "`baton promote --dry-run` shows what may be lost."),
+            _ when isTokenRejected => new(Lag, Verdict.Note, "not checked while a token is rejected."),
             _ => new(Lag, Verdict.Wrong, problem ?? "unknown.", pair.Secondary.SeeStatus),
         };
         if (mirror.Witness is not { } witness)
         {
             return [lag];
+        }
+
+        // Both clusters report a secondary that is not listed. The primary knows why.
+        if (witness.Record is not null && ofPrimary?.Witness is { IsProtected: false, Phase: not (null or WitnessPhase.Protected) } why)
+        {
+            return [lag, WitnessText.Finding(why)];
         }
 
         return [lag, WitnessText.Finding(witness), OfPrimarysWitness(pair, ofPrimary, isPrimaryServing: lag.Verdict == Verdict.Ok)];

@@ -68,8 +68,7 @@ internal static class RegionDrill
         yield return new(SecretFindings.Client, async ct => [await SecretFindings.OfClientAsync(pair, ct)]);
         yield return new("Kafka login", ct => KafkaFindings.ProbeAsync(pair, asked.Parsed.GetValue(KafkaTls), ct));
         yield return new("cluster", ct => ClusterFindings.ReadAsync(pair, ct));
-        yield return new("mirroring", ct => PromotionFindings.OfMirroringAsync(pair, ct));
-        yield return new("nodes", ct => ProbeNodesAsync(pair, ct));
+        yield return new("mirroring", ct => CheckMirroringAsync(pair, ct));
         if (pair.Primary is { } primary)
         {
             yield return new(FailbackFindings.Configuration, ct => FailbackFindings.OfConfigurationAsync(pair, primary, ct));
@@ -89,12 +88,14 @@ internal static class RegionDrill
             select finding with { What = pair.NameOf(finding.What, cluster) };
     }
 
-    private static async Task<IEnumerable<Finding>> ProbeNodesAsync(DrilledPair pair, CancellationToken ct)
+    private static async Task<IEnumerable<Finding>> CheckMirroringAsync(DrilledPair pair, CancellationToken ct)
     {
         var clusters = await ProbedCluster.ProbeAsync(pair, ct);
         var witnessed = pair.HasWitness ? clusters : [];
+        var isTokenRejected = clusters.Any(c => c.IsTokenRejected);
         return
         [
+            .. await PromotionFindings.OfMirroringAsync(pair, isTokenRejected, ct),
             .. clusters.Select(c => FailbackFindings.OfToken(pair, c)),
             .. witnessed.Select(c => FailbackFindings.OfReports(pair, c)),
             .. witnessed.Select(c => FailbackFindings.OfUpdate(pair, c)),

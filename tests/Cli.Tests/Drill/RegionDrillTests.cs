@@ -103,6 +103,24 @@ public sealed class RegionDrillTests : IAsyncLifetime
     }
 
     [Fact]
+    public Task A_rejected_token_is_not_reported_again_as_a_broken_link() => AssertFailsAsync("replication token", () =>
+    {
+        Nodes(_pair.B, Node with { PeerProblem = "401", IsTokenRejected = true });
+        _pair.B.Answer("/api/mirror", Interrupted);
+    });
+
+    [Fact]
+    public async Task A_secondary_that_is_not_listed_is_reported_once_with_the_reason_of_the_primary()
+    {
+        var unlisted = Protected with { IsProtected = false, Record = new("pair", 1, "a", 1) };
+        var ofPrimary = unlisted with { Phase = WitnessPhase.Alone, Problem = "Alone." };
+
+        var line = await AssertFailsAsync("witness", () => Witness(ofPrimary, unlisted));
+
+        Assert.EndsWith("Alone.", line, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public Task A_node_that_cannot_reach_the_running_primary_fails_it() =>
         AssertFailsAsync("replication token", () => Nodes(_pair.B, Node with { PeerProblem = "a.example cannot be reached" }));
 
