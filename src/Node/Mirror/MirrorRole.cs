@@ -241,7 +241,8 @@ internal sealed class MirrorRole(
 
         // Clients try every listed broker, and kafkajs spends its retries on one that is gone.
         var isAlone = promoted is null && mirror.Witness?.Phase == WitnessPhase.Alone;
-        var brokers = from peer in mirror.ReadOnlyCopyOf is { } former ? [former] : isAlone ? [] : mirror.Peers
+        var former = mirror.ReadOnlyCopyOf ?? (promoted is null ? null : mirror.FormerPrimary);
+        var brokers = from peer in former is not null ? [former] : isAlone ? [] : mirror.Peers
                       let id = state?.BrokerIdOf(peer.ClusterId)
                       let address = KafkaAddress.Parse(peer.Kafka)
                       where id is not null && address is not null

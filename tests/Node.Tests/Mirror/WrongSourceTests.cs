@@ -125,6 +125,23 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
         Assert.Single(await _a.Leader.TextsAsync("t-0"));
     }
 
+    [Fact]
+    public async Task A_promoted_cluster_sends_its_clients_to_its_former_primary_once_that_is_promoted_in_turn()
+    {
+        var alone = new MirrorStanding(TopicFilter.All, null, []);
+        await TellAsync(_b, 2, alone.InNewEpoch(2, "a") with { FormerPrimary = PeerOf(_a) });
+        await AppendAsync(_b);
+        Assert.Empty(RoleOf(_b).View().Brokers);
+
+        await TellAsync(_a, 2, alone.InNewEpoch(2, "b") with { FormerPrimary = PeerOf(_b) });
+        await Eventually.HoldsAsync(() => RoleOf(_b).View().IsSuperseded, "b has asked a");
+
+        await RedirectsAsync(SendAppendAsync(_b), "a");
+        Assert.Equal("a", Assert.Single(RoleOf(_b).View().Brokers).ClusterId);
+        await AppendAsync(_a);
+        Assert.False(RoleOf(_a).View().IsSuperseded);
+    }
+
     private static MirrorRole RoleOf(CatalogueScene cluster) => cluster.Leader.Services.GetRequiredService<MirrorRole>();
 
     private static MirrorPeer PeerOf(CatalogueScene cluster) =>
