@@ -88,6 +88,13 @@ internal sealed class ControlPlaneClient
         using var answer = await CountedAsync("cdc-report", SendAsync(HttpMethod.Post, $"{CdcPath}/{channel}/{targetCluster}/report", report, limit.Token, ct));
     }
 
+    /// <summary>The witness, as the control plane reads it now; null if there is none, or it cannot.</summary>
+    public async Task<Core.Witness.WitnessRecord?> WitnessAsync(TimeSpan timeout, CancellationToken ct)
+    {
+        var call = SendAsync<Core.Mirror.MirrorStatus>(HttpMethod.Get, "api/mirror", null, timeout, _ => true, ct);
+        return (await CountedAsync("witness", call)).Witness?.Record;
+    }
+
     /// <summary>Reports that another cluster was promoted in this one's place. Repeating it changes nothing.</summary>
     public async Task ReportSupersessionAsync(Core.Mirror.SupersessionReport report, CancellationToken ct)
     {

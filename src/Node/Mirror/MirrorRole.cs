@@ -87,7 +87,8 @@ internal sealed class MirrorRole(
     /// <summary>Moves when a partition led here has something new for the secondaries.</summary>
     public DurableProgress News { get; } = new();
 
-    private bool IsChecked => _checked.Task.IsCompleted && time.GetElapsedTime(0).Ticks < Volatile.Read(ref _checkExpiresTicks);
+    /// <summary>Whether <see cref="PromotionWatch"/> has checked since this node started or resumed.</summary>
+    public bool IsChecked => _checked.Task.IsCompleted && time.GetElapsedTime(0).Ticks < Volatile.Read(ref _checkExpiresTicks);
 
     /// <summary>What <paramref name="channel"/> is.</summary>
     public ChannelPlace PlaceOf(string channel)

@@ -1,5 +1,6 @@
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Witness;
 using Baton.Node.Cdc;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
@@ -57,8 +58,27 @@ internal sealed class PromotionWatch(
 
         // Writes that wait for a secondary need no check: a promoted one confirms nothing.
         TimeSpan? expiresAt = watched.Count > 0 && standing.Mirror!.MaxLagMs is null ? time.GetElapsedTime(0) + ValidFor : null;
-        var views = await Task.WhenAll(silent.Select(peer => AskAsync(peer, standing, stopping)));
-        role.Checked(standing.Version, views.Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch), expiresAt);
+        var asking = Task.WhenAll(silent.Select(peer => AskAsync(peer, standing, stopping)));
+        var hasLostWitness = expiresAt is not null && !role.IsChecked && await HasLostWitnessAsync(standing, stopping);
+        var promoted = (await asking).Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch);
+
+        // Writes then wait until the control plane has noted the loss.
+        role.Checked(standing.Version, promoted, hasLostWitness ? TimeSpan.Zero : expiresAt);
+    }
+
+    // The other cluster may have been promoted by the override, and be unreachable from here.
+    private async Task<bool> HasLostWitnessAsync(ReplicateStanding standing, CancellationToken stopping)
+    {
+        try
+        {
+            return standing.Mirror!.Witness is { HasLost: false } && await controlPlane.WitnessAsync(AskWithin, stopping) is { } record
+                && WitnessRules.OwnedBy(record, role.ClusterId, standing.Version) is null;
+        }
+        catch (ControlPlaneException e)
+        {
+            log.LogWarning("Failed to read the witness before the first write, going on without it: {Reason}", e.Message);
+            return false;
+        }
     }
 
     private async Task<MirrorRoleView?> AskAsync(MirrorPeer peer, ReplicateStanding standing, CancellationToken stopping)

@@ -42,6 +42,12 @@ internal sealed class CataloguePlane : IAsyncDisposable
     /// <summary>The standing that nodes are told, where a test mirrors topics.</summary>
     public ReplicateStanding? Mirroring { get; set; }
 
+    /// <summary>The witness in <c>GET /api/mirror</c>.</summary>
+    public Core.Witness.WitnessRecord? Witness { get; set; }
+
+    /// <summary>How often that was requested.</summary>
+    public int WitnessReads;
+
     /// <summary>Requests for channels of topics.</summary>
     public int TopicRequests;
 
@@ -173,6 +179,12 @@ internal sealed class CataloguePlane : IAsyncDisposable
             new ReplicateConfigurationView(
                 TestNode.ClusterId, ReplicateRoles.RoleOf(Configuration, TestNode.ClusterId), Configuration, 0, false, null),
             BatonJson.Options));
+        app.MapGet("/api/mirror", () =>
+        {
+            Interlocked.Increment(ref WitnessReads);
+            var status = new Core.Mirror.MirrorStatus(null, 0, TakesWrites: true, 0, 0, 0, [], []);
+            return Results.Json(status with { Witness = new("", 0, IsProtected: false) { Record = Witness } }, BatonJson.Options);
+        });
         app.MapGet("/api/cdc-tasks", () => Results.Json(new CdcTasksView(1, []), BatonJson.Options));
     }
 

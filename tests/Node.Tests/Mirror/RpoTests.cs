@@ -3,6 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Witness;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
@@ -227,6 +228,23 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await Eventually.HoldsAsync(() => _log.Led.Mirror.CheckRole() is null, "the next leader knows its role");
         await FillAsync((4 * SmallGap.Span) + SmallGapBound.JumpLsns);
         Assert.Equal(((4 * SmallGap.Span) + SmallGapBound.JumpLsns, SyncPhase.Unconfirmed), (_log.Led.LastDurableLsn, Role.Sync!.Phase));
+    }
+
+    [Fact]
+    public async Task A_node_of_a_primary_that_is_alone_accepts_no_first_write_while_the_witness_names_the_other_cluster()
+    {
+        await SetAsync(null, SyncPhase.Off);
+        var witness = new WitnessStanding("http://127.0.0.1/w/b", null, 10_000, "pair") { Phase = WitnessPhase.Alone };
+        var alone = _scene.Plane.Mirroring!.Mirror! with { Witness = witness };
+        _scene.Plane.Mirroring = new ReplicateStanding(++_version, Replicates: false) { Mirror = alone };
+        _scene.Plane.Witness = new WitnessRecord("pair", 2, Secondary, 1);
+
+        var started = (await _scene.AddAsync("n2", _time)).Services.GetRequiredService<MirrorRole>();
+        await Eventually.HoldsAsync(() => Volatile.Read(ref _scene.Plane.WitnessReads) >= 2, "the node has checked twice");
+        Assert.Equal(MirrorAccess.Changing, started.CheckGroups());
+
+        _scene.Plane.Witness = _scene.Plane.Witness.TakenBy(Role.ClusterId, _version);
+        await Eventually.HoldsAsync(() => started.CheckGroups() is null, "the node accepts writes");
     }
 
     private static async Task TimesOutAsync(Task call) =>
