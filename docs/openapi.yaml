@@ -3985,6 +3985,7 @@ components:
         maxLagMs: {type: integer, format: int64}
         primarySince: {type: integer, format: int64}
         tookOver: {type: boolean}
+        handedOver: {type: boolean}
         promotedFrom: {type: string}
         promotionBroadcastId: {type: integer, format: int64}
         formerPrimary: {$ref: '#/components/schemas/MirrorPeer'}

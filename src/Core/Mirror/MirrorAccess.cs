@@ -42,6 +42,17 @@ public static class MirrorAccess
             : Changing;
     }
 
+    /// <summary>
+    /// The new primary of a former primary that is its secondary now, and has none of its metadata yet; null on any other cluster. Until
+    /// then the users and offsets here are out of date, and any partition may end with records that the new primary lacks. A promotion ends
+    /// that too. It does not apply after a switchover, or to a detached cluster, whose data is its own.
+    /// </summary>
+    public static string? AwaitedSuccessor(MirrorStanding? role, MirrorState? state) =>
+        role is { Source: { } primary, HandedOver: false, DetachedFrom: null } && state is { Slots.Count: > 1 }
+        && (!state.IsCopy || state.Version < role.PrimarySince)
+            ? primary
+            : null;
+
     /// <summary>Null unless the cluster was detached as read-only.</summary>
     public static ApiError? CheckReadOnly(MirrorStanding? role) => role?.ReadOnlyCopyOf is { } former
         ? ToPrimary(former.ClusterId, "has detached this one as read-only")

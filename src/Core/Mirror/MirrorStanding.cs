@@ -39,6 +39,9 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <summary>That was by a switchover, so the cluster has everything that its source had, and the epoch goes on.</summary>
     public bool TookOver { get; init; }
 
+    /// <summary>This secondary stopped being the primary by a switchover, so its successor has everything that it had.</summary>
+    public bool HandedOver { get; init; }
+
     /// <summary>The primary that this cluster replaced by force, until it is a secondary again.</summary>
     public string? PromotedFrom { get; init; }
 
@@ -88,8 +91,13 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <param name="before">The configuration that was in force.</param>
     /// <param name="after">The next one, with its version.</param>
     /// <param name="clusterId">This cluster.</param>
+    /// <param name="wasSuperseded">Another cluster had been promoted, so a switchover that was running has handed nothing over.</param>
     public static MirrorStanding? After(
-        MirrorStanding? standing, ReplicateConfiguration? before, ReplicateConfigurationMeta after, string clusterId)
+        MirrorStanding? standing,
+        ReplicateConfiguration? before,
+        ReplicateConfigurationMeta after,
+        string clusterId,
+        bool wasSuperseded = false)
     {
         ArgumentNullException.ThrowIfNull(after);
         var configuration = after.Configuration;
@@ -118,6 +126,7 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
             TookOver = left is null
                 ? standing?.TookOver == true
                 : !after.ForceUpdated && mirrors && MirrorConfiguration.SuccessorIn(before, configuration!, left) == clusterId,
+            HandedOver = source is not null && (standing?.HandedOver == true || (standing?.HandingOverTo == source && !wasSuperseded)),
             PromotedFrom = source is not null ? null : left is not null && after.ForceUpdated ? left : standing?.PromotedFrom,
             PromotionBroadcastId = source is null ? standing?.PromotionBroadcastId : null,
             FormerPrimary = after.ForceUpdated ? standing?.FormerPrimary : null,
@@ -176,6 +185,7 @@ public sealed record MirrorStanding(TopicFilter? Topics, string? Source, IReadOn
     /// <summary>Whether both say the same.</summary>
     public bool Equals(MirrorStanding? other) => other is not null
         && Peers.SequenceEqual(other.Peers)
+        && HandedOver == other.HandedOver
         && (Topics, Source, MaxLagMs, PrimarySince) == (other.Topics, other.Source, other.MaxLagMs, other.PrimarySince)
         && (DetachedFrom, ReadOnlyCopyOf, DiscardVersion) == (other.DetachedFrom, other.ReadOnlyCopyOf, other.DiscardVersion)
         && (PromotedFrom, HandoverId, IsRedacted) == (other.PromotedFrom, other.HandoverId, other.IsRedacted)

@@ -90,7 +90,8 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
     public async Task<StoredConfiguration> RaiseAsync(string? changeId, StoredConfiguration read, StoredConfiguration next, CancellationToken cancellationToken)
     {
         next = next with { ChangeId = changeId, Meta = next.Meta with { Version = read.Meta.Version + 1 } };
-        next = next with { Mirror = MirrorStanding.After(next.Mirror, read.Meta.Configuration, next.Meta, cluster.Id) };
+        var wasSuperseded = read.Superseded is not null;
+        next = next with { Mirror = MirrorStanding.After(next.Mirror, read.Meta.Configuration, next.Meta, cluster.Id, wasSuperseded) };
         await WriteAsync(read, next, cancellationToken);
         return next;
     }
