@@ -9,8 +9,9 @@ namespace Baton.Core.Mirror;
 /// The commands that make a secondary's metadata say what the primary's says. They are worked out from the two states, so they may be
 /// written in several batches: after a crash between two, a complete <see cref="PortableMetadata"/> gives the rest.
 /// <para>
-/// Removals come first, while the old mirror state still tells whether a topic was deleted at the primary or never got there. The new state
-/// comes next, so that no partition is filled before the epoch is durable. Groups and transactions come last, and take effect at once.
+/// Removals come first, while the old mirror state still tells whether a topic was deleted at the primary or never got there. Users and the
+/// new state come next, so that no partition is filled before the epoch is durable. Groups and transactions come last, and take effect at
+/// once.
 /// </para>
 /// </summary>
 /// <param name="own">The secondary's metadata.</param>
@@ -59,13 +60,14 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
             Add(WasFollowing(topic) ? new DeleteTopic(topic.Name, topic.TopicId) : new RetireTopic(topic.Name, topic.TopicId));
         }
 
+        // Before the topics, so that a user whom the primary does not know never sees one of them. And before the state, with which a
+        // former primary serves named users again.
+        commands.AddRange(primary.Users is { } users ? UserSync.Commands(own.UserTable, users) : []);
         if (primary.State.FollowedBy(own.Mirror, source, version).WithUnmarkedCommitsOf(own) is var mirror && mirror != own.Mirror)
         {
             Add(new SetMirrorState(mirror));
         }
 
-        // Before the topics, so that a user whom the primary does not know never sees one of them.
-        commands.AddRange(primary.Users is { } users ? UserSync.Commands(own.UserTable, users) : []);
         foreach (var topic in primary.Topics.Where(t => !IsSame(state.Topics.GetValueOrDefault(t.Name), t)))
         {
             Add(new MirrorTopic(topic));

@@ -21,10 +21,10 @@ public static class MirrorAccess
             return ReplicateAdmission.Refusal(superseded) with { Primary = superseded.By };
         }
 
-        if (standing.Mirror is { Source: { } primary })
+        if (standing.Mirror is { Source: { } primary, HandedOver: var handedOver })
         {
-            // A former primary holds its clients until its successor has served it. Before that, the successor would send them back.
-            return state is { IsCopy: false } && state.BrokerIdOf(primary) is not null ? Changing : ToPrimary(primary, "is the primary");
+            // After a switchover, clients are held until the successor has served this cluster. Before that, it would send them back.
+            return handedOver && state is { IsCopy: false } ? Changing : ToPrimary(primary, "is the primary");
         }
 
         if (CheckReadOnly(standing.Mirror) is { } readOnly)

@@ -43,6 +43,13 @@ public sealed class MirrorSurvey(
         var peers = mirror.Source is null ? mirror.Peers : [mirror.Peer(mirror.Source)!];
         List<string> silent = [.. nodes.Where(n => n.Value?.Version != standing.Version).Select(n => n.Key).Order(StringComparer.Ordinal)];
         List<string> problems = refusal?.Code == ApiErrorCode.Unavailable ? [refusal.Detail] : [];
+        if (MirrorAccess.AwaitedSuccessor(mirror, metadata.Mirror) is { } successor)
+        {
+            problems.Add(
+                $"This former primary has no metadata of cluster {successor} yet, so it rejects reads and named users. "
+                + $"If this lasts, `baton attach` it to {successor}.");
+        }
+
         if (silent.Count > 0 && peers.Count > 0)
         {
             problems.Add($"Mirroring could not be checked on {InWords.Few(silent)}: no response under the present configuration.");

@@ -137,9 +137,13 @@ internal sealed class RequestAnswers(
             ? HandleAsync(request, call)
             : AuthorizeUserAsync(request, call);
 
-    private async Task<object?> AuthorizeUserAsync(object request, KafkaCall call) =>
-        (brokers.Last.Role.IsSuperseded ? Authorizer.WhenSuperseded(request) : null)
-        ?? await new Authorizer(call, directory, settings.Value.CreatesTopics, rest => HandleAsync(rest, call)).HandleAsync(request);
+    private async Task<object?> AuthorizeUserAsync(object request, KafkaCall call)
+    {
+        // A gateway that has just started would take a superseded cluster for a standalone one.
+        var view = brokers.Known is null ? await brokers.ReadAsync(call.Aborted) : brokers.Last;
+        return (view.Role.IsSuperseded ? Authorizer.WhenSuperseded(request) : null)
+            ?? await new Authorizer(call, directory, settings.Value.CreatesTopics, rest => HandleAsync(rest, call)).HandleAsync(request);
+    }
 
     private async Task<object?> HandleAsync(object request, KafkaCall call)
     {

@@ -156,8 +156,8 @@ internal sealed class MirrorRole(
                 : null;
 
     /// <summary>Null unless this cluster is superseded. Its users and ACLs are then out of date, and cannot be changed.</summary>
-    public ApiError? CheckUsers() => heard.Now is { Mirror.Topics: not null } standing
-        && (standing.Superseded is { RefusesWrites: true } superseded ? superseded.By : PromotedUnder(standing)) is { } promoted
+    public ApiError? CheckUsers() =>
+        heard.Now is { Mirror.Topics: not null } standing && SupersededBy(standing, copy.State.Mirror) is { } promoted
             ? MirrorAccess.ToPrimary(promoted, "was promoted in place of this one, which now serves only the superuser")
             : null;
 
@@ -238,7 +238,7 @@ internal sealed class MirrorRole(
             return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, []) { ServesConsumerProtocol = ServesConsumerProtocol };
         }
 
-        var promoted = standing.Superseded is { RefusesWrites: true } superseded ? superseded.By : PromotedUnder(standing);
+        var promoted = SupersededBy(standing, state);
 
         // Clients try every listed broker, and kafkajs spends its retries on one that is gone.
         var isAlone = promoted is null && mirror.Witness?.Phase == WitnessPhase.Alone;
@@ -282,6 +282,12 @@ internal sealed class MirrorRole(
 
         return View();
     }
+
+    /// <summary>The cluster that was promoted in this one's place, from the first news of that until its metadata is here.</summary>
+    private string? SupersededBy(ReplicateStanding standing, MirrorState? state) =>
+        standing.Superseded is { RefusesWrites: true } superseded
+            ? superseded.By
+            : PromotedUnder(standing) ?? MirrorAccess.AwaitedSuccessor(standing.Mirror, state);
 
     /// <summary>The metadata leader has heard of the first attach, and this node has not: the topics may be copies already.</summary>
     private bool IsBehind(MetadataState state) => state.Mirror is not null && heard.Now?.Mirror is null;

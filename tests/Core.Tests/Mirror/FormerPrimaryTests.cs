@@ -14,11 +14,17 @@ public sealed class FormerPrimaryTests
     };
 
     [Fact]
-    public void A_former_primary_holds_clients_until_it_has_copied_metadata_from_its_successor()
+    public void After_a_switchover_it_holds_clients_until_it_has_copied_metadata_from_its_successor()
     {
-        Assert.Equal(MirrorAccess.Changing, MirrorAccess.CheckWrite(Secondary, AsPrimary));
-        Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, AsPrimary with { Source = "b" })?.Primary);
+        var handedOver = Secondary with { Mirror = Secondary.Mirror! with { HandedOver = true } };
+
+        Assert.Equal(MirrorAccess.Changing, MirrorAccess.CheckWrite(handedOver, AsPrimary));
+        Assert.Equal("b", MirrorAccess.CheckWrite(handedOver, AsPrimary with { Source = "b" })?.Primary);
     }
+
+    [Fact]
+    public void After_a_promotion_it_names_its_successor_at_once() =>
+        Assert.Equal("b", MirrorAccess.CheckWrite(Secondary, AsPrimary)?.Primary);
 
     [Theory]
     [InlineData("a", 0, true)]

@@ -73,8 +73,8 @@ public sealed class MirroredUsersTests
     }
 
     [Fact]
-    public void The_secondarys_own_users_are_gone_before_a_topic_of_the_primary_arrives() => Assert.Equal(
-        [nameof(SetMirrorState), nameof(DeleteUser), nameof(PutUser), nameof(MirrorTopic)],
+    public void The_secondarys_own_users_are_gone_before_the_state_or_a_topic_of_the_primary_arrives() => Assert.Equal(
+        [nameof(DeleteUser), nameof(PutUser), nameof(SetMirrorState), nameof(MirrorTopic)],
         Commands(Catalogue.Of(Put("own")), null, Primary.With(new CreateTopic("orders"), Put("ann"))).Select(c => c.GetType().Name));
 
     [Fact]
