@@ -270,6 +270,8 @@ internal sealed class KafkaLog(LedChannel led, IWalWriter writer, ReadLog record
     // A limit need not be a message. A control batch then takes the consumer to that end.
     private async ValueTask<FetchedChannel> VisibleEndsAsync(long storedFirst, CancellationToken ct)
     {
+        // Also before the search, which could find the end of a tail just before its gap arrives.
+        led.Visible.RequireLimits();
         var ends = await FindEndsAsync(storedFirst, ct);
         var (limits, first) = (led.Visible.RequireLimits(), led.Visible.StartLsn(storedFirst));
         return ends with

@@ -39,13 +39,15 @@ internal sealed partial class ChannelReads(
         long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, bool salvage, CancellationToken ct)
     {
         var limit = new Metadata.TimeLimit(wait, around.Time);
-        for (var moved = led.Moved; !salvage && !led.Ended && led.Visible.Limits() is null && limit.Left is { Ticks: > 0 } left;)
+        for (var moved = led.Moved; !salvage && !led.Ended && IsHeld() && limit.Left is { Ticks: > 0 } left;)
         {
             await Waits.ForAnyAsync([moved], left, around.Time, ct);
             moved = led.Moved;
         }
 
         return await _polls.ReadAsync(progress, from, limit.Left, LookAsync, ct);
+
+        bool IsHeld() => led.Visible.Limits() is null && led.Visible.HoldsBack;
 
         Task<Look> LookAsync(long next)
         {
@@ -145,11 +147,6 @@ internal sealed partial class ChannelReads(
 
     private async Task<Look> ReadOnceAsync(LogRead read, bool salvage, CancellationToken ct)
     {
-        if (!salvage && around.Mirror.PlaceOf(led.Name).Kind == ChannelKind.Retired)
-        {
-            throw MirrorRole.Retired(led.Name).ToException();
-        }
-
         if ((salvage ? led.FirstLsn : led.StartLsn) is var first && read.From < first)
         {
             throw LogReader.BelowHistory(first);

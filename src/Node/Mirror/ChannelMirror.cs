@@ -116,6 +116,32 @@ internal sealed class ChannelMirror(LedChannel led, ChannelMachine machine, IWal
     /// <summary>Null where clients may change the channel as far as mirroring goes.</summary>
     public ApiError? CheckRole() => around.Mirror.CheckWrite(led.Name, around.Mirror.PlaceOf(led.Name), machine.Epoch);
 
+    /// <summary>Null where clients may read the channel as far as mirroring goes. The salvage does not ask.</summary>
+    public ApiError? CheckRead() => around.Mirror.PlaceOf(led.Name) switch
+    {
+        { Kind: ChannelKind.Retired } => MirrorRole.Retired(led.Name),
+        var place when MayHaveTail(place) => MirrorRole.AwaitsGap(led.Name),
+        _ => null,
+    };
+
+    /// <summary>
+    /// Whether this secondary's log may end with records that its primary lacks. A promotion writes a gap to every partition, so the log's
+    /// epoch tells a new leader that it does not. A log in another epoch needs a fetch to show that.
+    /// </summary>
+    public bool MayHaveTail(ChannelPlace place)
+    {
+        // The metadata leader may have heard of the role before this node.
+        if (around.Heard.Now is not { Mirror: { Topics: not null } role } standing || led.LastDurableLsn == 0
+            || (role.Source is null && !(place.State?.Version > standing.Version && place.State.IsCopy)))
+        {
+            return false;
+        }
+
+        return place.Kind == ChannelKind.Unknown
+            || MirrorAccess.AwaitedSuccessor(role, place.State) is not null
+            || (place.State is { IsCopy: true } state && DurableEnd.Epoch != place.Epoch && led.Copy.MatchedEpoch != state.Epoch);
+    }
+
     /// <summary>The lowest LSN that mirroring needs; null where nothing may be deleted.</summary>
     public long? NeededFromLsn() => (around.Mirror.PlaceOf(led.Name).Kind, around.Mirror.Mirror) switch
     {

@@ -1,11 +1,20 @@
 using Baton.Core.Mirror;
+using Baton.Node.Channels;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>What a secondary's channel has heard of its primary. Kept in memory only, so a new leader says that it does not know.</summary>
 internal sealed class CopyProgress(TimeProvider time)
 {
+    private readonly DurableProgress _matched = new();
     private volatile Known _known = new(null, 0, null, 0, null);
+    private long _matchedEpoch = -1;
+
+    /// <summary>The cluster's epoch in which the log was last found to have nothing that the primary lacks; -1 if it never was.</summary>
+    public long MatchedEpoch => Volatile.Read(ref _matchedEpoch);
+
+    /// <summary>Completes when <see cref="MatchedEpoch"/> changes. Take it first.</summary>
+    public Task MatchChanged => _matched.Moved;
 
     /// <summary>When it last had everything that the primary had.</summary>
     public DateTimeOffset? CompleteAt => _known.CompleteAt;
@@ -19,6 +28,15 @@ internal sealed class CopyProgress(TimeProvider time)
     /// <summary>The primary responded to a request sent at <paramref name="askedAt"/>, and all that it sent is durable here.</summary>
     public void Heard(string primary, DateTimeOffset askedAt, long behind) => _known = new Known(
         primary, time.GetTimestamp(), behind == 0 ? askedAt : _known.Primary == primary ? _known.CompleteAt : null, behind, null);
+
+    /// <summary>The primary of <paramref name="epoch"/> has found the log equal to its own, or has continued it.</summary>
+    public void Matched(long epoch)
+    {
+        if (Interlocked.Exchange(ref _matchedEpoch, epoch) != epoch)
+        {
+            _matched.Pulse();
+        }
+    }
 
     /// <summary>A request failed.</summary>
     public void Failed(string problem) => _known = _known with { Problem = problem };

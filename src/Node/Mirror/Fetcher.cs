@@ -126,12 +126,13 @@ internal sealed class Fetcher(
         foreach (var part in head.Parts)
         {
             unchanged.Remove(asked[part.Index]);
-            writes.Add(await TakeAsync(asked[part.Index], part, batches[..part.Bytes], askedAt, ct));
+            writes.Add(await TakeAsync(asked[part.Index], part, batches[..part.Bytes], (askedAt, request.Epoch), ct));
             batches = batches[part.Bytes..];
         }
 
         foreach (var partition in unchanged.Cast<CopiedPartition>())
         {
+            partition.Led.Copy.Matched(request.Epoch);
             partition.Led.Copy.Heard(primary.ClusterId, askedAt, behind: 0);
         }
 
@@ -139,7 +140,8 @@ internal sealed class Fetcher(
     }
 
     private async Task<Task> TakeAsync(
-        CopiedPartition partition, MirrorPart part, ReadOnlyMemory<byte> batches, DateTimeOffset askedAt, CancellationToken ct)
+        CopiedPartition partition, MirrorPart part, ReadOnlyMemory<byte> batches, (DateTimeOffset At, long Epoch) asked,
+        CancellationToken ct)
     {
         if (part.Outcome != MirrorOutcome.Shipped)
         {
@@ -165,16 +167,23 @@ internal sealed class Fetcher(
             writes.Add(Task.FromException(e));
         }
 
-        return FinishAsync(partition, part, Task.WhenAll(writes), askedAt);
+        return FinishAsync(partition, part, Task.WhenAll(writes), asked);
     }
 
-    private async Task FinishAsync(CopiedPartition partition, MirrorPart part, Task written, DateTimeOffset askedAt)
+    private async Task FinishAsync(CopiedPartition partition, MirrorPart part, Task written, (DateTimeOffset At, long Epoch) asked)
     {
         try
         {
             await written;
+
+            // A part for which the response had no room may still lack its gap.
+            if (part.Bytes > 0)
+            {
+                partition.Led.Copy.Matched(asked.Epoch);
+            }
+
             await partition.Led.Mirror.BeginAtAsync(part.Start ?? LogStart.At(part.StartLsn), version);
-            partition.Led.Copy.Heard(primary.ClusterId, askedAt, part.Behind);
+            partition.Led.Copy.Heard(primary.ClusterId, asked.At, part.Behind);
         }
         catch (Exception e) when (e is ApiException or ObjectDisposedException)
         {

@@ -176,6 +176,12 @@ internal sealed class MirrorRole(
         ApiErrorCode.NotFound,
         $"channel {channel} belongs to a retired topic: `baton salvage` reads it, and /metadata/topics names the new ones");
 
+    /// <summary>The error for readers of a partition that may end with a lost tail.</summary>
+    public static ApiError AwaitsGap(string channel) => new(
+        ApiErrorCode.Unavailable,
+        $"channel {channel} may end with records that a promotion has lost, so it serves reads once the primary has compared its log. "
+        + "Read at the primary meanwhile");
+
     /// <summary>The secondaries have been asked whether one was promoted: see <see cref="PromotionWatch"/>.</summary>
     /// <param name="version">The configuration version under which they were asked.</param>
     /// <param name="promoted">The response of one that names this cluster as its former primary.</param>

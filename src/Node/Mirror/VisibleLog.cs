@@ -18,6 +18,7 @@ internal sealed record ReadLimits(long Lsn, long CommittedLsn, long StableLsn);
 /// a mirrored partition             readers stop at                        which moves with
 /// on a primary under RPO 0         what every secondary has               their fetches, and the end of RPO 0
 /// on a secondary that has a cut    committed ones: the cut's stable LSN   the metadata
+/// on a secondary, with a tail      nothing: they wait                     the gap, or a fetch that finds no tail
 /// promoted, before its gap         that, and all at what the cut keeps    the gap
 /// otherwise, and other channels    what is durable                        the log
 /// </code>
@@ -48,7 +49,7 @@ internal sealed class VisibleLog(LedChannel led, ChannelMachine machine, Durable
         }
     }
 
-    /// <summary>Null while a new leader waits for the secondaries. <see cref="LedChannel.Moved"/> completes when they change.</summary>
+    /// <summary>Null while nothing may be read. <see cref="LedChannel.Moved"/> completes when they change.</summary>
     public ReadLimits? Limits()
     {
         lock (_gate)
@@ -65,14 +66,20 @@ internal sealed class VisibleLog(LedChannel led, ChannelMachine machine, Durable
     }
 
     /// <summary>The limits, for a reader that cannot wait.</summary>
-    /// <exception cref="ApiException">Unavailable: there are none yet.</exception>
-    public ReadLimits RequireLimits() => Limits() ?? throw new ApiException(
-        ApiErrorCode.Unavailable,
-        $"channel {led.Name} has a new leader, which serves reads under RPO 0 once every secondary has confirmed its log. "
-        + "If a secondary is gone, an operator runs `baton rpo off`")
+    /// <exception cref="ApiException">Unavailable: there are none yet. NotFound: the topic is retired.</exception>
+    public ReadLimits RequireLimits()
     {
-        RetryAfterSeconds = 1,
-    };
+        if (Limits() is { } limits)
+        {
+            return limits;
+        }
+
+        var refusal = led.Mirror.CheckRead() ?? new ApiError(
+            ApiErrorCode.Unavailable,
+            $"channel {led.Name} has a new leader, which serves reads under RPO 0 once every secondary has confirmed its log. "
+            + "If a secondary is gone, an operator runs `baton rpo off`");
+        throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null };
+    }
 
     /// <summary>The start that Kafka clients are told: see <see cref="LogEnd.LeadingGapLsn"/>.</summary>
     /// <param name="storedLsn">The start that retention and DeleteRecords have set.</param>
@@ -95,6 +102,13 @@ internal sealed class VisibleLog(LedChannel led, ChannelMachine machine, Durable
         led.LastDurableLsn, role.IsSynchronous && role.LimitsReads(led.Name, Isolation.All) ? led.Secondaries.AckedLsn : long.MaxValue);
 
     private (ReadLimits? Limits, bool IsHeld) Evaluate()
+    {
+        // In this order: the configuration that makes a primary the secondary also lifts the limit that kept readers from its tail.
+        var found = FindLimits();
+        return led.Mirror.CheckRead() is { } refusal ? (null, refusal.Code == ApiErrorCode.Unavailable) : found;
+    }
+
+    private (ReadLimits? Limits, bool IsHeld) FindLimits()
     {
         var (confirmedLsn, durableLsn) = (led.Reads.ConfirmedLsn, led.LastDurableLsn);
         if (_watermark.Advance(SafeLsn()) is not var (lsn, stableLsn))
@@ -120,7 +134,7 @@ internal sealed class VisibleLog(LedChannel led, ChannelMachine machine, Durable
     {
         while (true)
         {
-            Task[] signals = [led.Secondaries.Moved, role.Changed, role.MetadataMoved, led.WaitEndAsync()];
+            Task[] signals = [led.Secondaries.Moved, led.Copy.MatchChanged, role.Changed, role.MetadataMoved, led.WaitEndAsync()];
             lock (_gate)
             {
                 var (limits, isHeld) = Evaluate();

@@ -25,8 +25,7 @@ internal sealed class PartitionSalvage(LedChannel led, ChannelMachine machine, C
     /// <summary>Another cluster has begun an epoch whose gap this log lacks, so its end may be a lost tail.</summary>
     public bool AwaitsGap => around.Mirror.PlaceOf(led.Name) is { Topic: not null } place && around.Mirror.Standing switch
     {
-        { Mirror.Source: { } primary } => place.State is not { IsCopy: true }
-            || (led.Mirror.DurableEnd.Epoch < place.Epoch && !led.Copy.LinkTo(primary).IsEqual),
+        { Mirror.Source: not null } => place.State is not { IsCopy: true } || led.Mirror.MayHaveTail(place),
         var standing => standing?.Superseded is not null,
     };
 
