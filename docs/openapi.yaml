@@ -2488,6 +2488,22 @@ paths:
           content: {application/json: {schema: {$ref: '#/components/schemas/BarrierResponse'}}}
         default: {$ref: '#/components/responses/Problem'}
 
+  /mirror/voids:
+    servers: [{url: 'http://127.0.0.1:7301', description: node}]
+    post:
+      operationId: mirrorVoids
+      summary: Tells a replica which records of a partition that this node leads are void.
+      tags: [between nodes]
+      security: [controlSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/VoidsRequest'}}}
+      responses:
+        '200':
+          description: The void ranges, which hold throughout the epoch.
+          content: {application/json: {schema: {$ref: '#/components/schemas/VoidsResponse'}}}
+        default: {$ref: '#/components/responses/Problem'}
+
   /mirror/node:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -4102,6 +4118,17 @@ components:
       properties:
         version: {type: integer, format: int64}
         channels: {type: array, items: {$ref: '#/components/schemas/ChannelMirrorStatus'}}
+    VoidsRequest:
+      type: object
+      required: [channel, epoch]
+      properties:
+        channel: {type: string}
+        epoch: {type: integer, format: int64}
+    VoidsResponse:
+      type: object
+      required: [voids]
+      properties:
+        voids: {type: array, items: {$ref: '#/components/schemas/LsnRange'}}
     NodeSalvage:
       type: object
       required: [checked, channels]

@@ -305,6 +305,7 @@ internal static class NodeApplication
         services.AddSingleton<FetchHandler>();
         services.AddSingleton<MetadataHandler>();
         services.AddSingleton<Barriers>();
+        services.AddSingleton<ReplicaVoids>();
         services.AddSingleton<ShippedStarts>();
         services.AddSingleton<SyncKeeper>();
         services.AddSingleton<DivergedTopics>();

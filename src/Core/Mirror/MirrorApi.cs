@@ -126,6 +126,14 @@ public sealed record WantedTopicRequest(
 /// <param name="Channels">Those of them that have such records, or may have.</param>
 public sealed record NodeSalvage(IReadOnlyList<string> Checked, IReadOnlyList<ChannelSalvage> Channels);
 
+/// <summary><c>POST /mirror/voids</c>: a replica asks the leader of a partition which of its records promotions have voided.</summary>
+/// <param name="Channel">The partition.</param>
+/// <param name="Epoch">The cluster's epoch in the replica's metadata. The response holds until that changes.</param>
+public sealed record VoidsRequest(string Channel, long Epoch) : IRequestBody;
+
+/// <summary>The response to it: the void ranges, in order.</summary>
+public sealed record VoidsResponse(IReadOnlyList<Replication.LsnRange> Voids);
+
 /// <summary><c>GET /mirror/route</c>: who leads what, by topic, since channel names may differ between clusters.</summary>
 /// <param name="Nodes">The live nodes.</param>
 /// <param name="MetadataLeader">An index into <paramref name="Nodes"/>, or −1.</param>

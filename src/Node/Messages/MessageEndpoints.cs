@@ -77,7 +77,7 @@ internal static class MessageEndpoints
 
     private static async Task<IResult> ReadAsync(
         string channel, HttpContext context, ChannelTable channels, ReplicaTable replicas, WaitingReaders readers, MirrorRole role,
-        PartitionPaths paths, Drain drain)
+        PartitionPaths paths, ReplicaVoids voids, Drain drain)
     {
         ChannelNames.Check(channel);
         var query = context.Request.Query;
@@ -93,7 +93,7 @@ internal static class MessageEndpoints
 
         var salvage = QueryFlag.Read(query, "salvage");
 
-        // A replica knows neither the partition's start nor its void records, so a user is sent to the leader.
+        // A replica does not know the partition's start, so a user is sent to the leader.
         var isLocal = LocalReads.Asked(query) && context.UserOf().Identity.IsSuperuser;
         var own = isLocal && channels.Find(channel) is null ? replicas.Find(channel) : null;
         using var place = wait > TimeSpan.Zero ? readers.Enter() : null;
@@ -105,7 +105,7 @@ internal static class MessageEndpoints
                 ? await (await paths.LedAsync(context, channel)).Reads.ReadAsync(
                     Math.Max(from, 1), max, wait, isolation, showTokens, salvage, ct)
                 : await own.ReadAsync(
-                    Math.Max(from, 1), max, wait, isolation, showTokens, () => LocalReads.VisibleLsn(role, channel, isolation), ct);
+                    Math.Max(from, 1), max, wait, isolation, showTokens, () => LocalReads.VisibleLsn(role, channel, isolation), voids, ct);
             return Results.Json(answer, BatonJson.Options);
         }));
     }

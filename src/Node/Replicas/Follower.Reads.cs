@@ -1,5 +1,7 @@
 using Baton.Core.Api;
+using Baton.Core.Replication;
 using Baton.Node.Messages;
+using Baton.Node.Mirror;
 using Baton.Node.Transactions;
 using Baton.Storage.Replicas;
 
@@ -12,6 +14,7 @@ internal sealed partial class Follower
 
     /// <summary>Replaced whenever the log is compared with the channel's, since it may have been truncated.</summary>
     private volatile RecentOutcomes _outcomes = new();
+    private volatile IReadOnlyList<LsnRange> _hidden = [];
 
     /// <summary>Reads that wait for the copy to grow.</summary>
     public int WaitingReaders => _readers.Waiting;
@@ -19,18 +22,26 @@ internal sealed partial class Follower
     /// <summary>Messages from an LSN on; waits for the first one up to <paramref name="wait"/>.</summary>
     /// <exception cref="ApiException">RangeNotSatisfiable below what is held; Unavailable where the copy is not known to be the channel's, or cannot be read now.</exception>
     public Task<ReadResponse> ReadAsync(
-        long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, Func<long> visibleLsn, CancellationToken ct) =>
+        long from, int max, TimeSpan wait, Isolation isolation, bool showTokens, Func<long> visibleLsn, ReplicaVoids voids,
+        CancellationToken ct) =>
         _readers.ReadAsync(
             _progress,
             from,
             wait,
             next => _compared && _log is { } log
-                ? LookAsync(log, new LogRead(next, log.LastLsn, max, isolation, showTokens), visibleLsn(), ct)
+                ? LookAsync(log, new LogRead(next, log.LastLsn, max, isolation, showTokens), visibleLsn(), voids, ct)
                 : throw CopyUnavailable(),
             ct);
 
-    private async Task<Look> LookAsync(ReplicaLog log, LogRead read, long visibleLsn, CancellationToken ct)
+    private async Task<Look> LookAsync(ReplicaLog log, LogRead read, long visibleLsn, ReplicaVoids voids, CancellationToken ct)
     {
+        var hidden = await voids.OfAsync(this, ct);
+        if (!hidden.SequenceEqual(_hidden))
+        {
+            // An outcome that an earlier read has found may come from a marker that is void now.
+            (_outcomes, _hidden) = (new(), hidden);
+        }
+
         if (log.FirstLsn is var firstLsn && read.From < firstLsn)
         {
             throw new ApiException(ApiErrorCode.RangeNotSatisfiable, $"this node's replica of channel {Channel} begins at LSN {firstLsn}")
@@ -42,7 +53,10 @@ internal sealed partial class Follower
         try
         {
             var through = Math.Min(read.Through, visibleLsn);
-            var (messages, next) = await LogReader.ReadAsync(log.ReadAsync, read with { Through = through, Outcomes = _outcomes }, ct);
+            var (messages, next) = await LogReader.ReadAsync(
+                (first, last, token) => VoidFilter.ReadAsync(log.ReadAsync, hidden, first, last, token),
+                read with { Through = through, Outcomes = _outcomes },
+                ct);
             return new Look(messages, next, through) { IsLimited = through < read.Through };
         }
         catch (IOException e)
