@@ -1,7 +1,6 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Mirror;
 using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Kafka.Messages;
@@ -141,7 +140,7 @@ internal static class GroupEndpoints
         // Members stay alive while writes are paused for a switchover, in case it is called off.
         private ApiError? CheckRole(object? request) => request switch
         {
-            OffsetFetchRequest r when MirrorAccess.ServesOffsets(role.Mirror, role.Metadata.Mirror, r.RequireStable) => null,
+            OffsetFetchRequest r => offsets.CheckRole(r),
             DescribeGroupsRequest or ConsumerGroupDescribeRequest or ListGroupsRequest => null,
             HeartbeatRequest or ConsumerGroupHeartbeatRequest when role.Mirror is { HandingOverTo: not null } => null,
             _ => role.CheckGroups(),

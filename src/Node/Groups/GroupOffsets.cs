@@ -2,12 +2,14 @@ using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Limits;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Transactions;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
+using Baton.Node.Mirror;
 
 namespace Baton.Node.Groups;
 
@@ -18,6 +20,8 @@ internal sealed class GroupOffsets(
     TopicCatalogs catalogs,
     MetadataWriter writer,
     MetadataCopy copy,
+    MirrorRole role,
+    MetadataHandler secondaries,
     LimitMonitor limits,
     TimeProvider time)
 {
@@ -25,6 +29,12 @@ internal sealed class GroupOffsets(
     private const long NoOffset = 0;
 
     private const string OfConsumers = "consumer";
+
+    /// <summary>
+    /// How long ago the secondaries may last have followed, for offsets that need not be stable. An idle secondary fetches once a second,
+    /// so those cost no round trip. No automatic promotion is that quick.
+    /// </summary>
+    private static readonly TimeSpan UnstableMaxAge = TimeSpan.FromSeconds(2);
 
     private readonly UnchangedCommits _unchanged = new(time);
 
@@ -130,16 +140,20 @@ internal sealed class GroupOffsets(
     public static MetadataCommand Create(string name) =>
         new SetGroupMembership(KafkaNames.GroupOf(name), name, new GroupMembership(0, null, null, null, []));
 
-    /// <exception cref="ApiException">NotLeader.</exception>
+    /// <exception cref="ApiException">NotLeader; Unavailable or ReplicateViolation if this cluster may have been replaced.</exception>
     public async Task<OffsetFetchResponse> FetchAsync(LedChannel led, OffsetFetchRequest r, CancellationToken ct)
     {
-        if (r.RequireStable && copy.State.Transactions.LastId > 0)
+        // A replaced leader, or a replaced primary, would have the consumer process again what was committed since.
+        var hasTransactions = r.RequireStable && copy.State.Transactions.LastId > 0;
+        await Task.WhenAll(
+            hasTransactions ? led.Mirror.ConfirmLeadershipAsync(ct) : Task.CompletedTask,
+            secondaries.ConfirmPrimaryAsync(led, r.RequireStable ? TimeSpan.Zero : UnstableMaxAge));
+        if (CheckRole(r) is { } refusal)
         {
-            // A replaced leader would have the consumer process again what a transaction has committed since.
-            await led.Mirror.ConfirmLeadershipAsync(ct);
-            await led.AwaitCompletionsAsync();
+            throw refusal.ToException();
         }
 
+        await (hasTransactions ? led.AwaitCompletionsAsync() : Task.CompletedTask);
         var state = copy.State;
         var open = r.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
         var pending = open.SelectMany(t => t.Offsets)
@@ -152,6 +166,10 @@ internal sealed class GroupOffsets(
                 ? new(asked.GroupId, [], GroupCalls.Of(error))
                 : Fetch(state, asked, [.. pending[groupId]]);
     }
+
+    /// <summary>Null where the cluster's role lets it serve <paramref name="request"/>.</summary>
+    public ApiError? CheckRole(OffsetFetchRequest request) =>
+        MirrorAccess.ServesOffsets(role.Mirror, role.Metadata.Mirror, request.RequireStable) ? null : role.CheckGroups();
 
     /// <summary>Forgets offsets in topics that no member reads.</summary>
     public async Task<OffsetDeleteResponse> DeleteAsync(LedChannel led, OffsetDeleteRequest r, ProducerStamp? stamp, CancellationToken ct)

@@ -22,6 +22,8 @@ internal sealed class MetadataHandler(
     TimeProvider time)
 {
     private readonly ConditionalWeakTable<LedChannel, ConcurrentDictionary<string, CutSource>> _sources = [];
+    private readonly RoundTrips _trips = new();
+    private readonly DurableProgress _tripWanted = new();
 
     /// <summary>Whether <paramref name="secondary"/> has this very state durably, and not just an earlier one that is equal.</summary>
     public bool Has(LedChannel led, string secondary, MirrorState state) =>
@@ -31,54 +33,41 @@ internal sealed class MetadataHandler(
     public MirrorMetadataRequest? RequestUnder(LedChannel led, string secondary, MirrorState state) =>
         Has(led, secondary, state) ? _sources.GetOrCreateValue(led)[secondary].Request : null;
 
+    /// <summary>
+    /// Under RPO 0, waits until every secondary is known not to have been promoted up to <paramref name="maxAge"/> before the call. That
+    /// takes one round trip at most, and no write. It also returns when the role changes, so check the role afterwards.
+    /// </summary>
+    /// <exception cref="ApiException">Unavailable: a secondary has not fetched in time.</exception>
+    public Task ConfirmPrimaryAsync(LedChannel led, TimeSpan maxAge)
+    {
+        var since = time.GetElapsedTime(0) - maxAge;
+        if (role.Mirror is not { } standing || FindSilent(standing) is null)
+        {
+            return Task.CompletedTask;
+        }
+
+        _trips.Want(since);
+        _tripWanted.Pulse();
+        return led.Secondaries.WaitAsync(FindSilent, "has not confirmed that this cluster is still the primary");
+
+        MirrorPeer? FindSilent(MirrorStanding mirror) =>
+            role.IsSynchronous ? mirror.Secondaries.FirstOrDefault(s => !_trips.HasFollowed(s.ClusterId, since)) : null;
+    }
+
     /// <summary>What has changed since the state that the secondary has; waits while nothing has.</summary>
     /// <exception cref="ApiException">
     /// NotLeader; Unavailable where this cluster is not that secondary's primary under its filter.
     /// </exception>
     public async Task<PortableMetadata> FetchAsync(MirrorMetadataRequest request, CancellationToken ct)
     {
-        var (began, changed) = (time.GetTimestamp(), role.Changed);
-        var led = channels.Led(MetadataChannel.Name);
-        var before = request.SinceLsn > 0 ? copy.At(request.SinceLsn) : null;
-        while (true)
+        if (request.SinceLsn > 0)
         {
-            var (moved, now) = (copy.Moved, copy.State);
-            var standing = FetchHandler.CheckPrimary(role.Standing, now, request.ClusterId);
-            if (request.Topics != now.Mirror!.Topics)
-            {
-                throw new ApiException(ApiErrorCode.Unavailable, "it mirrors other topics: its configuration has not arrived here yet");
-            }
-
-            var usesCuts = request.CutLsn is not null && now.Mirror.Sync is not null;
-            var news = usesCuts
-                ? PortableMetadata.AheadOfCut(before, now, role.ClusterId)
-                : PortableMetadata.Between(before, now, role.ClusterId, request.ReadsLargeGroups).ForEarlierVersion();
-            var sources = _sources.GetOrCreateValue(led);
-            if (news.IsComplete)
-            {
-                sources[request.ClusterId] = new CutSource(barriers, role.ClusterId, time) { CompleteLsn = news.Lsn };
-
-                // The secondary deletes whatever this does not list, so it must not come from a leader that has been replaced.
-                await led.Mirror.ConfirmLeadershipAsync(ct);
-                return news;
-            }
-
-            led.ThrowIfEnded();
-            var source = sources.GetOrAdd(request.ClusterId, _ => new CutSource(barriers, role.ClusterId, time));
-            (source.Request, source.Known) = (request, now.Mirror);
-            var (cut, round) = usesCuts ? source.Next(request, now, began) : (null, null);
-            news = news with { Cut = cut };
-            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : usesCuts ? request.CutLsn!.Value : before!.LastLsn;
-            Acknowledge(led, request, source, ackedLsn, standing.Version);
-            if (!news.IsEmpty || changed.IsCompleted
-                || TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
-            {
-                return news;
-            }
-
-            (before, request) = (now, request with { CutLsn = cut?.Changes.Lsn ?? request.CutLsn });
-            await Waits.ForAnyAsync([moved, changed, round ?? moved], left, time, ct);
+            _trips.Continued(request.ClusterId);
         }
+
+        var news = await WaitForNewsAsync(request, ct);
+        _trips.Responding(request.ClusterId, time.GetElapsedTime(0));
+        return news;
     }
 
     /// <summary>Who leads what.</summary>
@@ -121,6 +110,52 @@ internal sealed class MetadataHandler(
             var create = new CreateTopic(name, request.Partitions, request.ReplicationFactor, config.Count > 0 ? config : null);
             var author = new Author($"a secondary, for {AuthorHeaders.Clean(request.Principal ?? "a Kafka client", OrderNote.MaxBy)}");
             await writer.WriteAsync(channels.Led(MetadataChannel.Name), [create], producer: null, author, ct);
+        }
+    }
+
+    private async Task<PortableMetadata> WaitForNewsAsync(MirrorMetadataRequest request, CancellationToken ct)
+    {
+        var (began, changed) = (time.GetTimestamp(), role.Changed);
+        var led = channels.Led(MetadataChannel.Name);
+        var before = request.SinceLsn > 0 ? copy.At(request.SinceLsn) : null;
+        while (true)
+        {
+            var (moved, wanted, now) = (copy.Moved, _tripWanted.Moved, copy.State);
+            var standing = FetchHandler.CheckPrimary(role.Standing, now, request.ClusterId);
+            if (request.Topics != now.Mirror!.Topics)
+            {
+                throw new ApiException(ApiErrorCode.Unavailable, "it mirrors other topics: its configuration has not arrived here yet");
+            }
+
+            var usesCuts = request.CutLsn is not null && now.Mirror.Sync is not null;
+            var news = usesCuts
+                ? PortableMetadata.AheadOfCut(before, now, role.ClusterId)
+                : PortableMetadata.Between(before, now, role.ClusterId, request.ReadsLargeGroups).ForEarlierVersion();
+            var sources = _sources.GetOrCreateValue(led);
+            if (news.IsComplete)
+            {
+                sources[request.ClusterId] = new CutSource(barriers, role.ClusterId, time) { CompleteLsn = news.Lsn };
+
+                // The secondary deletes whatever this does not list, so it must not come from a leader that has been replaced.
+                await led.Mirror.ConfirmLeadershipAsync(ct);
+                return news;
+            }
+
+            led.ThrowIfEnded();
+            var source = sources.GetOrAdd(request.ClusterId, _ => new CutSource(barriers, role.ClusterId, time));
+            (source.Request, source.Known) = (request, now.Mirror);
+            var (cut, round) = usesCuts ? source.Next(request, now, began) : (null, null);
+            news = news with { Cut = cut };
+            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : usesCuts ? request.CutLsn!.Value : before!.LastLsn;
+            Acknowledge(led, request, source, ackedLsn, standing.Version);
+            if (!news.IsEmpty || changed.IsCompleted || _trips.IsWanted(request.ClusterId)
+                || TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
+            {
+                return news;
+            }
+
+            (before, request) = (now, request with { CutLsn = cut?.Changes.Lsn ?? request.CutLsn });
+            await Waits.ForAnyAsync([moved, changed, wanted, round ?? moved], left, time, ct);
         }
     }
 

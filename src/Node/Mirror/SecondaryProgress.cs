@@ -118,31 +118,9 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
             : null,
         "has not confirmed the write, which may still take effect");
 
-    private TimeSpan AgeAfter(long lsn)
-    {
-        lock (_gate)
-        {
-            return lsn >= led.LastDurableLsn ? TimeSpan.Zero : time.GetElapsedTime(0) - _written.Of(lsn + 1);
-        }
-    }
-
-    private bool IsBehind(SecondaryAck? ack, long boundMs)
-    {
-        var (bound, lsn) = (TimeSpan.FromMilliseconds(boundMs), ack?.Lsn ?? 0);
-        if (boundMs == 0 || !IsFetched)
-        {
-            return AgeAfter(lsn) > (boundMs == 0 ? AwayAfter : bound);
-        }
-
-        // A new leader knows neither the silence nor the age of its log. A new partition gives the secondary time to create its own.
-        var silence = ack is not null ? time.GetElapsedTime(ack.HeardAt) - (MetadataChannel.Is(led.Name) ? 2 * FetchWait : FetchWait)
-            : _createdAt is { } createdAt ? time.GetElapsedTime(createdAt) - AwayAfter
-            : TimeSpan.MaxValue;
-        var keptLsn = Math.Min(lsn, ack?.Cut?.KeptLsn ?? lsn);
-        return silence > bound || keptLsn < _openedLsn || AgeAfter(keptLsn) > bound;
-    }
-
-    private async Task WaitAsync(Func<MirrorStanding, MirrorPeer?> findLate, string what)
+    /// <summary>Waits until <paramref name="findLate"/> finds no secondary. It is asked again whenever one is heard.</summary>
+    /// <exception cref="ApiException">Unavailable: it still finds one, of which the error says <paramref name="what"/>.</exception>
+    public async Task WaitAsync(Func<MirrorStanding, MirrorPeer?> findLate, string what)
     {
         var began = time.GetTimestamp();
         while (true)
@@ -167,5 +145,29 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
             // While the configuration has RPO 0, no change of the metadata ends a wait.
             await Waits.ForAnyAsync(mirror.MaxLagMs == 0 ? [moved, changed] : [moved, changed, metadata], left, time, default);
         }
+    }
+
+    private TimeSpan AgeAfter(long lsn)
+    {
+        lock (_gate)
+        {
+            return lsn >= led.LastDurableLsn ? TimeSpan.Zero : time.GetElapsedTime(0) - _written.Of(lsn + 1);
+        }
+    }
+
+    private bool IsBehind(SecondaryAck? ack, long boundMs)
+    {
+        var (bound, lsn) = (TimeSpan.FromMilliseconds(boundMs), ack?.Lsn ?? 0);
+        if (boundMs == 0 || !IsFetched)
+        {
+            return AgeAfter(lsn) > (boundMs == 0 ? AwayAfter : bound);
+        }
+
+        // A new leader knows neither the silence nor the age of its log. A new partition gives the secondary time to create its own.
+        var silence = ack is not null ? time.GetElapsedTime(ack.HeardAt) - (MetadataChannel.Is(led.Name) ? 2 * FetchWait : FetchWait)
+            : _createdAt is { } createdAt ? time.GetElapsedTime(createdAt) - AwayAfter
+            : TimeSpan.MaxValue;
+        var keptLsn = Math.Min(lsn, ack?.Cut?.KeptLsn ?? lsn);
+        return silence > bound || keptLsn < _openedLsn || AgeAfter(keptLsn) > bound;
     }
 }
