@@ -3010,6 +3010,7 @@ components:
         lagMs: {type: integer, format: int64}
         problem: {type: string}
         hasCut: {type: boolean}
+        timeoutAgeMs: {type: integer, format: int64}
     ChannelMirrorStatus:
       type: object
       required: [channel, term, mirroredLsn, openTransactions, links]
@@ -3947,6 +3948,7 @@ components:
         lagMs: {type: integer, format: int64}
         partitionsBehind: {type: integer, format: int32}
         cutAgeMs: {type: integer, format: int64}
+        timeoutAgeMs: {type: integer, format: int64, description: The time since the secondary was last too slow for a write.}
     MirrorMetadataRequest:
       type: object
       required: [clusterId, topics, sinceLsn]

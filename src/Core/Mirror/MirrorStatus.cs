@@ -60,6 +60,9 @@ public sealed record MirrorLink(string ClusterId, bool IsConnected, bool IsEqual
 {
     /// <summary>The age of the secondary's cut; null if it has none, or that is not known.</summary>
     public long? CutAgeMs { get; init; }
+
+    /// <summary>The lowest <see cref="ChannelLink.TimeoutAgeMs"/> of all channels.</summary>
+    public long? TimeoutAgeMs { get; init; }
 }
 
 /// <summary>One mirrored partition. After a forced promotion it tells what the partition may have lost.</summary>
@@ -120,4 +123,10 @@ public sealed record ChannelLink(string ClusterId, bool IsEqual, long LagMs, str
 {
     /// <summary>Only for the metadata on a primary: the secondary has a cut, and the lag is its age.</summary>
     public bool? HasCut { get; init; }
+
+    /// <summary>
+    /// How long ago a write last timed out waiting for the secondary, or would have on a primary that is alone. Null if none has under
+    /// this leader.
+    /// </summary>
+    public long? TimeoutAgeMs { get; init; }
 }

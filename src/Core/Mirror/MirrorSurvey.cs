@@ -3,6 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Core.Transactions;
+using Baton.Core.Witness;
 
 namespace Baton.Core.Mirror;
 
@@ -119,6 +120,10 @@ public sealed class MirrorSurvey(
                 : "If that cluster is gone, run `baton rpo off`.";
             problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. {next}");
         }
+        else if (broken.Count == 0 && Slowness(peer) is { } slowness)
+        {
+            problems.Add(slowness);
+        }
 
         var isConnected = everyNodeSaid && broken.Count == 0;
         var behind = mirrored.Where(c => c.Link is not { IsEqual: true }).ToList();
@@ -126,7 +131,25 @@ public sealed class MirrorSurvey(
             peer, isConnected, isConnected && behind.Count == 0, lagMs, behind.Count(c => !MetadataChannel.Is(c.Channel)))
         {
             CutAgeMs = LinkOf(MetadataChannel.Name, peer) is { HasCut: true } link ? link.LagMs : null,
+            TimeoutAgeMs = _said.Keys.Min(c => LinkOf(c, peer)?.TimeoutAgeMs),
         };
+    }
+
+    private string? Slowness(string secondary)
+    {
+        var slow = _said.Keys.Where(c => LinkOf(c, secondary)?.TimeoutAgeMs < TimeoutStreak.EndsAfter.TotalMilliseconds).ToList();
+        var effect = standing.Mirror switch
+        {
+            { Source: not null } => null,
+            { Witness.Phase: WitnessPhase.Alone } => "would time out if they waited for it",
+            { MaxLagMs: 0, Witness.IsShared: true } => "time out waiting for it. If this lasts, this cluster goes on alone",
+            { MaxLagMs: not null } => "time out waiting for it. `baton rpo off` lets them go on without it",
+            _ => null,
+        };
+        return slow.Count == 0 || effect is null
+            ? null
+            : $"Cluster {secondary} is slow: writes to {InWords.Few([.. slow.Order(StringComparer.Ordinal)])} {effect}. "
+                + $"Check the storage and the nodes of {secondary}, and the link to it.";
     }
 
     private List<string> Unsent() =>

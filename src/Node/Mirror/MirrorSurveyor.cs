@@ -100,7 +100,8 @@ internal sealed class MirrorSurveyor(
                 }
                 else if (led.Cdc.Progress() is { Count: > 0 } tasks)
                 {
-                    said.Add(new ChannelMirrorStatus(led.Name, led.Term, led.LastDurableLsn, 0, [.. tasks.Select(LinkOf)]));
+                    var links = tasks.Select(t => LinkOf(t) with { TimeoutAgeMs = led.Secondaries.TimeoutAgeMs(t.TargetCluster) });
+                    said.Add(new ChannelMirrorStatus(led.Name, led.Term, led.LastDurableLsn, 0, [.. links]));
                 }
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotLeader)

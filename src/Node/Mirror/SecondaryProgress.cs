@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
+using Baton.Core.Witness;
 using Baton.Node.Channels;
 
 namespace Baton.Node.Mirror;
@@ -23,9 +24,6 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
     /// <summary>Silence after which the other cluster counts as away. A secondary asks twice a second.</summary>
     public static readonly TimeSpan AwayAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>Less than a gateway's attempt timeout, so that the client is told the reason.</summary>
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMilliseconds(1_500);
-
     /// <summary>A healthy idle secondary is silent for as long as its fetch waits here.</summary>
     private static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(500);
 
@@ -35,6 +33,7 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
     private readonly Dictionary<string, SecondaryAck> _acks = new(StringComparer.Ordinal);
     private readonly WriteTimes _written = new(time.GetElapsedTime(0));
     private readonly DurableProgress _moved = new();
+    private volatile TimedOut? _timedOut;
 
     /// <summary>Completes when a secondary is heard. Take it before <see cref="Of"/>.</summary>
     public Task Moved => _moved.Moved;
@@ -59,6 +58,13 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
     {
         lock (_gate)
         {
+            // No write waits while the primary is alone, so only this tells whether the secondary is still slow.
+            if (role.Mirror?.Witness?.Phase == WitnessPhase.Alone
+                && _acks.GetValueOrDefault(secondary) is { } last && lsn > last.Lsn && AgeAfter(last.Lsn) > TimeoutStreak.Wait)
+            {
+                _timedOut = new TimedOut(secondary, time.GetElapsedTime(0));
+            }
+
             _acks[secondary] = new SecondaryAck(lsn, version, time.GetTimestamp(), startLsn, problem, cut);
         }
 
@@ -86,6 +92,13 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
     /// <summary>The age of the oldest durable record that <paramref name="secondary"/> is not known to have.</summary>
     public TimeSpan LagOf(string secondary) => AgeAfter(Of(secondary)?.Lsn ?? 0);
 
+    /// <summary>When a write last timed out on <paramref name="secondary"/>, or would have; null if none has.</summary>
+    public TimeSpan? TimedOutAt(string secondary) => _timedOut is { } last && last.Secondary == secondary ? last.At : null;
+
+    /// <summary>See <see cref="ChannelLink.TimeoutAgeMs"/>.</summary>
+    public long? TimeoutAgeMs(string secondary) =>
+        TimedOutAt(secondary) is { } at ? (long)(time.GetElapsedTime(0) - at).TotalMilliseconds : null;
+
     /// <summary>Why the channel is not being mirrored to <paramref name="secondary"/>; null where it is.</summary>
     public string? ProblemOf(string secondary) => Of(secondary) is { } ack && time.GetElapsedTime(ack.HeardAt) <= AwayAfter
         ? ack.Problem
@@ -96,7 +109,10 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
     {
         var (problem, ack) = (ProblemOf(secondary), Of(secondary));
         var isEqual = problem is null && ack is not null && ack.Lsn >= lastLsn && ack.StartLsn == startLsn && ack.Version == version;
-        return new ChannelLink(secondary, isEqual, (long)LagOf(secondary).TotalMilliseconds, problem);
+        return new ChannelLink(secondary, isEqual, (long)LagOf(secondary).TotalMilliseconds, problem)
+        {
+            TimeoutAgeMs = TimeoutAgeMs(secondary),
+        };
     }
 
     /// <summary>
@@ -131,8 +147,9 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
                 return;
             }
 
-            if (LongestWait - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
+            if (TimeoutStreak.Wait - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
             {
+                _timedOut = new TimedOut(late.ClusterId, time.GetElapsedTime(0));
                 throw new ApiException(
                     ApiErrorCode.Unavailable,
                     $"channel {led.Name}: cluster {late.ClusterId} {what} (maxLagMs is {mirror.MaxLagMs ?? 0}). "
@@ -170,4 +187,6 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
         var keptLsn = Math.Min(lsn, ack?.Cut?.KeptLsn ?? lsn);
         return silence > bound || keptLsn < _openedLsn || AgeAfter(keptLsn) > bound;
     }
+
+    private sealed record TimedOut(string Secondary, TimeSpan At);
 }

@@ -13,13 +13,16 @@ namespace Baton.Node.Witness;
 /// part: first every leader has heard that writes wait again, and then the secondary has all that is durable.
 /// </summary>
 internal sealed class SyncProver(
-    MirrorRole role, MirrorSurveyor surveyor, MetadataHandler secondaries, Barriers barriers, ChannelTable channels, ICluster cluster)
+    MirrorRole role, MirrorSurveyor surveyor, MetadataHandler secondaries, Barriers barriers, ChannelTable channels, ICluster cluster,
+    TimeProvider time)
 {
     /// <summary>Less than a write waits for its confirmation, so that no client gets an error when the waiting resumes.</summary>
     private const long CloseWithinMs = 1_000;
 
     /// <summary>Each takes up to a second.</summary>
     private const int BarrierRounds = 3;
+
+    private readonly ListingBackoff _backoff = new();
 
     /// <summary>Checks under configuration <paramref name="version"/>.</summary>
     /// <exception cref="Core.Api.ApiException">As <see cref="MirrorSurveyor.OfClusterAsync"/>.</exception>
@@ -30,6 +33,7 @@ internal sealed class SyncProver(
 
         // While it is alone, a primary waits until the secondary has heard that, so that no cut from before counts as synchronous.
         if (standing.Version != version || standing.Mirror?.Witness is not { } witness
+            || !_backoff.Allows(witness.Phase, status.Links.Min(l => l.TimeoutAgeMs), time.GetElapsedTime(0))
             || status.Links is not [{ IsConnected: true, LagMs: < CloseWithinMs } link]
             || state.Mirror?.Sync?.Phase != (witness.Phase == WitnessPhase.Alone ? SyncPhase.Off : SyncPhase.On)
             || secondaries.RequestUnder(channels.Led(MetadataChannel.Name), link.ClusterId, state.Mirror!) is not { } request

@@ -18,6 +18,7 @@ namespace Baton.Node.Witness;
 /// <code>
 /// node                           reports                                                          queue
 /// any of the primary             a record that the secondary has not confirmed for the timeout    urgent
+///                                writes that have kept timing out on it for as long               urgent
 /// the primary's metadata leader  a secondary that has not fetched for the timeout                 urgent
 ///                                that the pair is unprotected                                     routine
 /// the secondary's metadata       a primary of which no node has responded for the delay, or       urgent
@@ -82,7 +83,7 @@ internal sealed class WitnessWatch(
 
     private async Task WatchAsync(string watched, CancellationToken ct)
     {
-        var (silence, stall, sampledAt) = (new PeerSilence(), new PeerSilence(), time.GetTimestamp());
+        var (silence, stall, timeouts, sampledAt) = (new PeerSilence(), new PeerSilence(), new TimeoutStreak(), time.GetTimestamp());
         var (reported, reports, dueAt, sending) = ((Need.Nothing, 0L), 0, TimeSpan.Zero, Task.CompletedTask);
         while (role.Standing is { } standing && RoleOf(standing) == watched)
         {
@@ -90,7 +91,7 @@ internal sealed class WitnessWatch(
             sampledAt = time.GetTimestamp();
             var (need, loss) = standing.Mirror!.Source is { } primary
                 ? SamplePrimary(standing.Mirror, primary, silence, stall, elapsed)
-                : SampleSecondary(standing, silence, stall, elapsed);
+                : SampleSecondary(standing, silence, stall, timeouts, elapsed);
             _seen = new(watched, loss, _seen.Loss is null ? time.GetUtcNow() : _seen.Since, silence.Observed);
             if (reported != (need, standing.Version))
             {
@@ -124,16 +125,22 @@ internal sealed class WitnessWatch(
         return (loss is null ? Need.Nothing : Need.Urgent, loss);
     }
 
-    private (Need, string?) SampleSecondary(ReplicateStanding standing, PeerSilence silence, PeerSilence stall, TimeSpan elapsed)
+    private (Need, string?) SampleSecondary(
+        ReplicateStanding standing, PeerSilence silence, PeerSilence stall, TimeoutStreak timeouts, TimeSpan elapsed)
     {
         var (mirror, witness) = (standing.Mirror!, standing.Mirror!.Witness!);
         var secondary = mirror.Peers.ElementAtOrDefault(0)?.ClusterId;
         var silent = secondary is null ? TimeSpan.Zero : SilenceOf(secondary);
         var stalled = stall.Sample(secondary is null || silent is null ? silent : new[] { silent, StallOf(secondary) }.Max(), elapsed);
         silence.Sample(silent, elapsed);
-        if (mirror.MaxLagMs == 0 && !witness.HasLost && standing.Superseded is null && stalled >= PeerSilence.PrimaryDelay(witness.DelayMs))
+        var timedOutAt = secondary is null ? null : channels.Held().Max(c => c.Secondaries.TimedOutAt(secondary));
+        var (slow, delay) = (timeouts.Sample(timedOutAt, time.GetElapsedTime(0)), PeerSilence.PrimaryDelay(witness.DelayMs));
+        var loss = stalled >= delay ? $"cluster {secondary} has not kept up with node {self.Value.Id} for {stalled.TotalSeconds:0} s"
+            : slow >= delay ? $"cluster {secondary} has been too slow for the writes of node {self.Value.Id} for {slow.TotalSeconds:0} s"
+            : null;
+        if (loss is not null && mirror.MaxLagMs == 0 && !witness.HasLost && standing.Superseded is null)
         {
-            return (Need.Urgent, $"cluster {secondary} has not kept up with node {self.Value.Id} for {stalled.TotalSeconds:0} s");
+            return (Need.Urgent, loss);
         }
 
         var isSettled = witness.Phase == WitnessPhase.Diverged || !mirror.WantsRpoZero

@@ -4,6 +4,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Tests.Cluster;
 using Baton.Core.Tests.Metadata;
+using Baton.Core.Witness;
 
 namespace Baton.Core.Tests.Mirror;
 
@@ -101,6 +102,24 @@ public sealed class MirrorSurveyTests
         (_mirror, _nodes["n2"]) = (_mirror with { MaxLagMs = 0 }, null);
 
         AssertBroken("baton rpo off");
+    }
+
+    [Theory]
+    [InlineData(null, "`baton rpo off`")]
+    [InlineData(WitnessPhase.Protected, "goes on alone")]
+    [InlineData(WitnessPhase.Alone, "would time out")]
+    public void A_secondary_on_which_writes_time_out_is_named_with_the_next_step_although_its_lag_is_small(WitnessPhase? phase, string next)
+    {
+        var witness = phase is null ? null : new WitnessStanding("", null, 30_000, "") { Phase = phase.Value, IsShared = true };
+        _mirror = _mirror with { MaxLagMs = phase == WitnessPhase.Alone ? null : 0, Witness = witness };
+        _nodes["n2"] = new(Version, [Partition(Equal with { TimeoutAgeMs = 4_999 })]);
+
+        var problem = Assert.Single(Status().Problems);
+        Assert.StartsWith("Cluster b is slow: writes to orders-0 ", problem, StringComparison.Ordinal);
+        Assert.Contains(next, problem, StringComparison.Ordinal);
+
+        _nodes["n2"] = new(Version, [Partition(Equal with { TimeoutAgeMs = 5_000 })]);
+        Assert.Empty(Status().Problems);
     }
 
     [Fact]

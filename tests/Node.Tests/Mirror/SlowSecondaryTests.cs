@@ -1,0 +1,133 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Witness;
+using Baton.Node.Mirror;
+using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Metadata;
+using Baton.Node.Tests.Transactions;
+using Baton.Node.Witness;
+using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using static Baton.Node.Tests.Mirror.PairScene;
+
+namespace Baton.Node.Tests.Mirror;
+
+/// <summary>A primary with a witness, whose clock only the test moves. The test fetches for the secondary b.</summary>
+public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
+{
+    private static readonly WitnessStanding Witness = new("https://third.example/c/b", null, WitnessConfiguration.MinDelayMs, "pair");
+
+    private readonly ShiftedTime _time = ShiftedTime.Frozen();
+    private CatalogueScene _scene = null!;
+    private TestPartition _log = null!;
+
+    private long Version => _scene.Plane.Mirroring!.Version;
+
+    public async Task InitializeAsync()
+    {
+        _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
+        await _scene.AddAsync("n1", _time, ("Cluster:Id", "a"));
+        await _scene.KnownByAllAsync();
+        _log = (await TestProducer.CreateTopicAsync(_scene, partitions: 1))[0];
+    }
+
+    public async Task DisposeAsync() => await _scene.DisposeAsync();
+
+    [Fact]
+    public async Task Writes_that_keep_timing_out_on_one_partition_are_reported_as_a_loss_although_the_lag_stays_small()
+    {
+        await EnterAsync(WitnessPhase.Protected, SyncPhase.On);
+        await WriteAsync(TimeSpan.FromSeconds(2));
+        Assert.StartsWith("Cluster b is slow: writes to t-0 time out", await ProblemAsync(), StringComparison.Ordinal);
+        Assert.Null(await LossAsync());
+
+        await WriteAsync(TimeSpan.FromSeconds(2));
+        Assert.Null(await LossAsync());
+        await WriteAsync(TimeSpan.FromSeconds(2));
+        Assert.Null(await LossAsync());
+        await WriteAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Contains("too slow", await LossAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_primary_that_is_alone_waits_for_its_secondary_again_only_once_that_is_fast()
+    {
+        await EnterAsync(WitnessPhase.Alone, SyncPhase.Off);
+        Assert.True(await IsCloseAsync());
+
+        await WriteAsync(TimeSpan.FromSeconds(2));
+        Assert.False(await IsCloseAsync());
+        Assert.StartsWith("Cluster b is slow: writes to t-0 would time out", await ProblemAsync(), StringComparison.Ordinal);
+
+        for (var second = 0; second < TimeoutStreak.EndsAfter.TotalSeconds; second++)
+        {
+            await WriteAsync(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.True(await IsCloseAsync());
+    }
+
+    private T Service<T>()
+        where T : notnull => _scene.Leader.Services.GetRequiredService<T>();
+
+    private async Task EnterAsync(WitnessPhase phase, SyncPhase sync)
+    {
+        await TellAsync(_scene, s => s with
+        {
+            Peers = [new("b", $"{_scene.Plane.Address}no-such-cluster", "token", null)],
+            MaxLagMs = phase == WitnessPhase.Alone ? null : 0,
+            Witness = Witness with { Phase = phase, IsShared = true },
+        });
+        var role = RoleOf(_scene.Leader);
+        await Eventually.HoldsAsync(() => role.Sync?.Phase == sync && role.CheckGroups() is null, $"RPO 0 is {sync}");
+        await FetchAsync();
+    }
+
+    /// <summary>Writes a record that b confirms after <paramref name="latency"/>.</summary>
+    private async Task WriteAsync(TimeSpan latency)
+    {
+        var (led, lsn) = (_log.Led, _log.Led.LastDurableLsn + 1);
+        Task write = led.AppendAsync(new AppendRequest([new MessageBody([1])]));
+        await Eventually.HoldsAsync(() => led.Reads.ConfirmedLsn == lsn, "the record is durable");
+        var wait = led.Secondaries.ConfirmAsync(lsn, RoleOf(_scene.Leader).Mirror!);
+        await FetchMetadataAsync();
+        _time.Skip(latency);
+        await FetchMetadataAsync();
+
+        // An empty acknowledgement wakes the write, which then finds its time over.
+        led.Secondaries.Acked("b", lsn - 1, Version);
+        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await FetchAsync();
+        await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Task FetchAsync()
+    {
+        _log.Led.Secondaries.Acked("b", _log.Led.LastDurableLsn, Version);
+        return FetchMetadataAsync();
+    }
+
+    private async Task FetchMetadataAsync()
+    {
+        var lsn = RoleOf(_scene.Leader).Metadata.LastLsn;
+        await Service<MetadataHandler>().FetchAsync(new("b", TopicFilter.All, lsn) { WitnessUri = Witness.Uri }, default);
+    }
+
+    // A report without a loss has the date of its sample.
+    private async Task<string?> LossAsync()
+    {
+        PeerReport report = null!;
+        _time.Advance(TimeSpan.FromSeconds(1));
+        await Eventually.HoldsAsync(
+            async () => (report = await Service<WitnessWatch>().ReportAsync(Version, default)).Since == _time.GetUtcNow()
+                || report.Loss is not null,
+            "the node has taken a sample");
+        return report.Loss;
+    }
+
+    private async Task<bool> IsCloseAsync() => (await Service<SyncProver>().ProveAsync(Version, default)).IsClose;
+
+    private async Task<string> ProblemAsync() =>
+        Assert.Single((await Service<MirrorSurveyor>().OfClusterAsync(Version, withPartitions: false, default)).Problems);
+}
