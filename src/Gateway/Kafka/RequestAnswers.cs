@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka.Admin;

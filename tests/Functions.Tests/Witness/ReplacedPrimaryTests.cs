@@ -5,7 +5,6 @@ using Baton.Core.Witness;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Functions.Tests.Looks;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Witness;
