@@ -113,7 +113,8 @@ public sealed class MirrorSurvey(
             problems.Add($"Mirroring {direction} is {lagMs / 1_000} s behind.");
         }
 
-        if (!isSecondary && standing.Mirror.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
+        var acceptsWrites = !isSecondary && standing.Mirror.ReplacedBy(standing.Superseded) is null;
+        if (acceptsWrites && standing.Mirror.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
         {
             var next = standing.Mirror.Witness is not null && bound == 0
                 ? "They go on once this cluster has removed it in the witness."

@@ -104,6 +104,15 @@ public sealed class MirrorSurveyTests
         AssertBroken("baton rpo off");
     }
 
+    [Fact]
+    public void A_replaced_primary_does_not_promise_that_its_writes_go_on()
+    {
+        var witness = new WitnessStanding("", null, 30_000, "") { Phase = WitnessPhase.Replaced };
+        (_mirror, _nodes["n2"]) = (_mirror with { MaxLagMs = 0, Witness = witness }, null);
+
+        Assert.DoesNotContain(Status().Problems, p => p.StartsWith("Writes wait", StringComparison.Ordinal));
+    }
+
     [Theory]
     [InlineData(null, "`baton rpo off`")]
     [InlineData(WitnessPhase.Protected, "goes on alone")]
