@@ -138,14 +138,14 @@ internal sealed class ConfigurationCallback(
     // What is known of an earlier force is kept: what is older than it stays refused.
     private StoredConfiguration Accept(
         StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change, bool arrived) => stored with
-    {
-        Meta = stored.Meta with { Configuration = change.Configuration, ForceUpdated = false, ForceUpdateTimestamp = null },
-        ArrivedFrom = arrived ? broadcast.SourceClusterId : stored.ArrivedFrom,
-        ArrivedBroadcastId = arrived ? broadcast.Task.BroadcastId : stored.ArrivedBroadcastId,
-        OwnBroadcastId = arrived ? stored.OwnBroadcastId : broadcast.Task.BroadcastId,
-        Superseded = null,
-        Mirror = RoleBefore(stored, broadcast.Task.BroadcastId, change),
-    };
+        {
+            Meta = stored.Meta with { Configuration = change.Configuration, ForceUpdated = false, ForceUpdateTimestamp = null },
+            ArrivedFrom = arrived ? broadcast.SourceClusterId : stored.ArrivedFrom,
+            ArrivedBroadcastId = arrived ? broadcast.Task.BroadcastId : stored.ArrivedBroadcastId,
+            OwnBroadcastId = arrived ? stored.OwnBroadcastId : broadcast.Task.BroadcastId,
+            Superseded = null,
+            Mirror = RoleBefore(stored, broadcast.Task.BroadcastId, change),
+        };
 
     private MirrorStanding? RoleBefore(StoredConfiguration stored, long broadcastId, AlterReplicateConfig change)
     {
