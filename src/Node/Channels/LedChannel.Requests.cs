@@ -46,6 +46,7 @@ internal sealed partial class LedChannel
     /// <param name="deciding">Is called under the channel's lock: an append that starts after it is decided after this one.</param>
     public async Task<AppendResponse> AppendKafkaAsync(AppendRequest request, KafkaBatch batch, Action? deciding = null)
     {
+        var mirror = _around.Mirror.Mirror;
         WriteAnswer written;
         try
         {
@@ -57,8 +58,9 @@ internal sealed partial class LedChannel
         }
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && !batch.IsPipelined)
         {
-            // A replaced leader lacks the batches that its successor has acknowledged, and the error is fatal to some clients.
+            // A replaced leader or primary lacks the batches that its successor has acknowledged, and the error is fatal to some clients.
             await SettledAsync(Mirror.ConfirmLeadershipAsync(CancellationToken.None));
+            await (mirror is null || IsExcluded ? Task.CompletedTask : Secondaries.ConfirmPrimaryAsync(mirror));
             throw;
         }
 

@@ -129,10 +129,19 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
     /// <param name="before">The standing before the write. A cluster that has stopped being primary since still owes the wait.</param>
     /// <exception cref="ApiException">Unavailable: one does not have it yet.</exception>
     public Task ConfirmAsync(long lsn, MirrorStanding before) => WaitAsync(
-        now => (now.Source is null ? now : before) is var mirror && (mirror.MaxLagMs == 0 || (role.Sync is { Waits: true } && IsFetched))
-            ? mirror.Secondaries.FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn))
-            : null,
+        now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn)),
         "has not confirmed the write, which may still take effect");
+
+    /// <summary>Under RPO 0, waits for the next fetch of every secondary. One that was promoted no longer fetches.</summary>
+    /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
+    /// <exception cref="ApiException">Unavailable: one is silent.</exception>
+    public Task ConfirmPrimaryAsync(MirrorStanding before)
+    {
+        var since = time.GetTimestamp();
+        return !IsFetched ? Task.CompletedTask : WaitAsync(
+            now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.HeardAt >= since)),
+            "is silent and may have been promoted, so nothing was written");
+    }
 
     /// <summary>Waits until <paramref name="findLate"/> finds no secondary. It is asked again whenever one is heard.</summary>
     /// <exception cref="ApiException">Unavailable: it still finds one, of which the error says <paramref name="what"/>.</exception>
@@ -163,6 +172,12 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
             await Waits.ForAnyAsync(mirror.MaxLagMs == 0 ? [moved, changed] : [moved, changed, metadata], left, time, default);
         }
     }
+
+    /// <summary>The secondaries that a write waits for.</summary>
+    private IEnumerable<MirrorPeer> Synchronous(MirrorStanding now, MirrorStanding before) =>
+        (now.Source is null ? now : before) is var mirror && (mirror.MaxLagMs == 0 || (role.Sync is { Waits: true } && IsFetched))
+            ? mirror.Secondaries
+            : [];
 
     private TimeSpan AgeAfter(long lsn)
     {

@@ -1,0 +1,28 @@
+using Baton.Core.Api;
+using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Transactions;
+
+namespace Baton.Node.Tests.Mirror;
+
+/// <summary>A sequence error is fatal to clients, so it must not come from a primary that was replaced without knowing it.</summary>
+public sealed class FormerPrimarySequenceTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    [Fact]
+    public async Task Under_RPO_0_a_gap_in_the_sequences_is_an_error_only_while_the_secondary_still_follows()
+    {
+        await using var pair = await PairScene.StartAsync(fixture);
+        var atA = (await TestProducer.CreateTopicAsync(pair.A, partitions: 1))[0];
+        var atB = await TestProducer.PartitionAsync(pair.B, 0);
+        var producer = await TestProducer.IssueIdAsync(pair.A.Leader);
+        Assert.Null(await atA.ProduceAsync(producer, sequence: 0));
+        await Eventually.HoldsAsync(() => atA.Led.Secondaries.AckedLsn >= 1, "b has the batch");
+        await pair.ServeAsync(pair.A, maxLagMs: 0);
+        await Eventually.HoldsAsync(
+            async () => await atA.ProduceAsync(producer, sequence: 2) == nameof(ApiErrorCode.OutOfOrderSequence), "a reports the gap");
+
+        await PairScene.PromoteAsync(pair.B);
+        Assert.Null(await atB.ProduceAsync(producer, sequence: 1));
+
+        Assert.Equal(nameof(ApiErrorCode.Unavailable), await atA.ProduceAsync(producer, sequence: 2));
+    }
+}
