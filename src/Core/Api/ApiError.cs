@@ -137,6 +137,9 @@ public sealed record ApiError(ApiErrorCode Code, string Detail)
     /// <summary>This error as an exception.</summary>
     public ApiException ToException() => new(this);
 
+    /// <summary>The same, with a <c>Retry-After</c> of one second if it is <see cref="ApiErrorCode.Unavailable"/>.</summary>
+    public ApiException ToExceptionWithRetryAfter() => new(this) { RetryAfterSeconds = Code == ApiErrorCode.Unavailable ? 1 : null };
+
     private static string Shortened(string detail) => detail.Length <= MaxDetailLength
         ? detail
         : string.Concat(detail.AsSpan(0, MaxDetailLength - DetailEndLength - 1), "…", detail.AsSpan(detail.Length - DetailEndLength));

@@ -136,7 +136,7 @@ internal sealed partial class LedChannel
         var place = _around.Mirror.PlaceOf(Name);
         if (_around.Mirror.CheckWrite(Name, place, _machine.Epoch) is { } refusal)
         {
-            throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null };
+            throw refusal.ToExceptionWithRetryAfter();
         }
 
         if (place.Epoch > _machine.Epoch)

@@ -60,7 +60,11 @@ internal sealed partial class LedChannel
         {
             // A replaced leader or primary lacks the batches that its successor has acknowledged, and the error is fatal to some clients.
             await SettledAsync(Mirror.ConfirmLeadershipAsync(CancellationToken.None));
-            await (mirror is null || IsExcluded ? Task.CompletedTask : Secondaries.ConfirmPrimaryAsync(mirror));
+            if (mirror is not null && !IsExcluded)
+            {
+                await Secondaries.ConfirmPrimaryAsync(mirror);
+            }
+
             throw;
         }
 
@@ -338,7 +342,7 @@ internal sealed partial class LedChannel
     private Prepared<WriteAnswer> PrepareCommands(
         IReadOnlyList<MetadataCommand> commands, AppendRequest encoded, ApiError? refusal, Moment now) => refusal is null
         ? Metadata!.Prepare(_machine, commands, encoded, now)
-        : throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null };
+        : throw refusal.ToExceptionWithRetryAfter();
 
     private AppendResponse Written(WriteAnswer answer) => new(answer.FirstLsn, answer.LastLsn, answer.TimeTick, Term);
 

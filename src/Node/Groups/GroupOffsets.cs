@@ -153,7 +153,11 @@ internal sealed class GroupOffsets(
             throw refusal.ToException();
         }
 
-        await (hasTransactions ? led.AwaitCompletionsAsync() : Task.CompletedTask);
+        if (hasTransactions)
+        {
+            await led.AwaitCompletionsAsync();
+        }
+
         var state = copy.State;
         var open = r.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
         var pending = open.SelectMany(t => t.Offsets)

@@ -34,7 +34,7 @@ internal sealed class PartitionPaths(MetadataCopy copy, ICluster cluster, TopicG
 
     /// <summary>Middleware behind the access check, so that nobody without the right learns of a topic.</summary>
     public static Task RejectAsync(HttpContext context, RequestDelegate next) =>
-        context.Features.Get<Target>()?.Error is { } error ? throw Failure(error) : next(context);
+        context.Features.Get<Target>()?.Error is { } error ? throw error.ToExceptionWithRetryAfter() : next(context);
 
     /// <summary>Middleware between routing and the access check. It neither waits nor reads.</summary>
     public Task ResolveAsync(HttpContext context, RequestDelegate next)
@@ -68,12 +68,9 @@ internal sealed class PartitionPaths(MetadataCopy copy, ICluster cluster, TopicG
         catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound && !target.IsFromHeader)
         {
             // This node's own resolution was stale. The retry gets a new one.
-            throw Failure(TopicIdentity.Unknown(channel));
+            throw TopicIdentity.Unknown(channel).ToExceptionWithRetryAfter();
         }
     }
-
-    private static ApiException Failure(ApiError error) =>
-        new(error) { RetryAfterSeconds = error.Code == ApiErrorCode.Unavailable ? 1 : null };
 
     private static bool IsRouted(HttpRequest request) =>
         request.Headers.ContainsKey(BatonHeaders.Term) || request.Headers.ContainsKey(BatonHeaders.TopicId);
@@ -147,7 +144,7 @@ internal sealed class PartitionPaths(MetadataCopy copy, ICluster cluster, TopicG
         await copy.WaitAsync(s => s.FindPartition(channel) is not null, TimeSpan.FromMilliseconds(settings.Value.ReadWaitMs), ct);
         return copy.State.FindPartition(channel) is var (topic, _) && topic.Logs.Name == topic.Name
             ? topic.TopicId
-            : throw Failure(TopicIdentity.Unknown(channel));
+            : throw TopicIdentity.Unknown(channel).ToExceptionWithRetryAfter();
     }
 
     private sealed class ResolvesPartition;

@@ -56,7 +56,7 @@ internal sealed class MetadataWriter(
         if (whole.Any(c => c.ChangesUsers) && copy.State.UsersLsn == 0
             && await versions.CheckAsync("users and ACLs", ct) is { } unsupported)
         {
-            throw new ApiException(unsupported) { RetryAfterSeconds = unsupported.Code == ApiErrorCode.Unavailable ? 1 : null };
+            throw unsupported.ToExceptionWithRetryAfter();
         }
 
         List<string> toPlace =

@@ -34,7 +34,7 @@ internal sealed class TopicGuard(ChannelTable channels, MetadataCopy copy, IClus
     {
         if (error is not null)
         {
-            throw new ApiException(error) { RetryAfterSeconds = error.Code == ApiErrorCode.Unavailable ? 1 : null };
+            throw error.ToExceptionWithRetryAfter();
         }
     }
 }

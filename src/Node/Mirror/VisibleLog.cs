@@ -78,7 +78,7 @@ internal sealed class VisibleLog(LedChannel led, ChannelMachine machine, Durable
             ApiErrorCode.Unavailable,
             $"channel {led.Name} has a new leader, which serves reads under RPO 0 once every secondary has confirmed its log. "
             + "If a secondary is gone, an operator runs `baton rpo off`");
-        throw new ApiException(refusal) { RetryAfterSeconds = refusal.Code == ApiErrorCode.Unavailable ? 1 : null };
+        throw refusal.ToExceptionWithRetryAfter();
     }
 
     /// <summary>The start that Kafka clients are told: see <see cref="LogEnd.LeadingGapLsn"/>.</summary>

@@ -46,8 +46,8 @@ public sealed class WalVerifier
         (await _retry.RunAsync("read the manifest", token => _storage.ReadManifestAsync(channel, token), cancellationToken).ConfigureAwait(false))?.Manifest;
 
     /// <summary>
-    /// Reads the journalled ends of these logs in one pass, for the scans that follow. Those must use the manifests that this returns, which
-    /// list what was flushed meanwhile, and name the present term and owner.
+    /// Reads the journalled ends of these logs in one pass, for the scans that follow. Those must use the manifests that this returns,
+    /// which list what was flushed meanwhile, and name the present term and owner.
     /// </summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
     public async Task<IReadOnlyList<WalManifest>> ReadJournalsAsync(
