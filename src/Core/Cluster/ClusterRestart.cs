@@ -3,7 +3,7 @@ namespace Baton.Core.Cluster;
 /// <summary>
 /// Spreads the leaders after a restart of the whole cluster. The first node to join still gets every channel, so none waits offline for a
 /// node that may never come. The other members are awaited for a while, and each takes its share of the leaders in its own join. Such a
-/// move is fenced in storage like a failover.
+/// move is fenced in storage like a failover. <see cref="LeaderPolicy.PreferCoordinator"/> keeps the replicated channels together.
 /// </summary>
 public static class ClusterRestart
 {
@@ -16,8 +16,9 @@ public static class ClusterRestart
     /// <param name="nodeId">The joining node.</param>
     /// <param name="beating">The nodes with a recent heartbeat.</param>
     /// <param name="now">The time of the decision.</param>
+    /// <param name="policy">Says which channels are spread, as in a rebalance.</param>
     public static ClusterState Apply(
-        ClusterState before, ClusterState joined, string nodeId, IReadOnlySet<string> beating, DateTimeOffset now)
+        ClusterState before, ClusterState joined, string nodeId, IReadOnlySet<string> beating, DateTimeOffset now, LeaderPolicy policy)
     {
         ArgumentNullException.ThrowIfNull(before);
         ArgumentNullException.ThrowIfNull(joined);
@@ -29,7 +30,7 @@ public static class ClusterRestart
 
         if (node.AwaitedUntil > now)
         {
-            return joined.Nodes[nodeId].IsCandidate && !joined.IsPausedAt(now) ? WithShare(joined, nodeId) : joined;
+            return joined.Nodes[nodeId].IsCandidate && !joined.IsPausedAt(now) ? WithShare(joined, nodeId, policy) : joined;
         }
 
         return before.Nodes.Any(n => n.Key != nodeId && n.Value.IsLive && beating.Contains(n.Key)) ? joined : joined with
@@ -42,13 +43,13 @@ public static class ClusterRestart
     }
 
     // From the node that leads most, until that leads at most one more. The metadata stays, and so does a declined channel.
-    private static ClusterState WithShare(ClusterState state, string nodeId)
+    private static ClusterState WithShare(ClusterState state, string nodeId, LeaderPolicy policy)
     {
         var led = state.PChannels.Where(c => c.Value.Leader is not null).ToLookup(c => c.Value.Leader!, StringComparer.Ordinal);
         var load = led.ToDictionary(g => g.Key, g => g.Count(), StringComparer.Ordinal);
         var movable = led.Where(g => g.Key != nodeId).OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => (
             Node: g.Key,
-            Channels: new Queue<string>(Placement.InOrder(g.Where(c => c.Value.Declined is null))
+            Channels: new Queue<string>(Placement.InOrder(g.Where(c => IsMovable(c.Value)))
                 .OrderByDescending(c => Placement.Owns(c.Value, nodeId))
                 .Select(c => c.Key)))).ToList();
         var channels = new Dictionary<string, ChannelState>(state.Channels, StringComparer.Ordinal);
@@ -66,5 +67,8 @@ public static class ClusterRestart
         }
 
         return state with { Channels = channels };
+
+        bool IsMovable(ChannelState channel) =>
+            channel.Declined is null && (policy == LeaderPolicy.Spread || channel.ReplicationFactor == 1);
     }
 }

@@ -68,20 +68,26 @@ internal static class LeaderMoves
         return wanting.Select((c, i) => (c.Key, Node: nodes[chosen[i]])).ToDictionary(c => c.Key, c => c.Node, StringComparer.Ordinal);
     }
 
-    // Where the metadata channel is itself to move, it goes first, and the others to wherever it goes.
+    // Where the metadata channel is itself to move, it goes first, and the others to wherever it goes. It has no replicas, so it goes to
+    // the node that can lead most replicated channels: on one that has just restarted, it would be parted from them.
     private static int? Coordinator(ClusterState state, IReadOnlyList<KeyValuePair<string, ChannelState>> wanting, List<int[]> candidates, int[] load, string[] nodes)
     {
         for (var i = 0; i < wanting.Count; i++)
         {
             if (MetadataChannel.Is(wanting[i].Key))
             {
-                var leader = candidates[i].MinBy(n => load[n]);
+                var leader = candidates[i].MinBy(n => (-CountReplicatedFor(n), load[n]));
                 candidates[i] = [leader];
                 return leader;
             }
         }
 
         return state.Channels.GetValueOrDefault(MetadataChannel.Name)?.Leader is { } coordinator && Array.BinarySearch(nodes, coordinator, StringComparer.Ordinal) is >= 0 and var at ? at : null;
+
+        int CountReplicatedFor(int node) =>
+            state.PChannels.Count(c => c.Value.ReplicationFactor > 1 && c.Value.Leader == nodes[node])
+            + wanting.Where((c, index) => !MetadataChannel.Is(c.Key) && c.Value.ReplicationFactor > 1 && candidates[index].Contains(node))
+                .Count();
     }
 
     private static int[] LoadBesides(ClusterState state, IReadOnlyList<KeyValuePair<string, ChannelState>> wanting, string[] nodes)

@@ -90,7 +90,7 @@ internal sealed class NodeJoin(
                     join.KnowsConsumerProtocol);
                 var joined = result.Error is { } error
                     ? throw error.ToException()
-                    : ClusterRestart.Apply(s, result.State, nodeId, beating, time.GetUtcNow());
+                    : ClusterRestart.Apply(s, result.State, nodeId, beating, time.GetUtcNow(), placement.LeaderPolicy);
                 return PartitionInitializer.InitializeMetadata(joined, placement.LeaderPolicy).State with { Version = s.Version + 1 };
             },
             cancellationToken);

@@ -17,7 +17,7 @@ namespace Baton.Functions.Rebalance;
 /// Members are nodes in their incarnations: a node that joins changes them, one that fails does not until it joins again or is removed. A
 /// row says since when they are as they are, and which were done with: each change is looked at once, so what an operator has moved since,
 /// or did not want to move, stays as it is. A crash after the request and before that is kept: it is asked for again, and finds nothing to
-/// move.
+/// move. A new leader policy counts as a change of the members.
 /// </para>
 /// </summary>
 internal sealed class RebalanceWatch(
@@ -41,7 +41,7 @@ internal sealed class RebalanceWatch(
         }
 
         var state = (await states.ReadAsync(cancellationToken)).State;
-        var (members, now) = (MembersOf(state), time.GetUtcNow());
+        var (members, now) = ($"{MembersOf(state)} {placement.LeaderPolicy}", time.GetUtcNow());
         var found = await tables.Operations.GetEntityIfExistsAsync<TableEntity>(
             RebalanceCancellation.OperationId, Row, cancellationToken: cancellationToken);
         var row = found.HasValue ? found.Value! : new TableEntity(RebalanceCancellation.OperationId, Row);

@@ -49,6 +49,18 @@ public sealed class ClusterRestartTests
         Assert.Equal([30, 0, 0], Leads(Join(Join(Stopped(), "n1", Start), "n2", Start + ClusterRestart.Window, "n1")));
     }
 
+    [Theory]
+    [InlineData(3, 30)]
+    [InlineData(1, 15)]
+    public void With_PreferCoordinator_the_first_node_keeps_the_replicated_channels(int replicationFactor, int kept)
+    {
+        var stopped = Stopped();
+        var channels = stopped.Channels.ToDictionary(c => c.Key, c => c.Value with { ReplicationFactor = replicationFactor });
+        var first = Join(LeaderPolicy.PreferCoordinator, stopped with { Channels = channels }, "n1", Start);
+
+        Assert.Equal([kept, 30 - kept, 0], Leads(Join(LeaderPolicy.PreferCoordinator, first, "n2", Start, "n1")));
+    }
+
     [Fact]
     public void A_draining_node_takes_nothing()
     {
@@ -67,8 +79,14 @@ public sealed class ClusterRestartTests
         return state with { Nodes = state.Nodes.ToDictionary(n => n.Key, n => n.Value with { Failed = true }) };
     }
 
-    private static ClusterState Join(ClusterState state, string node, DateTimeOffset now, params string[] beating) => ClusterRestart.Apply(
-        state, ClusterMembership.Join(state, node, new Uri($"http://{node}"), null, null).State, node, beating.ToHashSet(), now);
+    private static ClusterState Join(ClusterState state, string node, DateTimeOffset now, params string[] beating) =>
+        Join(LeaderPolicy.Spread, state, node, now, beating);
+
+    private static ClusterState Join(LeaderPolicy policy, ClusterState state, string node, DateTimeOffset now, params string[] beating)
+    {
+        var joined = ClusterMembership.Join(state, node, new Uri($"http://{node}"), null, null, policy: policy).State;
+        return ClusterRestart.Apply(state, joined, node, beating.ToHashSet(), now, policy);
+    }
 
     private static int[] Leads(ClusterState state) => [.. Nodes.Select(n => state.Channels.Values.Count(c => c.Leader == n))];
 }

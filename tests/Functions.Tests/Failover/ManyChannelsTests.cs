@@ -86,10 +86,12 @@ public sealed class ManyChannelsTests(AzuriteFixture azurite, ITestOutputHelper 
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
     }
 
-    [Fact]
-    public async Task After_a_restart_of_the_whole_cluster_the_joins_spread_the_leaders()
+    [Theory]
+    [InlineData("Spread", 10)]
+    [InlineData("PreferCoordinator", 30)]
+    public async Task After_a_restart_of_the_whole_cluster_the_joins_place_the_leaders_by_the_policy(string policy, int ledByEach)
     {
-        await using var plane = await StartAsync(30, ("Failover:HeartbeatTimeoutMs", "600000"));
+        await using var plane = await StartAsync(30, ("Failover:HeartbeatTimeoutMs", "600000"), ("Placement:LeaderPolicy", policy));
         plane.Time.Advance(TimeSpan.FromHours(1));
 
         foreach (var node in plane.Nodes)
@@ -97,7 +99,7 @@ public sealed class ManyChannelsTests(AzuriteFixture azurite, ITestOutputHelper 
             Assert.Equal(200, (await plane.JoinAsync(node.NodeId, node.Endpoint, "restarted")).Status);
         }
 
-        Assert.Equal([10, 10, 10], (await plane.StateAsync()).PChannels.CountBy(c => c.Value.Leader!).Select(c => c.Value));
+        Assert.All((await plane.StateAsync()).PChannels.CountBy(c => c.Value.Leader!), led => Assert.Equal(ledByEach, led.Value));
     }
 
     // n1 leads everything.

@@ -270,12 +270,25 @@ public sealed class RebalanceTests(AzuriteFixture azurite) : IClassFixture<Azuri
         // What an operator moves afterwards stays, also when another process looks.
         var channel = (await plane.StateAsync()).Channels.First(c => c.Value.Leader == "n1").Key;
         await plane.States.UpdateAsync(s => Core.Cluster.Switchover.Move(s, channel, s.Channels[channel].Replicas[0].NodeId).State, default);
-        await using var other = await ControlPlane.StartAsync(plane.Account);
+        await using var other = await ControlPlane.StartAsync(plane.Account, null, ("Placement:LeaderPolicy", "Spread"));
         await WatchMembersAsync(other);
         other.Time.Advance(TimeSpan.FromMinutes(11));
         await WatchMembersAsync(other);
         Assert.Equal(1, (await HeadAsync(plane)).Requests);
         Assert.Equal(1, (await HeadAsync(plane)).Attempt);
+    }
+
+    [Fact]
+    public async Task A_new_leader_policy_is_a_change_of_members()
+    {
+        await using var plane = await StartAsync(settings: [("Placement:RebalanceDelayMs", "0")]);
+        await WatchMembersAsync(plane);
+        await ForcedPromotionTests.FinishedAsync(plane, "rebalance");
+        Assert.Null(await WatchMembersAsync(plane));
+
+        await using var other = await ControlPlane.StartAsync(plane.Account, null, ("Placement:LeaderPolicy", "PreferCoordinator"));
+
+        Assert.Equal(TimeSpan.FromMinutes(1), await WatchMembersAsync(other));
     }
 
     [Fact]
