@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Settings;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Leadership;
@@ -21,7 +22,7 @@ namespace Baton.Node.Leadership;
 /// Only heartbeats close channels and redirect replicas, so that this work does not compete with a takeover.
 /// </remarks>
 internal sealed partial class StateFollower(
-    ICluster cluster, ChannelTable channels, IOptions<NodeSettings> settings, TimeProvider time, ILogger<StateFollower> log)
+    ICluster cluster, ChannelTable channels, WalStore store, IOptions<NodeSettings> settings, TimeProvider time, ILogger<StateFollower> log)
 {
     /// <summary>The least time between a read and one that requests cause.</summary>
     public static readonly TimeSpan ReadInterval = TimeSpan.FromMilliseconds(50);
@@ -83,6 +84,7 @@ internal sealed partial class StateFollower(
             if (state is not null)
             {
                 channels.UseJournal(state.UsesJournal);
+                store.Leaders = state.CountLeaders();
             }
 
             channels.Follow(assignments, state?.Trace is { } failover && failover.Version > _followedVersion ? failover.Traceparent : null);

@@ -26,12 +26,17 @@ public sealed class WalOptions
     public int LingerMs { get; set; }
 
     /// <summary>The milliseconds from one write of a journal, or of the metadata log, to the next, unless a block is full.</summary>
-    public int PaceMs { get; set; }
+    public int? PaceMs { get; set; }
+
+    /// <summary>
+    /// Journal writes a second of the whole cluster, unless <see cref="PaceMs"/> is set; 0 for no limit. See <see cref="WritePace"/>.
+    /// </summary>
+    public int WritesPerSecond { get; set; }
 
     /// <summary>Writes a lightly loaded journal to a table, where a call costs 1/170 of a blob's.</summary>
     public bool LowLatency { get; set; }
 
-    /// <summary>Replaces a higher <see cref="PaceMs"/> while a journal is written to the table.</summary>
+    /// <summary>Replaces a slower pace while a journal is written to the table.</summary>
     public int TablePaceMs { get; set; } = 15;
 
     /// <summary>Age at which journalled records are flushed to their channel's own segments, in milliseconds.</summary>
@@ -112,7 +117,8 @@ public sealed class WalOptions
         Require(MaxBatchBytes, 1, 16 * 1024 * 1024, nameof(MaxBatchBytes));
         Require(MaxBatchRecords, 1, 1_000_000, nameof(MaxBatchRecords));
         Require(LingerMs, 0, 10_000, nameof(LingerMs));
-        Require(PaceMs, 0, 1_000, nameof(PaceMs));
+        Require(PaceMs ?? 0, 0, 1_000, nameof(PaceMs));
+        Require(WritesPerSecond, WritesPerSecond == 0 ? 0 : WritePace.MaxShares, 1_000, nameof(WritesPerSecond));
         Require(TablePaceMs, 0, 1_000, nameof(TablePaceMs));
         Require(FlushAfterMs, 1_000, 86_400_000, nameof(FlushAfterMs));
         Require(MaxUnflushedBytes, 1024 * 1024, 64L * 1024 * 1024 * 1024, nameof(MaxUnflushedBytes));

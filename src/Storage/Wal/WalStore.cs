@@ -75,8 +75,14 @@ public sealed class WalStore
     /// </summary>
     public bool MayHaveOlderNodes { get => field && !Directory.Known.UsesTable; set; }
 
-    /// <summary>See <see cref="WalOptions.PaceMs"/>.</summary>
-    public TimeSpan Pace => TimeSpan.FromMilliseconds(_options.PaceMs);
+    /// <summary>The pace of the metadata log. It is zero only if the node is not paced at all.</summary>
+    public TimeSpan Pace => WritePace.OfMetadata(_options);
+
+    /// <summary>How many nodes of the cluster lead partitions, and so share its write budget. Set by the node.</summary>
+    public int Leaders { get; set; } = WritePace.MaxShares;
+
+    /// <summary>The pace of this node's journal in blobs.</summary>
+    public WritePace JournalPace => WritePace.OfJournal(_options, Leaders);
 
     internal IWalStorage Storage => _storage;
 

@@ -92,7 +92,7 @@ public sealed partial class WalWriter : IWalWriter
 
         if (MetadataChannel.Is(Channel))
         {
-            _pacer = _options.PaceMs > 0 ? new WritePacer(TimeSpan.FromMilliseconds(_options.PaceMs), _time) : null;
+            _pacer = store.Pace > TimeSpan.Zero ? new WritePacer(store.Pace, _time) : null;
             _recentPlaces = new RecentPlaces(held.Manifest.RecentPlaces, StorePlacesAsync, _time);
         }
 

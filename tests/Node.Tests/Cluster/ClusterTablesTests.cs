@@ -12,6 +12,7 @@ using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
 using Baton.Storage;
 using Baton.Storage.Cluster;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Cluster;
@@ -32,6 +33,20 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
 
         await scene.Cluster.ChangeAsync(s => Led(s, channel, "node-2", 2));
         await Eventually.HoldsAsync(async () => (await scene.Node.StatusAsync(channel)).Role != "leader", "it leads no more");
+    }
+
+    [Fact]
+    public async Task A_node_shares_the_write_budget_with_those_that_lead_by_the_stored_state()
+    {
+        await using var scene = await Scene.StartAsync(fixture, "node-1", "node-2");
+        var (own, other) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
+        var store = scene.Node.Services.GetRequiredService<WalStore>();
+
+        await scene.Cluster.ChangeAsync(s => Led(Led(s, own, "node-1", 1), other, "node-2", 1));
+        await Eventually.HoldsAsync(() => store.Leaders == 2, "it counts both leaders");
+
+        await scene.Cluster.ChangeAsync(s => Led(s, other, "node-1", 2));
+        await Eventually.HoldsAsync(() => store.Leaders == 1, "it has the whole budget");
     }
 
     [Theory]

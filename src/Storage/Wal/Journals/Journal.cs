@@ -36,7 +36,7 @@ internal sealed class Journal : IAsyncDisposable
     public Journal(long id, WalStore store)
     {
         (Id, _store, Stop) = (id, store, _stop.Token);
-        _pace = new JournalPace(store.Options, store.Time);
+        _pace = new JournalPace(store);
         Appender = new JournalAppender(id, store);
         Checkpoints = new IncrementalCheckpoints(this, store);
         Upkeep = new JournalUpkeep(this, store);
@@ -101,7 +101,7 @@ internal sealed class Journal : IAsyncDisposable
         }
     }
 
-    /// <summary>The next block waits for half an interval only.</summary>
+    /// <summary>The next block waits for <see cref="WritePace.HurriedInterval"/> only.</summary>
     public void Hurry()
     {
         lock (_gate)

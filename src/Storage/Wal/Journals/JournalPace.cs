@@ -4,7 +4,7 @@ namespace Baton.Storage.Wal.Journals;
 /// The time between a journal's writes. A hurried block borrows up to half an interval, and later blocks that are not hurried pay it back.
 /// So a producer whose window fills now and then adds no billed write. The journal's lock guards it.
 /// </summary>
-internal sealed class JournalPace(WalOptions options, TimeProvider time)
+internal sealed class JournalPace(WalStore store)
 {
     private const int MaxBorrowedIntervals = 2;
 
@@ -17,20 +17,22 @@ internal sealed class JournalPace(WalOptions options, TimeProvider time)
     /// <summary>How long the next block has yet to wait; not positive if it is due.</summary>
     public TimeSpan Remaining(bool isInTable)
     {
-        var half = options.PaceMs / 2;
-        var paceMs = isInTable ? Math.Min(options.TablePaceMs, options.PaceMs)
-            : IsHurried ? half
-            : options.PaceMs + Math.Min(_borrowedMs, half);
+        var pace = store.JournalPace;
+        var (intervalMs, hurriedMs) = (pace.Interval.TotalMilliseconds, pace.HurriedInterval.TotalMilliseconds);
+        var paceMs = isInTable ? Math.Min(store.Options.TablePaceMs, intervalMs)
+            : IsHurried ? hurriedMs
+            : intervalMs + Math.Min(_borrowedMs, intervalMs - hurriedMs);
         return _lastBlockAt is { } at
-            ? TimeSpan.FromMilliseconds(Math.Max(paceMs, options.LingerMs)) - time.GetElapsedTime(at)
+            ? TimeSpan.FromMilliseconds(Math.Max(paceMs, store.Options.LingerMs)) - store.Time.GetElapsedTime(at)
             : TimeSpan.Zero;
     }
 
     /// <summary>A block is written now.</summary>
     public void Begin()
     {
-        var earlyMs = _lastBlockAt is { } at ? options.PaceMs - time.GetElapsedTime(at).TotalMilliseconds : 0;
-        _borrowedMs = Math.Clamp(_borrowedMs + (IsHurried ? earlyMs : Math.Min(0, earlyMs)), 0, MaxBorrowedIntervals * options.PaceMs);
-        (_lastBlockAt, IsHurried) = (time.GetTimestamp(), false);
+        var intervalMs = store.JournalPace.Interval.TotalMilliseconds;
+        var earlyMs = _lastBlockAt is { } at ? intervalMs - store.Time.GetElapsedTime(at).TotalMilliseconds : 0;
+        _borrowedMs = Math.Clamp(_borrowedMs + (IsHurried ? earlyMs : Math.Min(0, earlyMs)), 0, MaxBorrowedIntervals * intervalMs);
+        (_lastBlockAt, IsHurried) = (store.Time.GetTimestamp(), false);
     }
 }

@@ -1,11 +1,15 @@
+using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
 public sealed class JournalPaceTests
 {
+    private readonly FakeTimeProvider _time = new();
+
     [Theory]
     [InlineData("-", false, 100)]
     [InlineData("h-", false, 100)]
@@ -13,19 +17,65 @@ public sealed class JournalPaceTests
     [InlineData("hhhh----", false, 100)]
     [InlineData("h", false, 50)]
     [InlineData("h-", true, 15)]
-    public void Hurrying_adds_writes_only_if_most_blocks_are_hurried(string blocks, bool isInTable, int meanIntervalMs)
-    {
-        var time = new FakeTimeProvider();
-        var (pace, began) = (new JournalPace(new WalOptions { PaceMs = 100 }, time), time.GetTimestamp());
-        pace.Begin();
+    public void Hurrying_adds_writes_only_if_most_blocks_are_hurried(string blocks, bool isInTable, int meanIntervalMs) =>
+        Assert.Equal(meanIntervalMs, MeanIntervalMs(Store(new WalOptions { PaceMs = 100 }), blocks, isInTable));
 
+    [Theory]
+    [InlineData(0, "-", 33.3)]
+    [InlineData(1, "-", 33.3)]
+    [InlineData(2, "-", 66.7)]
+    [InlineData(3, "-", 100)]
+    [InlineData(5, "-", 100)]
+    [InlineData(1, "h", 33.3)]
+    [InlineData(2, "h", 33.3)]
+    [InlineData(3, "h", 50)]
+    [InlineData(2, "h-", 66.7)]
+    public void Up_to_three_leaders_share_the_budget_and_no_hurry_exceeds_it(int leaders, string blocks, double meanIntervalMs)
+    {
+        var store = Store(new WalOptions { WritesPerSecond = 30 });
+        store.Leaders = leaders;
+
+        Assert.Equal(meanIntervalMs, MeanIntervalMs(store, blocks), tolerance: 0.1);
+        Assert.Equal(TimeSpan.FromMilliseconds(100), store.Pace);
+    }
+
+    [Theory]
+    [InlineData(0, 30, 0)]
+    [InlineData(250, 30, 250)]
+    [InlineData(null, 0, 0)]
+    public void A_pace_that_is_set_wins_over_the_budget(int? paceMs, int budget, int intervalMs)
+    {
+        var store = Store(new WalOptions { PaceMs = paceMs, WritesPerSecond = budget });
+        store.Leaders = 1;
+
+        Assert.Equal(intervalMs, MeanIntervalMs(store, "-"));
+        Assert.Equal(TimeSpan.FromMilliseconds(intervalMs), store.Pace);
+    }
+
+    [Theory]
+    [InlineData(-1)]
+    [InlineData(2)]
+    [InlineData(1_001)]
+    public void A_budget_out_of_range_is_rejected(int budget)
+    {
+        var failure = Assert.Throws<InvalidOperationException>(new WalOptions { WritesPerSecond = budget }.Validate);
+
+        Assert.Contains("Wal:WritesPerSecond", failure.Message, StringComparison.Ordinal);
+    }
+
+    private WalStore Store(WalOptions options) => new(new ModelWalStorage().Direct(), options, _time, NullLoggerFactory.Instance);
+
+    private double MeanIntervalMs(WalStore store, string blocks, bool isInTable = false)
+    {
+        var (pace, began) = (new JournalPace(store), _time.GetTimestamp());
+        pace.Begin();
         for (var n = 0; n < 240; n++)
         {
             pace.IsHurried = blocks[n % blocks.Length] == 'h';
-            time.Advance(pace.Remaining(isInTable));
+            _time.Advance(pace.Remaining(isInTable));
             pace.Begin();
         }
 
-        Assert.Equal(TimeSpan.FromMilliseconds(240 * meanIntervalMs), time.GetElapsedTime(began));
+        return _time.GetElapsedTime(began).TotalMilliseconds / 240;
     }
 }
