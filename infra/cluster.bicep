@@ -7,6 +7,7 @@ param endpointSubnetId string
 param witnessId string
 param deployerId string
 param zoneRedundant bool
+param leaderPolicy string
 param promotionReady bool
 param allowReleasedPrograms bool
 param trust { ca: string, serverName: string }
@@ -423,7 +424,7 @@ resource controlPlane 'Microsoft.Web/sites@2024-04-01' = {
       Storage__BlobServiceUri: storage.properties.primaryEndpoints.blob
       Storage__TableServiceUri: storage.properties.primaryEndpoints.table
       Storage__ClientId: identity.properties.clientId
-      Placement__LeaderPolicy: 'Spread'
+      Placement__LeaderPolicy: leaderPolicy
       Tls__Ca: trust.ca
       Tls__ServerName: trust.serverName
       Cluster__Id: clusterId

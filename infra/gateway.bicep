@@ -19,8 +19,8 @@ param acceptSharedLogin string
 @description('The name that Kafka clients connect to. Without it there is no port for them.')
 param kafkaHost string = ''
 
-@description('Brokers that Kafka clients see, 1 to 64.')
-param kafkaBrokerIds string
+@description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
+param kafkaBrokerIds string = ''
 
 @description('Gateways that always run.')
 param gateways string

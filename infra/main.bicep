@@ -20,15 +20,22 @@ param clusterId string
 @description('How many nodes, each on a machine of its own.')
 param nodes string
 
-@description('The least time between two writes of a node\'s journal, in milliseconds: 0 to 1000. Azure bills every write.')
-param paceMs string
+@description('Journal writes a second, which the leading nodes share: 3 to 1000, or 0 for no limit. Azure bills every write.')
+param writesPerSecond string
+
+@description('The least time between two writes of a node\'s journal, in milliseconds: 0 to 1000. Empty derives it from writesPerSecond.')
+param paceMs string = ''
+
+@allowed(['PreferCoordinator', 'Spread'])
+@description('Whether one node leads all partitions, which is faster, or all nodes lead some, which carries more.')
+param leaderPolicy string
 
 @allowed(['true', 'false'])
 @description('Whether lightly loaded nodes write their journals to a table: faster acknowledgements, and cheaper calls.')
 param lowLatency string
 
-@description('Brokers that Kafka clients see, 1 to 64. More speed up idempotent librdkafka producers, and cost consumers CPU.')
-param kafkaBrokerIds string
+@description('Brokers that all Kafka clients see, 1 to 64. Empty shows several only to the producers that need them.')
+param kafkaBrokerIds string = ''
 
 @description('Client id of the app registration whose Entra ID tokens are accepted. Empty accepts none.')
 param oidcAudience string = ''
@@ -211,6 +218,7 @@ module cluster 'cluster.bicep' = {
     witnessId: newWitnessId
     deployerId: deployerId
     zoneRedundant: bool(zoneRedundant)
+    leaderPolicy: leaderPolicy
     promotionReady: promotionReady == 'true' || (promotionReady == 'auto' && !empty(peerNetworkId))
     clusterSecret: clusterSecret
     replicationSecret: replicationSecret
@@ -287,6 +295,7 @@ output BATON_KAFKA_BROKER_IDS string = kafkaBrokerIds
 output BATON_KAFKA_HOST string = kafkaHost
 output BATON_KEY_VAULT_SCOPE string = 'https://${skip(environment().suffixes.keyvaultDns, 1)}/.default'
 output BATON_KEY_VAULT_URL string = cluster.outputs.keyVaultUrl
+output BATON_LEADER_POLICY string = leaderPolicy
 output BATON_NETWORK_ID string = network.outputs.id
 output BATON_NODE_CERTIFICATE_FILE string = bool(tls) ? '/secrets/node.pem' : ''
 output BATON_NODE_CLIENT_ID string = cluster.outputs.nodeClientId
@@ -309,3 +318,4 @@ output BATON_TABLE_URL string = cluster.outputs.tableUrl
 output BATON_TLS_CA string = tlsCa
 output BATON_TLS_SERVER_NAME string = trust.serverName
 output BATON_TLS_TRUSTED string = trust.ca
+output BATON_WRITES_PER_SECOND string = writesPerSecond

@@ -134,6 +134,7 @@ spec:
             - name: POD_IP
               valueFrom: { fieldRef: { fieldPath: status.podIP } }
             - { name: Node__Endpoint, value: "{{.Env.BATON_NODE_SCHEME}}://$(POD_IP):7301" }
+            - { name: Wal__WritesPerSecond, value: "{{.Env.BATON_WRITES_PER_SECOND}}" }
             - { name: Wal__PaceMs, value: "{{.Env.BATON_PACE_MS}}" }
             - { name: Wal__LowLatency, value: "{{.Env.BATON_LOW_LATENCY}}" }
             # The CSI driver replaces this file when the certificate is renewed, and the node reloads it.

@@ -47,7 +47,7 @@ internal sealed class AgedPart(FailoverRun run, Budgets budgets, CancellationTok
     private async Task MeasureAsync(LocalMachine machine, Queue<LeaderFault> faults)
     {
         var conditions = run.Conditions.Paced();
-        run.Say($"Starting a cluster with {run.AgedPartitions} partitions, paced at {conditions.PaceMs} ms …");
+        run.Say($"Starting a cluster with {run.AgedPartitions} partitions, {conditions.DescribePace()} …");
         var topic = await ReplicatedTopic.StartAsync(machine, "a", run.AgedPartitions, o => conditions.Apply(machine, o), ct);
         try
         {

@@ -11,7 +11,7 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
 {
     // Counted by "idle", and by "cost" with and without --low-latency.
     private const double ControlPlaneUsd = 42.50, ControlPlaneUsdPerNode = 0.44;
-    private const double PacedWrites = 1_000.0 / LocalClusterOptions.DeployedPaceMs, TableJournalCalls = 69;
+    private const double TableJournalCalls = 69;
 
     // What the exporter sends in a month, and an assumed volume of logs.
     private const double NodeMetricsGib = 2, GatewayMetricsGib = 0.4, LogsGib = 2;
@@ -24,11 +24,18 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
     /// <summary>For each 64 MiB: the roll of a journal with its sweep, and a partition's snapshot with its flush and sweep.</summary>
     private const double UpkeepWritesPerByte = (4 + 6) / (64.0 * 1024 * 1024);
 
-    private static readonly long SegmentBytes = new WalOptions().MaxSegmentBytes;
+    /// <summary>Above this load the leaders are spread.</summary>
+    private const double MaxOneLeaderBytes = 10e6;
+
+    private static readonly WalOptions Deployed = new() { WritesPerSecond = Conditions.Deployed.WritesPerSecond ?? 0 };
+    private static readonly long SegmentBytes = Deployed.MaxSegmentBytes;
+
+    /// <summary>The nodes that lead partitions.</summary>
+    public int Leaders => Load.BytesPerSecond <= MaxOneLeaderBytes ? 1 : Nodes;
 
     /// <summary>Blob writes a second: journals, offset commits, flushes, upkeep, and the erasure of each segment.</summary>
-    public double Writes => (Nodes * PacedWrites) + Math.Min(PacedWrites, Load.Consumers / AutoCommitSeconds)
-        + StorageBill.SteadyFlushes(Nodes, Load.Partitions, LogBytes)
+    public double Writes => JournalWrites + Math.Min(1 / WritePace.OfMetadata(Deployed).TotalSeconds, Load.Consumers / AutoCommitSeconds)
+        + StorageBill.SteadyFlushes(Leaders, Load.Partitions, LogBytes)
         + (LogBytes * UpkeepWritesPerByte) + (LogBytes / SegmentBytes * CleanupBudget.RunWrites);
 
     public double Hosts => FleetBill.Hosts(Nodes * NodeCores / 2, Gateways * GatewayCores).Sum(h => h.Price.Of(h.Quantity));
@@ -55,9 +62,11 @@ internal sealed record ClusterBill(Workload Load, int Nodes, int NodeCores, int 
     public double Pair => Total + Secondary + Peering;
 
     /// <summary>What journals in a table save one cluster; null where its nodes are too busy for them.</summary>
-    public double? LowLatencySaving => LogBytes / Nodes <= MaxTableJournalBytes
-        ? Nodes * (Price.BlobWrites.Of(PacedWrites * Price.MonthSeconds) - Price.Tables.Of(TableJournalCalls * Price.MonthSeconds))
+    public double? LowLatencySaving => LogBytes / Leaders <= MaxTableJournalBytes
+        ? Price.BlobWrites.Of(JournalWrites * Price.MonthSeconds) - Price.Tables.Of(Leaders * TableJournalCalls * Price.MonthSeconds)
         : null;
+
+    private double JournalWrites => Leaders / WritePace.OfJournal(Deployed, Leaders).Interval.TotalSeconds;
 
     private double LogBytes => Load.BytesPerSecond * Framing;
 }

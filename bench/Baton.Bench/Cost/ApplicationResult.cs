@@ -64,9 +64,9 @@ internal sealed record ApplicationResult
     /// <summary>No client has a reason to resend or to rebalance, so even the at-least-once applications must be exact.</summary>
     public bool IsCorrect => Errors + Lost + Output.Duplicated + Output.Reordered == 0;
 
-    private double Megabytes => Usage.Acknowledged * KafkaBench.MessageBytes / 1e6;
+    public double Cores => Usage.GatewayCores + Usage.NodeCores;
 
-    private double Cores => Usage.GatewayCores + Usage.NodeCores;
+    private double Megabytes => Usage.Acknowledged * KafkaBench.MessageBytes / 1e6;
 
     /// <summary>Prints a table with a column for each application.</summary>
     public static void Print(int partitions, IReadOnlyList<ApplicationResult> results)

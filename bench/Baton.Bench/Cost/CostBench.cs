@@ -13,11 +13,6 @@ internal static class CostBench
 {
     private const int MaxStarts = 3;
 
-    /// <summary>The goal for blob writes a second, at up to <see cref="DefaultRate"/> messages and the deployed pace.</summary>
-    private const int MaxWrites = 45;
-
-    private const int DefaultRate = 1_000;
-
     public static Command Command()
     {
         var names = new Option<string[]>("--application")
@@ -28,11 +23,12 @@ internal static class CostBench
         };
         names.AcceptOnlyFromAmong([.. Application.All.Select(a => a.Name)]);
         var partitions = WholeNumber.List("--partitions", "Partitions of the topic, one run for each number", 1, 1_000, [100, 1_000]);
-        var rate = WholeNumber.Option("--rate", "Messages of 1 KiB per second, except in bulk", 1, 100_000, () => DefaultRate);
-        var consumers = WholeNumber.Option("--consumers", "Consumers in consume, commit and eos", 1, 200, () => 4);
+        var rate = WholeNumber.Option("--rate", "Messages of 1 KiB per second, except in bulk", 1, 100_000, () => CostGoals.Rate);
+        var consumers = WholeNumber.Option("--consumers", "Consumers in consume, commit and eos", 1, 200, () => CostGoals.Consumers);
         var seconds = WholeNumber.Option("--seconds", "Seconds that each application is measured", 1, 3_600, () => 20);
         var warmUp = WholeNumber.Option("--warm-up", "Seconds of load before that", 0, 3_600, () => 10);
-        var brokerIds = WholeNumber.Option("--broker-ids", "Brokers that clients see (Kafka:BrokerIds)", 1, 64, () => 1);
+        var brokerIds = DevHost.Commands.WholeNumber.Optional(
+            "--broker-ids", "Brokers that clients see (Kafka:BrokerIds), 1 to 64. Default: unset.", least: 1, most: 64);
         var idempotent = new Option<bool>("--idempotent")
         {
             Description = "Use an idempotent producer. Without --application, runs only that producer.",
@@ -42,7 +38,7 @@ internal static class CostBench
         {
             names, partitions, rate, consumers, seconds, warmUp, idempotent, brokerIds, lowLatency,
         };
-        var conditions = ConditionsOptions.AddTo(command, LocalClusterOptions.DeployedPaceMs);
+        var conditions = ConditionsOptions.AddTo(command, isPaced: true);
         command.SetAction((parsed, ct) =>
         {
             var clock = Stopwatch.StartNew();
@@ -96,15 +92,14 @@ internal static class CostBench
                 }
             }
 
-            var hasGoal = plan is { Rate: <= DefaultRate, Conditions.PaceMs: >= LocalClusterOptions.DeployedPaceMs };
-            foreach (var result in results.Where(r => hasGoal && !r.Application.IsBulk && r.Bill.Writes > MaxWrites))
+            foreach (var miss in results.SelectMany(result => CostGoals.Missed(plan, partitions, result)))
             {
-                Console.WriteLine($"{result.Application.Name} misses the goal of {MaxWrites} writes a second: {result.Bill.Writes:0.0}");
+                Console.WriteLine(miss);
                 hasFailed = true;
             }
         }
 
-        var brokers = plan.BrokerIds > 1 ? $", {plan.BrokerIds} broker ids" : "";
+        var brokers = plan.BrokerIds is { } ids ? $", Kafka:BrokerIds {ids}" : "";
         var mode = plan.IsLowLatency ? ", low-latency mode" : "";
         Console.WriteLine($"{plan.Conditions}{brokers}{mode}, librdkafka {Library.VersionString}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
         return hasFailed ? 1 : 0;
@@ -124,7 +119,7 @@ internal static class CostBench
             var run = new ApplicationRun(machine, topic, new CallCounter(topic.Cluster, storageLog), plan, ct);
             try
             {
-                // Two leading nodes make a third fewer appends than three, and a rebalance would follow.
+                // A rebalance would follow, in the middle of the measurement.
                 if ((await topic.InSyncAsync(ct)).Any(p => p.Term > 1))
                 {
                     plan.Say($"A healthy node was failed over during the start. Discarding the cluster; {MaxStarts} starts are allowed.");

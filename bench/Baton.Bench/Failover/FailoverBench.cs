@@ -27,7 +27,7 @@ internal static class FailoverBench
             most: 1_000);
         var age = WholeNumber.Option(
             "--age", "Seconds of load that age the logs, and the consumer's lag; 0 skips that part", 0, 3_600, () => 300);
-        var conditions = new ConditionsOptions($"0, and {LocalClusterOptions.DeployedPaceMs} with aged logs");
+        var conditions = new ConditionsOptions("with aged logs or --as-deployed");
         var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
         var seconds = WholeNumber.Option("--seconds", "Seconds after which a part starts no further round", 1, 100_000, () => 1_200);
         var routine = WholeNumber.Option("--routine", "Routine messages queued while urgent ones are sent", 1, 100_000, () => 5_000);
@@ -52,7 +52,7 @@ internal static class FailoverBench
         var command = new Command("failover", "Failover times, compared with etcd.")
         {
             kills, freezes, blackHoles, partitions, seed, seconds, routine, pause, delay, only, etcd, age,
-            conditions.Pace, conditions.Profile, conditions.AsDeployed,
+            conditions.Pace, conditions.Policy, conditions.Profile, conditions.AsDeployed,
         };
         command.Validators.Add(given => RefuseUnused(given, only, age, conditions));
         command.SetAction((parsed, cancellationToken) =>
@@ -90,7 +90,7 @@ internal static class FailoverBench
         Option[] unused = Text(only) switch
         {
             null or FailoverRun.OnlyAged => [],
-            FailoverRun.OnlyStandIns => [age, conditions.Pace, conditions.AsDeployed],
+            FailoverRun.OnlyStandIns => [age, conditions.Pace, conditions.Policy, conditions.AsDeployed],
             _ => [age],
         };
         foreach (var option in unused.Where(o => given.GetResult(o) is { Implicit: false }))

@@ -15,9 +15,8 @@ internal static partial class ScaleBench
 {
     private const int MessagesPerSecond = 1_000;
 
-    /// <summary>The goals hold up to so many partitions, and for this pace. Other runs are only reported.</summary>
+    /// <summary>The goals hold up to so many partitions, and for the deployed pace. Other runs are only reported.</summary>
     private const int GoalPartitions = 1_000;
-    private const int GoalPaceMs = 100;
 
     private static readonly TimeSpan Counted = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
@@ -27,7 +26,7 @@ internal static partial class ScaleBench
         var partitions = WholeNumber.List(
             "--partitions", "Partitions of the topic, one cluster for each number", 3, 10_000, [10, 100, 1_000, 5_000]);
         var command = new Command("scale", "Storage calls, connections and orchestrations by partition count.") { partitions };
-        var conditions = ConditionsOptions.AddTo(command, LocalClusterOptions.DeployedPaceMs);
+        var conditions = ConditionsOptions.AddTo(command, isPaced: true);
         command.SetAction(async (parsed, ct) =>
         {
             var hasMissed = false;
@@ -52,7 +51,7 @@ internal static partial class ScaleBench
             await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, conditions.Storage, ct);
             var cluster = await ReplicatedTopic.StartClusterAsync(machine, "a", conditions, ct);
             var budgets = new Budgets();
-            await MeasureAsync(cluster, new CallCounter(cluster, storageLog), partitions, conditions.PaceMs ?? 0, budgets, ct);
+            await MeasureAsync(cluster, new CallCounter(cluster, storageLog), partitions, conditions, budgets, ct);
             await cluster.KillEverythingAsync();
             budgets.Print();
             Console.WriteLine($"{conditions}, {DateTimeOffset.UtcNow:yyyy-MM-dd}");
@@ -65,9 +64,9 @@ internal static partial class ScaleBench
     }
 
     private static async Task MeasureAsync(
-        LocalCluster cluster, CallCounter counter, int partitions, int paceMs, Budgets budgets, CancellationToken ct)
+        LocalCluster cluster, CallCounter counter, int partitions, Conditions conditions, Budgets budgets, CancellationToken ct)
     {
-        Console.WriteLine($"{partitions} partitions, paced at {paceMs} ms: creating the topic …");
+        Console.WriteLine($"{partitions} partitions, {conditions.DescribePace()}: creating the topic …");
         var clock = Stopwatch.StartNew();
         var topic = await ReplicatedTopic.CreateAsync(cluster, partitions, ct);
         using var producer = new PacedProducer(topic, idempotent: false, KafkaBench.MessageBytes);
@@ -76,11 +75,12 @@ internal static partial class ScaleBench
         Add("seconds until the topic is created, each partition written, and all replicas in sync", clock.Elapsed.TotalSeconds, 60);
 
         Console.WriteLine($"Writing {MessagesPerSecond} messages a second …");
-        var isPaced = paceMs == GoalPaceMs;
+        var isPaced = conditions.IsPacedAsDeployed;
         var load = await SteadyLoad.MeasureAsync(topic, producer, counter, MessagesPerSecond, Counted, ct);
         Add(Text($"billed writes a second, {load.Bill.LaterFlushes:0.0} later flushes included"), load.Bill.Writes, isPaced ? 35 : null);
         Add("USD a month for them", load.Bill.WritesUsd, isPaced ? 600 : null);
-        Add(Text($"median latency in ms, at {load.Messages:0} messages a second"), load.LatencyMs, isPaced ? 2 * paceMs : null);
+        var latencyGoalMs = partitions <= 100 ? 50 : 200;
+        Add(Text($"median latency in ms, at {load.Messages:0} messages a second"), load.LatencyMs, isPaced ? latencyGoalMs : null);
         if (NodeConnections.MostBetweenTwo(cluster) is { } connections)
         {
             Add("connections between two nodes", connections, 10);

@@ -126,12 +126,12 @@ public sealed class LocalCluster : IAsyncDisposable
             ["Cluster__ReplicationSecret"] = Secrets.ReplicationSecret,
             ["Cluster__GatewaySecret"] = Secrets.GatewaySecret,
             ["Storage__ConnectionString"] = _options.StorageConnectionString,
-            ["Placement__LeaderPolicy"] = _options.LeaderPolicy.ToString(),
 
             // Only one instance writes: what it wrote, those who wait learn at once.
             ["Route__LookMs"] = "1000",
             ["ServiceBusConnection"] = ServiceBus.ConnectionString,
         };
+        SetUnlessInherited(settings, "Placement__LeaderPolicy", _options.LeaderPolicy.ToString());
         _options.Tls?.ConfigureServer(settings);
         foreach (var (key, value) in _options.AppSettings)
         {
@@ -313,6 +313,15 @@ public sealed class LocalCluster : IAsyncDisposable
         }
     }
 
+    // Every process inherits the environment, and what the user has set there wins.
+    private static void SetUnlessInherited(Dictionary<string, string> settings, string name, string? value)
+    {
+        if (value is not null && string.IsNullOrEmpty(Environment.GetEnvironmentVariable(name)))
+        {
+            settings[name] = value;
+        }
+    }
+
     private async Task<Uri> ListeningAsync(ChildProcess process, string kind, CancellationToken cancellationToken)
     {
         var ready = $"Baton {kind} listening on ";
@@ -344,11 +353,8 @@ public sealed class LocalCluster : IAsyncDisposable
             // All nodes are stopped together, perhaps without a control plane: none must wait for long to be taken over from.
             ["Node__DrainTimeoutMs"] = "3000",
         };
-        if (_options.PaceMs is { } paceMs)
-        {
-            environment["Wal__PaceMs"] = paceMs.ToString(CultureInfo.InvariantCulture);
-        }
-
+        SetUnlessInherited(environment, "Wal__PaceMs", _options.PaceMs?.ToString(CultureInfo.InvariantCulture));
+        SetUnlessInherited(environment, "Wal__WritesPerSecond", _options.WritesPerSecond?.ToString(CultureInfo.InvariantCulture));
         _options.Tls?.ConfigureNode(environment);
         var own = _options.NodeSettingsOf?.Invoke(index) ?? new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var (key, value) in _options.NodeSettings.Concat(own))

@@ -6,9 +6,6 @@ namespace Baton.DevHost.Clusters;
 /// <summary>How to run one cluster on this machine.</summary>
 public sealed record LocalClusterOptions
 {
-    /// <summary>The default of <c>Wal:PaceMs</c> in the deployment templates.</summary>
-    public const int DeployedPaceMs = 100;
-
     /// <summary>Its id.</summary>
     public required string ClusterId { get; init; }
 
@@ -45,8 +42,11 @@ public sealed record LocalClusterOptions
     /// <summary>With certificates, the control plane, the nodes and both listeners of the gateway speak only TLS.</summary>
     public LocalCertificates? Tls { get; init; }
 
-    /// <summary>The nodes' <c>Wal:PaceMs</c>; null leaves it to the environment.</summary>
+    /// <summary>The nodes' <c>Wal:PaceMs</c>, unless the environment has one.</summary>
     public int? PaceMs { get; init; }
+
+    /// <summary>The nodes' <c>Wal:WritesPerSecond</c>, unless the environment has one.</summary>
+    public int? WritesPerSecond { get; init; }
 
     /// <summary>Number of nodes.</summary>
     public int Nodes { get; init; } = 2;
@@ -60,7 +60,10 @@ public sealed record LocalClusterOptions
     /// <summary>On how many nodes each of the channels is to be, the leader's counted.</summary>
     public int ReplicationFactor { get; init; } = 1;
 
-    /// <summary>Which of a channel's nodes leads it. Spread, unlike the function app's own default: with few channels there would else be nodes that lead none, and nothing to see of them.</summary>
+    /// <summary>
+    /// Which of a channel's nodes leads it, unless the environment has a <c>Placement:LeaderPolicy</c>. Spread, unlike the function app's
+    /// own default, so that every node has something to show.
+    /// </summary>
     public LeaderPolicy LeaderPolicy { get; init; } = LeaderPolicy.Spread;
 
     /// <summary>Further settings of the function app, <c>Section__Name</c>.</summary>

@@ -8,7 +8,8 @@ internal static class ConditionsOption
 {
     public static Option<bool> AsDeployed { get; } = new("--as-deployed")
     {
-        Description = "Run the clusters as in Azure: with pacing, TLS and, unless another is given, the storage profile azure.",
+        Description = "Run as in Azure: with the templates' write budget, leader policy and TLS, "
+            + "and the storage profile azure unless another is given.",
     };
 
     public static Conditions Of(ParseResult parsed)

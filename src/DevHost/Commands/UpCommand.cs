@@ -65,7 +65,8 @@ internal static class UpCommand
 
     public static void AddTo(Command command)
     {
-        Option[] all = [Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies, Tls, Profile];
+        Option[] all =
+            [Data, ClusterId, Port, NodePort, GatewayPort, KafkaPort, Nodes, Channels, Copies, Tls, Profile, ConditionsOption.AsDeployed];
         foreach (var option in all)
         {
             command.Options.Add(option);
@@ -89,9 +90,14 @@ internal static class UpCommand
                 .. Enumerable.Range(0, parsed.GetValue(Nodes)).Select(i => new WantedPort(parsed.GetValue(NodePort) + i, $"node {i + 1} of cluster {parsed.GetValue(ClusterId)}", "--node-port")),
             ],
             parsed.GetValue(KafkaPort),
-            parsed.GetValue(Tls),
-            parsed.GetValue(Profile),
+            ConditionsOf(parsed),
             cancellationToken)));
+    }
+
+    private static Conditions ConditionsOf(ParseResult parsed)
+    {
+        var conditions = ConditionsOption.Of(parsed);
+        return parsed.GetResult(Tls) is { Implicit: false } ? conditions with { UsesTls = parsed.GetValue(Tls) } : conditions;
     }
 
     // Its channels, its nodes and its gateway are named after it, and these names have limits.
@@ -128,8 +134,7 @@ internal static class UpCommand
         Func<LocalClusterOptions, LocalClusterOptions> configure,
         IReadOnlyList<WantedPort> ports,
         int? kafkaPort,
-        bool useTls,
-        StorageProfile? profile,
+        Conditions conditions,
         CancellationToken cancellationToken)
     {
         if (kafkaPort is { } kafka)
@@ -149,16 +154,15 @@ internal static class UpCommand
         try
         {
             Terminal.Console.MarkupLine($"[grey]Starting cluster {clusterId}; data in {Markup.Escape(data)}[/]");
-            if (profile is not null)
+            if (conditions.Storage is { } profile)
             {
                 Terminal.Console.MarkupLine($"[grey]Storage profile: {profile.Name}[/]");
             }
 
-            await using var machine = await LocalMachine.StartAsync(data, [clusterId], keepData: true, profile, cancellationToken);
-            var tls = useTls ? machine.Certificates : null;
+            await using var machine = await LocalMachine.StartAsync(data, [clusterId], keepData: true, conditions.Storage, cancellationToken);
             var cluster = await machine.StartClusterAsync(
-                clusterId, o => configure(o) with { KafkaPort = kafkaPort, Tls = tls }, cancellationToken);
-            await PrintAsync(cluster, new DataFolder(data), tls, cancellationToken);
+                clusterId, o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort }, cancellationToken);
+            await PrintAsync(cluster, new DataFolder(data), cluster.Tls, cancellationToken);
             try
             {
                 await cluster.WaitForControlPlaneExitAsync(cancellationToken);
@@ -212,6 +216,13 @@ internal static class UpCommand
 
         table.AddRow("logs", Markup.Escape(data.Logs));
         Terminal.Console.Write(table);
+        if (tls is not null)
+        {
+            Terminal.Console.MarkupLine("A librdkafka client needs these settings for TLS:");
+            Terminal.Command("security.protocol=SSL");
+            Terminal.Command($"ssl.ca.location={tls.CaFile}");
+        }
+
         var secrets = Typed.Path(data.SecretsFile(cluster.ClusterId));
         var messages = $"{cluster.Gateway}channels/{cluster.Channels[0]}/messages";
         var curl = tls is null ? "curl" : $"curl --cacert {Typed.Path(tls.CaFile)}";

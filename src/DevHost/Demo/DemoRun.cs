@@ -26,7 +26,7 @@ internal sealed record DemoRun(
 
     /// <summary>Starts the clusters, runs <paramref name="demoAsync"/> on them, and stops them.</summary>
     /// <param name="dataFolder">Where each run makes its folder.</param>
-    /// <param name="conditions">The storage profile, pacing and TLS.</param>
+    /// <param name="conditions">The storage profile, pacing, leader policy and TLS.</param>
     /// <param name="gatewaySettings">Of both gateways.</param>
     /// <param name="sharesStorage">False gives each cluster a subfolder and a storage service of its own, which can fail with it.</param>
     /// <param name="demoAsync">The demo.</param>

@@ -121,6 +121,32 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(devHost, AllChildren(devHost));
     }
 
+    [LongTheory]
+    [InlineData("", 1)]
+    [InlineData("Spread", 2)]
+    public async Task As_deployed_one_node_leads_unless_the_environment_says_otherwise(string policy, int leaders)
+    {
+        await using var devHost = DevHostProcess.StartWith(
+            new() { ["Placement__LeaderPolicy"] = policy },
+            "--as-deployed", "--data", _folder, "--port", Free(), "--gateway-port", Free(), "--node-port", Free(), "--kafka-port", Free());
+        var lines = new List<string>();
+        await devHost.WaitForLineAsync(IsLast, Patience, CancellationToken.None);
+
+        Assert.Contains("Storage profile: azure", lines, StringComparer.Ordinal);
+        Assert.Contains("security.protocol=SSL", lines, StringComparer.Ordinal);
+        Assert.Equal(leaders, Enumerable.Range(1, 2).Count(n => lines.Exists(l => l.Contains($"led by a-node{n}", StringComparison.Ordinal)
+            && l.Contains("channel a-ch", StringComparison.Ordinal))));
+        await KilledAsync(devHost, AllChildren(devHost));
+
+        static string Free() => DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture);
+
+        bool IsLast(string line)
+        {
+            lines.Add(line.Trim());
+            return line.Contains("Ctrl-C stops", StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public async Task A_port_in_use_is_said_with_the_port_its_purpose_and_the_option_and_nothing_is_started()
     {

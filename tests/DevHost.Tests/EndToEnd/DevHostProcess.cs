@@ -11,8 +11,10 @@ internal static class DevHostProcess
 {
     private const int Interrupt = 2;
 
-    public static ChildProcess Start(params string[] arguments) =>
-        StartProgram(["dotnet", Assembly(), .. arguments], folder: null, new Dictionary<string, string>(StringComparer.Ordinal));
+    public static ChildProcess Start(params string[] arguments) => StartWith(new(StringComparer.Ordinal), arguments);
+
+    public static ChildProcess StartWith(Dictionary<string, string> environment, params string[] arguments) =>
+        StartProgram(["dotnet", Assembly(), .. arguments], folder: null, environment);
 
     /// <summary>Starts a program that Ctrl-C stops, and that ends with this process.</summary>
     /// <param name="command">What is typed: <c>NAME=value</c> may stand before the program.</param>

@@ -132,7 +132,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         Nodes = 2,
         Channels = 0,
         KafkaPort = 0,
-        PaceMs = LocalClusterOptions.DeployedPaceMs,
+        PaceMs = 100,
         ProgramOf = built => _released.GetValueOrDefault(built, built),
         AppSettings = Settings(NoFalseFailovers),
         NodeSettings = Settings(("Metadata__GroupDelayMs", "0"), ("Node__DrainTimeoutMs", "10000")),

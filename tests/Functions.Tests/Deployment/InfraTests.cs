@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.DevHost.Clusters;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -157,8 +158,29 @@ public sealed partial class InfraTests
     }
 
     [BicepFact]
-    public async Task Leaders_are_spread_over_the_nodes_as_in_the_benchmarks() =>
-        Assert.Equal(nameof(LeaderPolicy.Spread), (await SettingsAsync())["Placement:LeaderPolicy"]);
+    public async Task A_local_cluster_as_deployed_has_the_defaults_of_the_templates()
+    {
+        var (azd, local) = (await AzdEnvironment.Full.Value, Conditions.Deployed);
+        var (node, gateway) = ((await DeployedProgram.NodeAsync(azd)).Environment, (await DeployedProgram.GatewayAsync(azd)).Environment);
+
+        Assert.Equal($"{local.LeaderPolicy}", AppSettings(azd)["Placement:LeaderPolicy"]);
+        Assert.Equal($"{local.WritesPerSecond}", node["Wal__WritesPerSecond"]);
+        Assert.Equal($"{local.PaceMs}", node["Wal__PaceMs"]);
+        Assert.Equal(local.UsesTls, node.ContainsKey("Tls__Certificate"));
+
+        // A local cluster sets neither.
+        Assert.Equal(("false", ""), (node["Wal__LowLatency"], gateway["Kafka__BrokerIds"]));
+    }
+
+    [BicepFact]
+    public async Task The_operator_chooses_the_pace_and_the_leader_policy()
+    {
+        var azd = await AzdEnvironment.Changed.Value;
+        var node = (await DeployedProgram.NodeAsync(azd)).Environment;
+
+        Assert.Equal(nameof(LeaderPolicy.Spread), AppSettings(azd)["Placement:LeaderPolicy"]);
+        Assert.Equal(("60", "0"), (node["Wal__WritesPerSecond"], node["Wal__PaceMs"]));
+    }
 
     [BicepFact]
     public async Task A_node_that_cannot_join_stops_a_rollout_and_is_not_restarted() =>
@@ -368,11 +390,8 @@ public sealed partial class InfraTests
     }
 
     [BicepFact]
-    public async Task Gateways_have_one_broker_id_unless_the_operator_asks_for_more()
-    {
-        Assert.Equal("1", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Full.Value)).Environment["Kafka__BrokerIds"]);
+    public async Task Gateways_have_the_broker_ids_that_the_operator_asks_for() =>
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
-    }
 
     [BicepFact]
     public async Task Without_a_name_for_Kafka_clients_there_is_no_port_and_no_secret_for_them()
