@@ -3986,6 +3986,7 @@ components:
         promotedFrom: {type: string}
         promotionBroadcastId: {type: integer, format: int64}
         servesConsumerProtocol: {type: boolean, description: Every node supports Kafka's consumer protocol (KIP-848).}
+        isPaced: {type: boolean, description: The node paces its writes.}
     MirrorRoute:
       type: object
       required: [nodes, metadataLeader, topics]

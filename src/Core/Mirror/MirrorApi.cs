@@ -181,6 +181,9 @@ public sealed record MirrorRoleView(
     /// <summary>Every node knows the consumer group protocol (KIP-848), so gateways advertise it.</summary>
     public bool ServesConsumerProtocol { get; init; }
 
+    /// <summary>The node paces its writes, so producers need more requests in flight. Versions before 0.5.0 do not say.</summary>
+    public bool IsPaced { get; init; }
+
     /// <summary>
     /// Whether this cluster has replaced <paramref name="primary"/>, which is in <paramref name="epoch"/>. A promotion that a failback has
     /// overtaken does not count, although a node may name it until its next heartbeat.

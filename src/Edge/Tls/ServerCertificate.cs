@@ -23,6 +23,9 @@ public sealed class ServerCertificate : IDisposable
 
     internal SslStreamCertificateContext Current => _context.Current;
 
+    /// <summary>Whether a client that connects to <paramref name="host"/> finds that name in the certificate.</summary>
+    public bool Covers(string host) => Current.TargetCertificate.MatchesHostname(host);
+
     /// <inheritdoc/>
     public void Dispose() => _context.Dispose();
 

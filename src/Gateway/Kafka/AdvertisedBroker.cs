@@ -1,3 +1,5 @@
+using Baton.Edge.Tls;
+using Baton.Gateway.Kafka.Mirror;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
@@ -14,4 +16,8 @@ internal sealed class AdvertisedBroker(IOptions<KafkaSettings> settings)
 
     /// <summary>The port that clients connect to.</summary>
     public int Port => settings.Value.AdvertisedPort ?? Door?.IPEndPoint?.Port ?? 0;
+
+    /// <summary>Whether clients can reach <see cref="VirtualBrokers"/> wherever they reach <see cref="Host"/>.</summary>
+    public bool AllowsVirtualBrokers => VirtualBrokers.NameOf(Host) is var name
+        && (name == Host || Door?.ApplicationServices.FindCertificate(KafkaSettings.Section)?.Covers(name) != false);
 }

@@ -92,6 +92,7 @@ internal static partial class KafkaDoor
         services.AddSingleton<DescribeConfigsHandler>();
         services.AddSingleton<AlterConfigsHandler>();
         services.AddSingleton<BatchSender>();
+        services.AddSingleton<ProducerSpread>();
         services.AddSingleton<ProduceHandler>();
         services.AddSingleton<InitProducerIdHandler>();
         services.AddSingleton<ChannelReads>();

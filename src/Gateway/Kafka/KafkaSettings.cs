@@ -26,8 +26,11 @@ internal sealed class KafkaSettings
     /// <summary>The port that clients are told; without it the one that is listened on.</summary>
     public int? AdvertisedPort { get; set; }
 
-    /// <summary>Brokers that clients see for each cluster. Producers get more requests in flight; consumers need more fetches.</summary>
-    public int BrokerIds { get; set; } = 1;
+    /// <summary>
+    /// Brokers that all clients see for each cluster. Without it they see one, except for the producers that need more: see
+    /// <see cref="Produce.ProducerSpread"/>.
+    /// </summary>
+    public int? BrokerIds { get; set; }
 
     /// <summary>
     /// Parts of client ids, separated by commas. Such a client sees one broker for each cluster. Admin clients add up the groups,
@@ -65,10 +68,10 @@ internal sealed class KafkaSettings
     /// <summary>The host that is advertised.</summary>
     public string Host => AdvertisedHost.Length > 0 ? AdvertisedHost : ListenAddress;
 
-    /// <summary>The brokers per cluster for one client. Its id is the same on all its connections, so they agree.</summary>
-    public int BrokerIdsFor(string? clientId) =>
+    /// <summary>Whether a client is one of <see cref="SingleBrokerClients"/>. Its id is the same on all its connections.</summary>
+    public bool ShowsOneBrokerTo(string? clientId) =>
         SingleBrokerClients.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Any(part => clientId?.Contains(part, StringComparison.OrdinalIgnoreCase) == true) ? 1 : BrokerIds;
+            .Any(part => clientId?.Contains(part, StringComparison.OrdinalIgnoreCase) == true);
 }
 
 /// <summary>Names the setting, its value and the fix.</summary>
@@ -79,7 +82,7 @@ internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
         var wrong = new SettingProblems();
         wrong.CheckRange("Kafka:Port", options.Port ?? 0, 0, 65_535);
         wrong.CheckRange("Kafka:AdvertisedPort", options.AdvertisedPort ?? 1, 1, 65_535);
-        wrong.CheckRange("Kafka:BrokerIds", options.BrokerIds, 1, VirtualBrokers.MaxCount);
+        wrong.CheckRange("Kafka:BrokerIds", options.BrokerIds ?? 1, 1, VirtualBrokers.MaxCount);
         wrong.CheckRange("Kafka:MaxReauthMs", options.MaxReauthMs, 0, int.MaxValue);
         wrong.CheckRange("Kafka:HoldMs", options.HoldMs, 100, 600_000);
         wrong.CheckRange("Kafka:IsolationTimeoutMs", options.IsolationTimeoutMs, 1_000, 3_600_000);

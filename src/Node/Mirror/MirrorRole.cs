@@ -10,6 +10,7 @@ using Baton.Node.Leadership;
 using Baton.Node.Metadata;
 using Baton.Node.Replication;
 using Baton.Node.Settings;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -46,7 +47,13 @@ internal readonly record struct ChannelPlace(ChannelKind Kind, MirrorState? Stat
 
 /// <summary>The role of the cluster's topics as this node knows it: from its heartbeats, its metadata, and its secondaries.</summary>
 internal sealed class MirrorRole(
-    HeardStanding heard, MetadataCopy copy, ICluster cluster, EarlyBeat early, IOptions<ClusterSettings> settings, TimeProvider time)
+    HeardStanding heard,
+    MetadataCopy copy,
+    ICluster cluster,
+    EarlyBeat early,
+    WalStore store,
+    IOptions<ClusterSettings> settings,
+    TimeProvider time)
 {
     private static readonly TimeSpan HearWithin = TimeSpan.FromSeconds(2);
 
@@ -241,7 +248,11 @@ internal sealed class MirrorRole(
         var (standing, state) = (heard.Now, copy.State.Mirror);
         if (standing?.Mirror is not { Topics: not null } mirror)
         {
-            return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, []) { ServesConsumerProtocol = ServesConsumerProtocol };
+            return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, [])
+            {
+                ServesConsumerProtocol = ServesConsumerProtocol,
+                IsPaced = store.Pace > TimeSpan.Zero,
+            };
         }
 
         var promoted = SupersededBy(standing, state);
@@ -269,6 +280,7 @@ internal sealed class MirrorRole(
             Epoch = state?.Epoch ?? 0,
             Lineage = state?.Lineage,
             ServesConsumerProtocol = ServesConsumerProtocol,
+            IsPaced = store.Pace > TimeSpan.Zero,
         };
     }
 

@@ -24,14 +24,14 @@ public sealed class BrokerViewTests
     [InlineData("a", true, "local", true, B)]
     public void A_mirrored_topic_is_led_by_the_primary_for_writers_and_for_all_clients_of_a_superseded_cluster(
         string primary, bool isSuperseded, string topic, bool hasWritten, int leader) =>
-        Assert.Equal(leader, View(Secondary with { Primary = primary, IsSuperseded = isSuperseded }).LeaderId(topic, 0, hasWritten));
+        Assert.Equal(leader, View(Secondary with { Primary = primary, IsSuperseded = isSuperseded }).LeaderId(topic, 0, 1, hasWritten));
 
     [Fact]
     public void A_primary_without_a_Kafka_address_is_never_named()
     {
         var view = View(Secondary with { Brokers = [] });
 
-        Assert.Equal((B, B), (view.Primary.NodeId, view.LeaderId("orders", 0, needsPrimary: true)));
+        Assert.Equal((B, B), (view.Primary.NodeId, view.LeaderId("orders", 0, 1, needsPrimary: true)));
         Assert.Equal([view.Self], view.All);
     }
 
@@ -67,7 +67,21 @@ public sealed class BrokerViewTests
     {
         var view = View(Secondary with { Primary = "b" }, 8);
 
-        Assert.Equal(8, Enumerable.Range(0, 100).DistinctBy(i => view.LeaderId($"topic-{i}", 0, needsPrimary: false)).Count());
+        Assert.Equal(8, Enumerable.Range(0, 100).DistinctBy(i => view.LeaderId($"topic-{i}", 0, 1, needsPrimary: false)).Count());
+    }
+
+    [Theory]
+    [InlineData(5, "1:5")]
+    [InlineData(11, "49:11")]
+    [InlineData(12, "49:6 57:6")]
+    [InlineData(23, "49:6 57:6 65:11")]
+    public void Automatic_ids_lead_whole_runs_and_leave_small_topics_on_the_first(int partitions, string expected)
+    {
+        var view = new BrokerView(new("a", "a", A, "a", []), new Broker(A, "a.example", 9092), 16) { IsAutomatic = true };
+
+        var leaders = Enumerable.Range(0, partitions).CountBy(p => view.LeaderId("clicks", p, partitions, needsPrimary: true));
+
+        Assert.Equal(expected, string.Join(' ', leaders.Select(l => $"{l.Key}:{l.Value}")));
     }
 
     [Fact]
@@ -80,7 +94,7 @@ public sealed class BrokerViewTests
     }
 
     private static IEnumerable<int> Leaders(BrokerView view, string topic, bool needsPrimary) =>
-        Enumerable.Range(0, 13).Select(p => view.LeaderId(topic, p, needsPrimary));
+        Enumerable.Range(0, 13).Select(p => view.LeaderId(topic, p, 13, needsPrimary));
 
     private static BrokerView View(MirrorRoleView role, int ids = 1) => new(role, new Broker(B, "b.example", 9092), ids);
 }

@@ -52,6 +52,9 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
     /// <summary>Its batches in flight.</summary>
     public PartitionQueues Queues { get; } = new();
 
+    /// <summary>Whether it needs several broker ids.</summary>
+    public SpreadState Spread { get; } = new();
+
     /// <summary>Its requests in flight.</summary>
     public RequestOrder Order { get; } = new();
 

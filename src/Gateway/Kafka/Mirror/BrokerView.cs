@@ -21,6 +21,9 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>The primary's first broker; this cluster's where the primary's address is not configured.</summary>
     public Broker Primary { get; } = Role.Brokers.Where(b => b.ClusterId == Role.Primary).Select(Of).FirstOrDefault() ?? Self;
 
+    /// <summary>The further brokers are for the producers of <see cref="Produce.ProducerSpread"/>, and hidden from other clients.</summary>
+    public bool IsAutomatic { get; init; }
+
     /// <summary>All brokers: the only ids that a client may name, as in a replica assignment.</summary>
     public IReadOnlyList<Broker> All => [.. Role.Brokers.Select(Of).Prepend(Self).SelectMany(b => VirtualBrokers.Of(b, IdsPerCluster))];
 
@@ -37,10 +40,19 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// The broker that leads a partition. A secondary serves mirrored topics on its first broker alone, since it knows writers and idle
     /// readers only by their connection.
     /// </summary>
-    public int LeaderId(string topic, int partition, bool needsPrimary) =>
-        !IsCopy(topic) ? VirtualBrokers.LeaderId(Self, IdsPerCluster, topic, partition)
-        : needsPrimary || Role.IsSuperseded ? VirtualBrokers.LeaderId(Primary, IdsPerCluster, topic, partition)
-        : Self.NodeId;
+    public int LeaderId(string topic, int partition, int partitions, bool needsPrimary)
+    {
+        var isCopy = IsCopy(topic);
+        if (isCopy && !needsPrimary && !Role.IsSuperseded)
+        {
+            return Self.NodeId;
+        }
+
+        var first = isCopy ? Primary : Self;
+        return IsAutomatic
+            ? VirtualBrokers.LeaderIdInWholeRuns(first, IdsPerCluster, topic, partition, partitions)
+            : VirtualBrokers.LeaderId(first, IdsPerCluster, topic, partition);
+    }
 
     private static Broker Of(MirrorBroker broker) => new(broker.BrokerId, broker.Address.Host, broker.Address.Port);
 }

@@ -55,9 +55,13 @@ internal sealed class Brokers(
     public async Task<BrokerView> ReadKnownAsync(KafkaCall call)
     {
         await ReadAsync(call.Aborted);
-        return _known is { Role.IsAttaching: false } view
-            ? view with { IdsPerCluster = settings.Value.BrokerIdsFor(call.Header.ClientId) }
-            : throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway its cluster's broker id yet");
+        if (_known is not { Role.IsAttaching: false } view)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway its cluster's broker id yet");
+        }
+
+        var seesOne = view.IsAutomatic ? !call.Client.Spread.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
+        return seesOne ? view with { IdsPerCluster = 1 } : view;
     }
 
     /// <summary>
@@ -87,7 +91,19 @@ internal sealed class Brokers(
 
     private BrokerView View() => _known ?? ViewOf(Alone());
 
-    private BrokerView ViewOf(MirrorRoleView role) => new(role, new Broker(role.BrokerId, self.Host, self.Port), settings.Value.BrokerIds);
+    private BrokerView ViewOf(MirrorRoleView role)
+    {
+        var first = new Broker(role.BrokerId, self.Host, self.Port);
+        if (settings.Value.BrokerIds is { } count)
+        {
+            return new BrokerView(role, first, count);
+        }
+
+        // Without pacing a response takes one storage call, and one broker is enough.
+        return role.IsPaced && self.AllowsVirtualBrokers
+            ? new BrokerView(role, first, VirtualBrokers.AutomaticCount) { IsAutomatic = true }
+            : new BrokerView(role, first);
+    }
 
     private MirrorRoleView Alone()
     {

@@ -17,14 +17,17 @@ internal static class VirtualBrokers
     /// <summary>Each id costs librdkafka a thread, in every client.</summary>
     public const int MaxCount = 1 << MaxLetters;
 
-    private const int MaxLetters = 6;
+    /// <summary>Without <c>Kafka:BrokerIds</c>. At a pace of 33 ms that carries about 2,000 requests a second for one producer.</summary>
+    public const int AutomaticCount = 16;
 
     /// <summary>
     /// Consecutive partitions with one leader. A consumer that is assigned a range then needs few connections and fetches. Six busy
     /// partitions fill an idempotent librdkafka's five requests in flight and its send queue. With fewer, each of its broker threads spins
     /// while it waits for a response (rd_kafka_toppar_producer_serve).
     /// </summary>
-    private const int RunLength = 6;
+    public const int RunLength = 6;
+
+    private const int MaxLetters = 6;
 
     /// <summary>How many brokers can share <paramref name="host"/>. The letters of an IPv6 address do not count.</summary>
     public static int Capacity(string host) =>
@@ -46,12 +49,23 @@ internal static class VirtualBrokers
         return IdOf(first, (int)((start + (partition / RunLength)) % CountAt(first, count)));
     }
 
+    /// <summary>
+    /// As <see cref="LeaderId"/>, but no further broker gets less than a whole run, on which its thread would spin. A topic's last run
+    /// takes the remainder, and a topic without a whole run stays on the first broker. Adding partitions can move leaders.
+    /// </summary>
+    public static int LeaderIdInWholeRuns(Broker first, int count, string topic, int partition, int partitions)
+    {
+        var inWholeRuns = partitions - (partitions % RunLength);
+        return inWholeRuns == 0 ? first.NodeId : LeaderId(first, count, topic, Math.Min(partition, inWholeRuns - 1));
+    }
+
+    /// <summary>The name whose spellings are the hosts of the further brokers.</summary>
+    public static string NameOf(string host) => host == "127.0.0.1" ? "localhost" : host;
+
     private static int CountAt(Broker first, int count) => count == 1 ? 1 : Math.Min(count, Capacity(first.Host));
 
     // The first id is the cluster's slot, so no two clusters share an id.
     private static int IdOf(Broker first, int index) => first.NodeId + (index * MirrorState.MaxClusters);
-
-    private static string NameOf(string host) => host == "127.0.0.1" ? "localhost" : host;
 
     // librdkafka before 2.10 merges brokers with the same host and port (rd_kafka_broker_update). It compares letter case, which DNS and
     // TLS ignore. Each bit of the index flips the case of one letter.

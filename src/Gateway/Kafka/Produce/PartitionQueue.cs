@@ -50,13 +50,16 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     public bool Exists { get; set; }
 
     /// <summary>It has no batches and no partition.</summary>
-    public bool IsUnused
+    public bool IsUnused => IsEmpty && !Exists;
+
+    /// <summary>It has no batches.</summary>
+    public bool IsEmpty
     {
         get
         {
             lock (_lock)
             {
-                return _batches.Count == 0 && !Exists;
+                return _batches.Count == 0;
             }
         }
     }
@@ -82,6 +85,20 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         }
 
         return batch.Response.Task;
+    }
+
+    /// <summary>
+    /// Rejects a batch as a broker does that is not the leader. The queue must be empty. Batches that the client has sent behind it
+    /// fail as they do behind any batch that is not written.
+    /// </summary>
+    public void Redirect(QueuedBatch batch, int leaderId)
+    {
+        lock (_lock)
+        {
+            Complete(batch, KafkaError.NotLeaderOrFollower);
+            batch.Response.SetResult(
+                new ProducedPartition(partition, KafkaError.NotLeaderOrFollower, ErrorMessage: $"the leader is broker {leaderId}"));
+        }
     }
 
     /// <summary>Sends the oldest batch on <paramref name="pipeline"/>, which the queue then owns, and the others behind it.</summary>

@@ -11,7 +11,8 @@ using Baton.Kafka.Records;
 namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>Produce: puts each batch into its connection's <see cref="PartitionQueue"/>, unchanged.</summary>
-internal sealed class ProduceHandler(BatchSender sender, TransactionRequests transactions, LimitMonitor limits, TimeProvider time)
+internal sealed class ProduceHandler(
+    BatchSender sender, ProducerSpread spread, TransactionRequests transactions, LimitMonitor limits, TimeProvider time)
 {
     /// <summary>What became of each batch; null where the producer does not want to know.</summary>
     /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
@@ -95,6 +96,7 @@ internal sealed class ProduceHandler(BatchSender sender, TransactionRequests tra
             Lookups = batch.IsTransactional ? lookups : null,
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
-        return call.Client.Queues.Of(topic, partition.Index, sender).AddAsync(queued);
+        var queue = call.Client.Queues.Of(topic, partition.Index, sender);
+        return spread.TryRedirect(queue, queued, call) ? queued.Response.Task : queue.AddAsync(queued);
     }
 }

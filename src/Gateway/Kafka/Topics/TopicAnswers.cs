@@ -42,11 +42,11 @@ internal sealed class TopicAnswers(
             view.All,
             view.Role.KafkaClusterId,
             view.ControllerId(client.HasWritten),
-            [.. found.Select(t => t.LedBy(p => LeaderOf(t.Name!, p), client.LeaderEpoch) with { Operations = operations })],
+            [.. found.Select(t => t.LedBy(p => LeaderOf(t, p), client.LeaderEpoch) with { Operations = operations })],
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 
-        int LeaderOf(string topic, int partition) =>
-            view.LeaderId(topic, partition, client.HasWritten || redirects.SendsReader(view, topic, partition, client));
+        int LeaderOf(Found topic, int partition) => view.LeaderId(
+            topic.Name!, partition, topic.Partitions, client.HasWritten || redirects.SendsReader(view, topic.Name!, partition, client));
     }
 
     private bool MayBeAtPrimary(Found topic, BrokerView view) => topic.Name is { } name && view.IsCopy(name) && topic.Error switch

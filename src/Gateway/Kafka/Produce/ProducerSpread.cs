@@ -1,0 +1,87 @@
+using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Topics;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Kafka.Produce;
+
+/// <summary>
+/// Spreads idempotent librdkafka producers over <see cref="VirtualBrokers"/>. Such a producer has five requests in flight to a broker, with
+/// one partition in each. No other client has that limit, and only an idempotent producer keeps its order when a leader moves.
+/// <code>
+/// a connection carries                                            then
+/// an idempotent batch for a topic with a whole run of partitions  its Metadata responses show all brokers
+/// such batches for two brokers at once                            one is rejected, so that the producer asks for Metadata
+/// </code>
+/// Gateways share no state. A producer that asks on a new connection, or at an older gateway, is shown one broker again. It then sends all
+/// its batches there, and the second row brings it back. Every connection serves every partition, so that costs only time.
+/// </summary>
+internal sealed class ProducerSpread(Brokers brokers, TopicDirectory topics, IOptions<KafkaSettings> settings, TimeProvider time)
+{
+    /// <summary>Takes note of a batch that has arrived. True if it was rejected, and has its response.</summary>
+    public bool TryRedirect(PartitionQueue queue, QueuedBatch batch, KafkaCall call)
+    {
+        var (client, topic) = (call.Client, queue.Topic);
+        if (!batch.IsIdempotent || client.Library != ClientLibrary.Librdkafka
+            || brokers.Known is not { IsAutomatic: true } view || view.IsCopy(topic)
+            || topics.Cached(topic)?.Partitions.Count is not { } partitions)
+        {
+            return false;
+        }
+
+        if (!client.Spread.SeesAllBrokers)
+        {
+            client.Spread.SeesAllBrokers = partitions >= VirtualBrokers.RunLength && !settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
+        }
+
+        var leaderId = view.LeaderId(topic, queue.Partition, partitions, needsPrimary: true);
+        var isMisdirected = client.Spread.MixesBrokers(leaderId, batch.Response.Task) && leaderId != view.Self.NodeId;
+        if (!isMisdirected || !client.Spread.SeesAllBrokers || !queue.IsEmpty || !client.Spread.TryBeginRedirect(topic, time))
+        {
+            return false;
+        }
+
+        queue.Redirect(batch, leaderId);
+        return true;
+    }
+}
+
+/// <summary>What <see cref="ProducerSpread"/> keeps for one connection, whose batches arrive one at a time.</summary>
+internal sealed class SpreadState
+{
+    /// <summary>A producer that does not move, because an older gateway responds to it, loses one backoff in this time.</summary>
+    public static readonly TimeSpan RedirectInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>By topic, since librdkafka refreshes only the topic that had the error.</summary>
+    private readonly Dictionary<string, long> _redirectedAt = new(StringComparer.Ordinal);
+
+    private (int LeaderId, Task Response)? _last;
+
+    /// <summary>Whether the connection is shown the automatic broker ids.</summary>
+    public bool SeesAllBrokers { get; set; }
+
+    /// <summary>Takes the next batch. True if the one before it is for another broker, and still in flight.</summary>
+    public bool MixesBrokers(int leaderId, Task response)
+    {
+        var mixes = _last is { Response.IsCompleted: false } last && last.LeaderId != leaderId;
+        _last = (leaderId, response);
+        return mixes;
+    }
+
+    /// <summary>False if a batch of the topic was redirected within <see cref="RedirectInterval"/>.</summary>
+    public bool TryBeginRedirect(string topic, TimeProvider time)
+    {
+        if (_redirectedAt.TryGetValue(topic, out var at) && time.GetElapsedTime(at) < RedirectInterval)
+        {
+            return false;
+        }
+
+        foreach (var (expired, _) in _redirectedAt.Where(r => time.GetElapsedTime(r.Value) >= RedirectInterval))
+        {
+            _redirectedAt.Remove(expired);
+        }
+
+        _redirectedAt[topic] = time.GetTimestamp();
+        return true;
+    }
+}
