@@ -107,6 +107,21 @@ public sealed class RedirectTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Held_metadata_names_the_primary_as_of_its_response()
+    {
+        await StartAsync(Primary, ("Gateway:HoldMs", "120000"));
+        var before = _scene.Node.Received.Count;
+        _errorAt = path => path == $"/metadata/topics/{Topic}" ? MirrorAccess.Changing : null;
+        var held = MetadataAsync(_client);
+        await Eventually.HoldsAsync(() => _scene.Node.Received.Skip(before).Count(r => _errorAt(r.Path) is not null) > 1, "it is held");
+
+        await HearAsync(Secondary with { IsSuperseded = true });
+        _errorAt = _ => null;
+
+        Assert.Equal([A, A], (await held)!.Topics[0].Partitions.Select(p => p.LeaderId));
+    }
+
+    [Fact]
     public async Task A_cluster_that_does_not_serve_drops_its_clients_only_if_there_is_another_and_only_until_it_serves()
     {
         await StartAsync(Alone, ("Kafka:IsolationTimeoutMs", "1000"));
@@ -181,6 +196,15 @@ public sealed class RedirectTests : IAsyncLifetime
 
     private T Service<T>()
         where T : notnull => _scene.Gateway.Services.GetRequiredService<T>();
+
+    private Task HearAsync(MirrorRoleView role)
+    {
+        _health = _health with { Role = role };
+        return Eventually.HoldsAsync(
+            async () => (await Service<Brokers>().ReadAsync(default)).Role is var heard
+                && (heard.Primary, heard.IsAttaching) == (role.Primary, role.IsAttaching),
+            "the gateway knows the role");
+    }
 
     private async Task<bool> ServesNewClientAsync()
     {

@@ -24,9 +24,12 @@ internal sealed class TopicAnswers(
     /// <exception cref="ApiException">Another broker must respond. That closes the connection.</exception>
     public async Task<MetadataResponse> AnswerAsync(MetadataRequest request, KafkaCall call)
     {
-        var (reading, client, ct) = (brokers.ReadKnownAsync(call), call.Client, call.Aborted);
+        var (client, ct) = (call.Client, call.Aborted);
         var found = request.Topics is null ? [.. (await topics.AllAsync(ct)).Select(Described)] : await FindAsync(request, ct);
-        var view = await reading;
+
+        // After the lookups, which may be held for seconds. Held responses leave together, and librdkafka stays at a wrong leader for good
+        // if the next response names the right one before it has moved (rd_kafka_toppar_broker_update).
+        var view = await brokers.ReadKnownAsync(call);
 
         // Java would ask this idle connection again and again for a topic that the primary may have.
         if (Array.Find(found, t => MayBeAtPrimary(t, view)) is { } missing)
