@@ -3980,7 +3980,7 @@ components:
         brokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
         topics: {$ref: '#/components/schemas/TopicFilter'}
         isSuperseded: {type: boolean}
-        isAttaching: {type: boolean}
+        isAttaching: {type: boolean, description: The node cannot yet tell the broker ids or the primary.}
         epoch: {type: integer, format: int64}
         lineage: {type: string, format: uuid}
         promotedFrom: {type: string}

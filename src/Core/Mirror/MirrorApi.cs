@@ -163,7 +163,10 @@ public sealed record MirrorRoleView(
     /// <summary>The primary was promoted in this cluster's place, so reads here would show a tail that the primary lacks.</summary>
     public bool IsSuperseded { get; init; }
 
-    /// <summary>This secondary has no metadata from its primary yet, so its broker id may be the primary's.</summary>
+    /// <summary>
+    /// The broker ids or the primary may be wrong, so no client is told them. A new secondary has no metadata from its primary yet. A node
+    /// that has started or resumed has not loaded the metadata, or cannot yet tell whether its cluster was replaced.
+    /// </summary>
     public bool IsAttaching { get; init; }
 
     /// <summary>See <see cref="MirrorStanding.PromotedFrom"/>.</summary>

@@ -245,7 +245,7 @@ internal sealed class MirrorRole(
     /// <summary>Where Kafka clients belong.</summary>
     public MirrorRoleView View()
     {
-        var (standing, state) = (heard.Now, copy.State.Mirror);
+        var (standing, metadata) = (heard.Now, copy.State);
         if (standing?.Mirror is not { Topics: not null } mirror)
         {
             return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, [])
@@ -255,6 +255,7 @@ internal sealed class MirrorRole(
             };
         }
 
+        var state = metadata.Mirror;
         var promoted = SupersededBy(standing, state);
 
         // Clients try every listed broker, and kafkajs spends its retries on one that is gone.
@@ -274,7 +275,7 @@ internal sealed class MirrorRole(
         {
             Topics = mirror.Topics,
             IsSuperseded = promoted is not null,
-            IsAttaching = mirror.Source is { } source && state?.BrokerIdOf(source) is null,
+            IsAttaching = !KnowsPrimary(standing, metadata, promoted),
             PromotedFrom = mirror.PromotedFrom,
             PromotionBroadcastId = mirror.PromotionBroadcastId,
             Epoch = state?.Epoch ?? 0,
@@ -306,6 +307,20 @@ internal sealed class MirrorRole(
         standing.Superseded is { RefusesWrites: true } superseded
             ? superseded.By
             : PromotedUnder(standing) ?? MirrorAccess.AwaitedSuccessor(standing.Mirror, state);
+
+    /// <summary>Whether this node can tell which broker accepts writes. A returning primary would otherwise name itself.</summary>
+    private bool KnowsPrimary(ReplicateStanding standing, MetadataState metadata, string? promoted)
+    {
+        var (mirror, state) = (standing.Mirror!, metadata.Mirror);
+        if ((promoted ?? mirror.Source) is { } primary)
+        {
+            return state?.BrokerIdOf(primary) is not null;
+        }
+
+        // Another cluster says that it has replaced this one. Only this cluster's present epoch tells whether that is old news.
+        var isDisputed = _promoted?.Version == standing.Version && (state?.Version ?? 0) < mirror.PrimarySince;
+        return metadata.LastLsn > 0 && IsChecked && !isDisputed;
+    }
 
     /// <summary>The metadata leader has heard of the first attach, and this node has not: the topics may be copies already.</summary>
     private bool IsBehind(MetadataState state) => state.Mirror is not null && heard.Now?.Mirror is null;

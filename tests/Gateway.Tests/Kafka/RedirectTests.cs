@@ -159,6 +159,21 @@ public sealed class RedirectTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_cluster_names_no_leader_and_no_coordinator_until_a_node_knows_the_primary()
+    {
+        await StartAsync(Alone);
+        var doubt = Alone with { IsAttaching = true };
+        await HearAsync(doubt);
+
+        Assert.Null(await _client.CallAsync(new FindCoordinatorRequest("", 0, ["g"])));
+        Assert.False(await ServesNewClientAsync());
+
+        _health = _health with { Role = Alone };
+        Assert.True(await ServesNewClientAsync());
+        Assert.Same(Alone, new ClusterHealth([new(doubt, true, false), new(Alone, false, false)], []).Role);
+    }
+
+    [Fact]
     public async Task The_first_attach_disconnects_a_Java_client_unless_that_could_duplicate_a_batch()
     {
         await StartAsync(Alone);

@@ -241,10 +241,13 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
 
         var started = (await _scene.AddAsync("n2", _time)).Services.GetRequiredService<MirrorRole>();
         await Eventually.HoldsAsync(() => Volatile.Read(ref _scene.Plane.WitnessReads) >= 2, "the node has checked twice");
+        await Eventually.HoldsAsync(() => started.Metadata.Mirror is not null, "it has the metadata");
         Assert.Equal(MirrorAccess.Changing, started.CheckGroups());
+        Assert.True(started.View().IsAttaching);
 
         _scene.Plane.Witness = _scene.Plane.Witness.TakenBy(Role.ClusterId, _version);
         await Eventually.HoldsAsync(() => started.CheckGroups() is null, "the node accepts writes");
+        Assert.False(started.View().IsAttaching);
     }
 
     private static async Task TimesOutAsync(Task call) =>

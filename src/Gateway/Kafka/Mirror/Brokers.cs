@@ -44,7 +44,9 @@ internal sealed class Brokers(
     /// <summary>The view as it is now, or as it was while no node responds.</summary>
     public async Task<BrokerView> ReadAsync(CancellationToken ct)
     {
-        await Refresh(FreshFor).WaitAsync(_known is null ? Timeout.InfiniteTimeSpan : UsableFor, time, ct)
+        // A node's doubt closes connections, so it is not kept.
+        var freshFor = _known is { Role.IsAttaching: true } ? TimeSpan.Zero : FreshFor;
+        await Refresh(freshFor).WaitAsync(_known is null ? Timeout.InfiniteTimeSpan : UsableFor, time, ct)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ct.ThrowIfCancellationRequested();
         return View();

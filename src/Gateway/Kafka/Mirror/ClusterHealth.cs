@@ -24,8 +24,8 @@ internal sealed class ClusterHealth(IReadOnlyList<MirrorHealth?> nodes, IReadOnl
     /// <summary>Whether a node of this secondary cannot reach the primary.</summary>
     public bool IsPrimaryUnreachable { get; } = nodes.Any(n => n?.Lag?.IsPrimaryUnreachable == true);
 
-    /// <summary>The role, from the metadata leader if that has responded.</summary>
-    public MirrorRoleView? Role => nodes.OfType<MirrorHealth>().MaxBy(n => (n.LeadsMetadata, n.LeadsAny))?.Role;
+    /// <summary>The role, from the metadata leader if that has responded, or else from a node that knows it.</summary>
+    public MirrorRoleView? Role => nodes.OfType<MirrorHealth>().MaxBy(n => (n.LeadsMetadata, !n.Role.IsAttaching, n.LeadsAny))?.Role;
 
     /// <summary>
     /// A primary serves while it has any channel, unless it may have been replaced. Any other cluster would mislead the primary's clients
