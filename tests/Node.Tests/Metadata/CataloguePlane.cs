@@ -15,6 +15,7 @@ internal sealed class CataloguePlane : IAsyncDisposable
 {
     private readonly WebApplication _app;
     private readonly Lock _gate = new();
+    private readonly HashSet<string?> _lostInstances = new(StringComparer.Ordinal);
     private ClusterState _state = ClusterState.Empty(TestNode.ClusterId);
 
     private CataloguePlane(WebApplication app) => _app = app;
@@ -88,6 +89,15 @@ internal sealed class CataloguePlane : IAsyncDisposable
     /// <summary>A node is gone, and others lead what it led.</summary>
     public void Fail(string nodeId) => Change(s => FailoverPlanner.Plan(s, new FailureEvidence(nodeId, FailureEvidenceKind.Operator), TimeSpan.Zero, DateTimeOffset.UnixEpoch, Policy).State);
 
+    /// <summary>The node's present process joins no more, not even by a request that is in flight.</summary>
+    public void RejectJoinsOf(string nodeId)
+    {
+        lock (_gate)
+        {
+            _lostInstances.Add(_state.Nodes[nodeId].Instance);
+        }
+    }
+
     public ValueTask DisposeAsync() => _app.DisposeAsync();
 
     private void Map(WebApplication app)
@@ -96,10 +106,18 @@ internal sealed class CataloguePlane : IAsyncDisposable
         {
             var join = (await context.Request.ReadFromJsonAsync<JoinNodeRequest>(BatonJson.Options))!;
             var knows = join.KnowsConsumerProtocol && !DropsConsumerProtocol;
-            Change(s => PartitionInitializer.InitializeMetadata(
-                ClusterMembership.Join(
-                    s, id, join.Endpoint, join.Zone, join.Capacity, join.Instance, Policy, join.KnowsJournal, knows).State,
-                Policy).State);
+            lock (_gate)
+            {
+                if (_lostInstances.Contains(join.Instance))
+                {
+                    return Results.StatusCode(503);
+                }
+
+                var admitted = ClusterMembership.Join(
+                    _state, id, join.Endpoint, join.Zone, join.Capacity, join.Instance, Policy, join.KnowsJournal, knows);
+                _state = PartitionInitializer.InitializeMetadata(admitted.State, Policy).State;
+            }
+
             var state = State;
             var joined = new JoinNodeResponse(id, state.Nodes[id].Incarnation, Assignments.For(state, id), Standing)
             {

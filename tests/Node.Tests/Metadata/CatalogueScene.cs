@@ -74,6 +74,8 @@ internal sealed class CatalogueScene : IAsyncDisposable
     /// <summary>Ends a node without a word to anybody, and has the control plane notice, unless nobody is to take its place.</summary>
     public async Task LoseAsync(string id, bool noticed = true)
     {
+        // The node still runs, and joins again if it hears that it has failed. Stopped during that join, it would stay live for good.
+        Plane.RejectJoinsOf(id);
         Plane.TakesLeavings = noticed;
         if (noticed)
         {
