@@ -302,6 +302,7 @@ internal static class NodeApplication
     {
         services.AddSingleton<MirrorRole>();
         services.AddSingleton<PeerClusters>();
+        services.AddSingleton<IPeerRoles>(s => s.GetRequiredService<PeerClusters>());
         services.AddSingleton<FetchHandler>();
         services.AddSingleton<MetadataHandler>();
         services.AddSingleton<Barriers>();

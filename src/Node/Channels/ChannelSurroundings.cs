@@ -14,6 +14,7 @@ namespace Baton.Node.Channels;
 /// <param name="Hints">Who leads elsewhere.</param>
 /// <param name="Heard">How the cluster replicates.</param>
 /// <param name="Mirror">The role of its topics.</param>
+/// <param name="Peers">The roles of the other clusters.</param>
 /// <param name="Policies">The configs of its topics.</param>
 /// <param name="Cleanup">Bounds of their retention and compaction.</param>
 /// <param name="AckFlushTimeout">How long a change of configuration waits for acks.</param>
@@ -26,6 +27,7 @@ internal sealed record ChannelSurroundings(
     LeaderHints Hints,
     HeardStanding Heard,
     MirrorRole Mirror,
+    IPeerRoles Peers,
     TopicPolicies Policies,
     CleanupLimits Cleanup,
     TimeSpan AckFlushTimeout,

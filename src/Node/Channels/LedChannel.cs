@@ -71,7 +71,7 @@ internal sealed partial class LedChannel : IAsyncDisposable
         Mirror = new ChannelMirror(this, machine, writer, store, around);
         Cut = new PartitionCut(this, recovery.Pending, around.Mirror);
         Transactions = new PartitionTransactionLog(this, machine, recovery.Aborts, around);
-        Secondaries = new SecondaryProgress(this, around.Mirror, around.Time);
+        Secondaries = new SecondaryProgress(this, around.Mirror, around.Peers, around.Time);
         Visible = new VisibleLog(this, machine, _progress, around.Mirror);
         Copy = new CopyProgress(around.Time);
         Kafka = new KafkaLog(this, writer, Reads.RecordsAsync, around);

@@ -68,15 +68,11 @@ internal sealed class LagWatch(
     // Finding the metadata leader reads the primary's storage: nodes that have lost theirs still respond to other calls.
     private async Task<bool> ServesAsync(MirrorPeer primary, CancellationToken stopping)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(PeerClusters.ShortTimeout);
         try
         {
-            var leader = await peers.MetadataLeaderAsync(primary, limit.Token);
-            var view = await peers.CallAsync<MirrorRoleView>(primary, leader, "mirror/role", null, PeerClusters.ShortTimeout, limit.Token);
-            return view.Primary == primary.ClusterId;
+            return (await peers.RoleAsync(primary, PeerClusters.ShortTimeout, stopping)).Primary == primary.ClusterId;
         }
-        catch (Exception e) when (e is PeerException or OperationCanceledException && !stopping.IsCancellationRequested)
+        catch (PeerException e)
         {
             log.LogDebug("Failed to reach cluster {Primary}; readers stay at this secondary: {Reason}", primary.ClusterId, e.Message);
             return false;

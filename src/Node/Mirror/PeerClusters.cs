@@ -27,7 +27,7 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
 /// Calls to the nodes of other clusters. Their control plane is asked only when none of the known nodes responds, so it sleeps while
 /// mirroring runs. No proxy and no redirects: a token goes to the configured address and to the nodes that are named there.
 /// </summary>
-internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposable
+internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IPeerRoles, IDisposable
 {
     /// <summary>What a small call may take.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
@@ -84,6 +84,21 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IDisposa
         await RouteAsync(peer, look: true, ct) is var route && route.NodeAt(route.MetadataLeader) is { } leader
             ? leader
             : throw new PeerException($"the metadata of cluster {peer.ClusterId} has no leader");
+
+    public async Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        limit.CancelAfter(timeout);
+        try
+        {
+            var leader = await MetadataLeaderAsync(peer, limit.Token);
+            return await CallAsync<MirrorRoleView>(peer, leader, "mirror/role", null, timeout, limit.Token);
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new PeerException($"the metadata leader of cluster {peer.ClusterId} did not respond in time", e);
+        }
+    }
 
     /// <summary>The response of the first node of <paramref name="peer"/> that gives one.</summary>
     /// <exception cref="PeerException">None does.</exception>

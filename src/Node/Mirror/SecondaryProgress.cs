@@ -19,7 +19,7 @@ internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long S
 /// How far the secondaries have one led channel, and the waits that <c>maxLagMs</c> asks for. It is kept in memory only: a new leader knows
 /// nothing until each secondary has asked it once, and until then deletes nothing.
 /// </summary>
-internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimeProvider time)
+internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, IPeerRoles peers, TimeProvider time)
 {
     /// <summary>Silence after which the other cluster counts as away. A secondary asks twice a second.</summary>
     public static readonly TimeSpan AwayAfter = TimeSpan.FromSeconds(5);
@@ -132,15 +132,44 @@ internal sealed class SecondaryProgress(LedChannel led, MirrorRole role, TimePro
         now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn)),
         "has not confirmed the write, which may still take effect");
 
-    /// <summary>Under RPO 0, waits for the next fetch of every secondary. One that was promoted no longer fetches.</summary>
+    /// <summary>
+    /// Under RPO 0, asks every secondary whether it still follows. Its next fetch would show nothing: that may have waited in a socket
+    /// while this node was frozen.
+    /// </summary>
     /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
-    /// <exception cref="ApiException">Unavailable: one is silent.</exception>
-    public Task ConfirmPrimaryAsync(MirrorStanding before)
+    /// <exception cref="ApiException">Unavailable: one does not follow, or does not respond.</exception>
+    public async Task ConfirmPrimaryAsync(MirrorStanding before)
     {
-        var since = time.GetTimestamp();
-        return !IsFetched ? Task.CompletedTask : WaitAsync(
-            now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.HeardAt >= since)),
-            "is silent and may have been promoted, so nothing was written");
+        if (!IsFetched || role.Mirror is not { } now)
+        {
+            return;
+        }
+
+        foreach (var secondary in Synchronous(now, before))
+        {
+            MirrorRoleView view;
+            try
+            {
+                view = await peers.RoleAsync(secondary, TimeoutStreak.Wait, CancellationToken.None);
+            }
+            catch (PeerException e)
+            {
+                throw Unconfirmed(secondary, e.Message);
+            }
+
+            // A new metadata leader may have the epoch of a promotion before it hears the role.
+            if (view.Primary != role.ClusterId || view.Epoch > role.Metadata.Mirror?.Epoch)
+            {
+                throw Unconfirmed(secondary, $"it names {view.Primary} as the primary, in epoch {view.Epoch}");
+            }
+        }
+
+        ApiException Unconfirmed(MirrorPeer secondary, string why) => new(
+            ApiErrorCode.Unavailable,
+            $"channel {led.Name}: cluster {secondary.ClusterId} may have been promoted, so nothing was written: {why}")
+        {
+            RetryAfterSeconds = 1,
+        };
     }
 
     /// <summary>Waits until <paramref name="findLate"/> finds no secondary. It is asked again whenever one is heard.</summary>

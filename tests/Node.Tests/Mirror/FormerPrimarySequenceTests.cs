@@ -23,6 +23,18 @@ public sealed class FormerPrimarySequenceTests(NodeFixture fixture) : IClassFixt
         await PairScene.PromoteAsync(pair.B);
         Assert.Null(await atB.ProduceAsync(producer, sequence: 1));
 
+        // Fetches that b sent before its promotion arrive late, as at a node that was frozen.
+        var (produced, last) = (atA.ProduceAsync(producer, sequence: 2), atA.Led.Secondaries.Of("b")!);
+        await Eventually.HoldsAsync(
+            () =>
+            {
+                atA.Led.Secondaries.Acked("b", last.Lsn, last.Version);
+                return produced.IsCompleted;
+            },
+            "a responds");
+        Assert.Equal(nameof(ApiErrorCode.Unavailable), await produced);
+
+        await pair.B.LoseAsync("n1", noticed: false);
         Assert.Equal(nameof(ApiErrorCode.Unavailable), await atA.ProduceAsync(producer, sequence: 2));
     }
 }

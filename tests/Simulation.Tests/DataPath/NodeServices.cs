@@ -5,6 +5,7 @@ using Baton.Edge.Tls;
 using Baton.Node;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
+using Baton.Node.Mirror;
 using Baton.Node.Replicas;
 using Baton.Node.Settings;
 using Baton.Simulation.Tests.Clusters;
@@ -61,6 +62,7 @@ internal static class NodeServices
         services.PerNode((world, _) => world.Scheduler.Random);
         services.PerNode<ICluster>((world, node) => new ClusterPorts(world, node));
         services.PerNode<IMessageQueues>((world, node) => new ClusterPorts(world, node));
+        services.PerNode<IPeerRoles>((_, node) => new PeerRoles(node));
         services.PerNode<ILoggerFactory>((world, node) => new NodeLog(world, node.Id));
         services.PerNode((world, node) => LinkDialer.ClientOf(world, node.Actor));
         services.AddKeyedScoped(NodeApplication.PeerHttp, (s, _) => s.GetRequiredService<HttpClient>());

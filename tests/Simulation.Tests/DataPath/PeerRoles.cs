@@ -1,0 +1,17 @@
+using Baton.Core.Mirror;
+using Baton.Node.Mirror;
+using Baton.Simulation.Tests.Clusters;
+
+namespace Baton.Simulation.Tests.DataPath;
+
+/// <summary>Asks the other region's metadata leader over the simulated network, which has its own timeout.</summary>
+internal sealed class PeerRoles(SimNode node) : IPeerRoles
+{
+    public async Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct)
+    {
+        var region = node.Region.Peer;
+        return await region.CallAsync(
+                node.Actor, region.Metadata, led => Task.FromResult<MirrorRoleView?>(led.Node.Real!.Get<MirrorRole>().View()))
+            ?? throw new PeerException($"cluster {peer.ClusterId} did not respond");
+    }
+}
