@@ -101,6 +101,7 @@ internal sealed class JournalAppender(long id, WalStore store)
         var size = JournalFormat.SizeOf(entries);
         var block = ArrayPool<byte>.Shared.Rent(size);
         JournalFormat.Encode(block.AsSpan(0, size), segment.Blocks, entries);
+        var beganAt = store.Time.GetTimestamp();
         if (await segment.AppendAsync(block.AsMemory(0, size), ct).ConfigureAwait(false))
         {
             ArrayPool<byte>.Shared.Return(block);
@@ -108,6 +109,11 @@ internal sealed class JournalAppender(long id, WalStore store)
         else if (_isInTable)
         {
             _choice.Retried();
+        }
+
+        if (_isInTable)
+        {
+            _choice.Appended(beganAt);
         }
 
         Window = JournalWindow.Of(id, _end, segment.Length, Window, WindowBytes);

@@ -4,7 +4,7 @@ namespace Baton.Storage.Wal.Journals;
 
 /// <summary>
 /// Chooses between the table and a blob for a journal in <see cref="WalOptions.LowLatency"/> mode. It leaves the table at once, and returns
-/// after a minute without a reason to leave. Only the append loop calls it.
+/// after a minute without a reason to leave, or later if the table keeps being slow. Only the append loop calls it.
 /// </summary>
 internal sealed class SegmentChoice(long journal, WalStore store)
 {
@@ -20,18 +20,32 @@ internal sealed class SegmentChoice(long journal, WalStore store)
     private const double ToleratedRetries = 2;
     private const double RetriesPerSecond = 0.1;
 
-    private static readonly TimeSpan ReturnAfter = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MinAbsence = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan MaxAbsence = TimeSpan.FromMinutes(32);
+
+    /// <summary>What an append to a blob may take beyond its pace.</summary>
+    private static readonly TimeSpan BlobAppend = TimeSpan.FromMilliseconds(50);
+
+    private readonly long _createdAt = store.Time.GetTimestamp();
+    private readonly TableLatency _latency = new(store.Time);
 
     // Two leaky buckets.
     private double _bytes;
     private double _retries;
     private long _drainedAt = store.Time.GetTimestamp();
-    private long? _leftAt;
+
+    // Since the creation.
+    private TimeSpan _returnsAt;
+
+    // The last absence because of a slow table.
+    private (TimeSpan Length, TimeSpan EndsAt) _slowAbsence;
 
     /// <summary>The next block goes to the table, unless it gives a reason to leave.</summary>
-    public bool PrefersTable => IsEnabled && !(_leftAt is { } at && store.Time.GetElapsedTime(at) < ReturnAfter);
+    public bool PrefersTable => IsEnabled && Now >= _returnsAt;
 
     private bool IsEnabled => store.Options.LowLatency && !store.MayHaveOlderNodes;
+
+    private TimeSpan Now => store.Time.GetElapsedTime(_createdAt);
 
     /// <summary>Counts the next block, and returns whether it goes to the table.</summary>
     public bool ChoosesTable(IReadOnlyList<JournalEntry> entries)
@@ -67,18 +81,37 @@ internal sealed class SegmentChoice(long journal, WalStore store)
         }
     }
 
-    public void Leave(string reason, Exception? failure = null)
+    /// <summary>An append to the table that began at <paramref name="beganAt"/> is durable.</summary>
+    public void Appended(long beganAt)
+    {
+        if (_latency.Add(beganAt) is not { } mean || mean <= store.JournalPace.Interval + BlobAppend)
+        {
+            return;
+        }
+
+        // Only a return shows whether the table has recovered, and writes pay for it. So each relapse doubles the absence.
+        var isRelapse = _slowAbsence.Length > TimeSpan.Zero && Now - _slowAbsence.EndsAt < MaxAbsence;
+        var absence = isRelapse ? TimeSpan.FromTicks(Math.Min(2 * _slowAbsence.Length.Ticks, MaxAbsence.Ticks)) : MinAbsence;
+        _slowAbsence = (absence, Now + absence);
+        Leave(FormattableString.Invariant($"appends to the table take {mean.TotalMilliseconds:0} ms"), absence, failure: null);
+    }
+
+    public void Leave(string reason, Exception? failure = null) => Leave(reason, MinAbsence, failure);
+
+    private void Leave(string reason, TimeSpan absence, Exception? failure)
     {
         if (PrefersTable)
         {
             store.Logger.Log(
                 failure is null ? LogLevel.Information : LogLevel.Warning,
                 failure,
-                "Journal {Journal} leaves low-latency mode for at least a minute: {Reason}",
+                "Journal {Journal} leaves low-latency mode for at least {Minutes} min: {Reason}",
                 journal,
+                (int)absence.TotalMinutes,
                 reason);
         }
 
-        _leftAt = store.Time.GetTimestamp();
+        _returnsAt = Now + absence > _returnsAt ? Now + absence : _returnsAt;
+        _latency.Reset();
     }
 }

@@ -123,6 +123,79 @@ public sealed class LowLatencyTests(StorageFixture azurite) : IClassFixture<Stor
         Assert.Equal(stays, IsInTable(node));
     }
 
+    [Theory]
+    [InlineData(8, true)]
+    [InlineData(1_900, false)]
+    public async Task A_table_that_is_slow_and_never_fails_is_left(int callMs, bool stays)
+    {
+        await using var node = NewNode(_storage);
+        var log = await node.OpenAsync("ch", 1);
+        _storage.OnCall = () => node.Time.Advance(TimeSpan.FromMilliseconds(callMs));
+        for (var n = 0; n < 10; n++)
+        {
+            await log.Append("a").Durable;
+        }
+
+        Assert.Equal(stays, IsInTable(node));
+        Assert.Equal(10, (await node.OpenAsync("ch", 2)).State.Texts.Count);
+    }
+
+    [Theory]
+    [InlineData(3, 140, true)]
+    [InlineData(3, 160, false)]
+    [InlineData(1, 80, true)]
+    [InlineData(1, 90, false)]
+    public async Task A_table_is_slow_if_a_paced_write_to_a_blob_is_faster(int leaders, int appendMs, bool stays)
+    {
+        await using var node = new JournalNode(_storage, new WalOptions { LowLatency = true, WritesPerSecond = 30 });
+        node.Store.Leaders = leaders;
+        var choice = new SegmentChoice(1, node.Store);
+
+        Append(node, choice, appendMs, count: 100);
+
+        Assert.Equal(stays, choice.PrefersTable);
+    }
+
+    [Theory]
+    [InlineData(9_000, 1, 0)]
+    [InlineData(9_000, 1, 60_000)]
+    [InlineData(150, 13, 0)]
+    public async Task One_slow_append_or_a_short_hiccup_does_not_leave_the_table(int slowMs, int slowAppends, int idleMs)
+    {
+        await using var node = NewNode(_storage);
+        var choice = new SegmentChoice(1, node.Store);
+
+        for (var round = 0; round < 20; round++)
+        {
+            Append(node, choice, 10, count: 1_000 + round, idleMs);
+            Append(node, choice, slowMs, slowAppends, idleMs);
+            Assert.True(choice.PrefersTable);
+        }
+    }
+
+    [Fact]
+    public async Task A_table_that_stays_slow_is_tried_ever_more_rarely_until_it_has_been_fast_for_long()
+    {
+        await using var node = NewNode(_storage);
+        var choice = new SegmentChoice(1, node.Store);
+
+        Assert.Equal([1, 2, 4, 8, 16, 32, 32], Enumerable.Range(0, 7).Select(_ => MinutesAway()).ToList());
+        Append(node, choice, 10, count: 40, idleMs: 60_000);
+        Assert.Equal(1, MinutesAway());
+
+        int MinutesAway()
+        {
+            Append(node, choice, 1_900, count: 8);
+            var minutes = 0;
+            for (; !choice.PrefersTable; minutes++)
+            {
+                node.Time.Advance(TimeSpan.FromMinutes(1));
+            }
+
+            return minutes;
+        }
+    }
+
     [Fact]
     public async Task A_table_that_is_down_at_a_roll_costs_one_call_and_fails_no_write()
     {
@@ -138,6 +211,18 @@ public sealed class LowLatencyTests(StorageFixture azurite) : IClassFixture<Stor
     private static JournalNode NewNode(IWalStorage storage) =>
         new(storage, new WalOptions { LowLatency = true, RetryDelayMs = 0, RetryMaxDelayMs = 0 });
 
+    // Ends early if the journal leaves the table.
+    private static void Append(JournalNode node, SegmentChoice choice, int appendMs, int count, int idleMs = 0)
+    {
+        for (var n = 0; n < count && choice.PrefersTable; n++)
+        {
+            node.Time.Advance(TimeSpan.FromMilliseconds(idleMs));
+            var beganAt = node.Time.GetTimestamp();
+            node.Time.Advance(TimeSpan.FromMilliseconds(appendMs));
+            choice.Appended(beganAt);
+        }
+    }
+
     private static bool IsInTable(JournalNode node) =>
         node.Store.Directory.Known.Find(node.Journal.Current!.Id) is { TableSegments: [.., var last] } info && last == info.LastSegment;
 
@@ -149,11 +234,14 @@ public sealed class LowLatencyTests(StorageFixture azurite) : IClassFixture<Stor
         /// <summary>How many of the next calls are lost.</summary>
         public int Failures { get; set; }
 
+        public Action? OnCall { get; set; }
+
         public override IAppendBlobs TableSegments => Call();
 
         private IAppendBlobs Call()
         {
             Calls++;
+            OnCall?.Invoke();
             return Failures-- > 0 ? throw new WalStorageUncertainException("call the table") : Inner.TableSegments;
         }
     }
