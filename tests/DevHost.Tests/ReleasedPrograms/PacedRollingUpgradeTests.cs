@@ -21,7 +21,8 @@ public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests
 
 /// <summary>
 /// A paced cluster of a release is upgraded in the documented order: control plane, nodes, gateway. Kafka applications run through its
-/// gateway and through one of today's, so each version of the gateway meets each version of the node.
+/// gateway and through one of today's, so each version of the gateway meets each version of the node. Today's programs
+/// get today's deployed settings, and the released ones those of their templates.
 /// </summary>
 /// <param name="release">The released commit.</param>
 /// <param name="old">Its version as <c>baton status</c> shows it.</param>
@@ -31,12 +32,14 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
     private static readonly string[] Channels = ["old-0", "old-1", "new-0", "new-1"];
 
     private readonly Dictionary<string, string> _released = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _appSettings = new(Settings(NoFalseFailovers), StringComparer.Ordinal);
 
     [LongFact]
     public async Task Applications_lose_and_repeat_nothing_and_status_shows_each_step()
     {
         // Whatever starts from now on is today's.
         _released.Clear();
+        _appSettings["Placement__LeaderPolicy"] = $"{Conditions.Deployed.LeaderPolicy}";
         var today = ProgramVersion.Number;
         await using var gateway = Cluster.StartFurtherGateway(2);
         await using var viaOld = new KafkaLoad("old");
@@ -132,9 +135,11 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         Nodes = 2,
         Channels = 0,
         KafkaPort = 0,
-        PaceMs = 100,
+        NodeSettingsOf = _ => _released.Count > 0
+            ? Settings(("Wal__PaceMs", "100"))
+            : Settings(("Wal__WritesPerSecond", $"{Conditions.Deployed.WritesPerSecond}")),
         ProgramOf = built => _released.GetValueOrDefault(built, built),
-        AppSettings = Settings(NoFalseFailovers),
+        AppSettings = _appSettings,
         NodeSettings = Settings(("Metadata__GroupDelayMs", "0"), ("Node__DrainTimeoutMs", "10000")),
     };
 
