@@ -4115,6 +4115,13 @@ components:
         channelsLed: {type: integer, format: int32, description: How many channels it leads.}
         instance: {type: string, description: 'A random id chosen at process start. It tells the caller which of two processes with the
             same node id responded.'}
+    NodeLoad:
+      description: How much a node writes, by its last heartbeat. Absent before 0.5.0, and as it joins or leaves.
+      type: object
+      required: [bytesPerSecond, cores]
+      properties:
+        bytesPerSecond: {type: integer, format: int64, description: 'What it has written to its journal, averaged over about a minute.'}
+        cores: {type: integer, format: int32, description: 'The processors that it may use.'}
     NodeMirrorStatus:
       type: object
       required: [version, channels]
@@ -4169,6 +4176,7 @@ components:
         lastHeartbeat: {type: string, format: date-time}
         draining: {type: boolean}
         programVersion: {type: string, description: 'The version in its last heartbeat. Absent before 0.4.0, and as it joins or leaves.'}
+        load: {$ref: '#/components/schemas/NodeLoad'}
     OffsetsAnswer:
       type: object
       required: [channels]

@@ -52,7 +52,7 @@ groups:
           severity: warning
         annotations:
           summary: Writes to channel {{ $labels.channel }} of cluster {{ $labels.baton_cluster }} are rejected with 429.
-          description: Run `baton status` to find the channel's leader, and `baton move` to move it to a node with fewer leaderships.
+          description: Run `baton doctor`. It says whether the storage is slow, or the cluster has outgrown its settings.
 
       - alert: BatonReplicationBehind
         # One minute. Set it to your RPO.

@@ -39,6 +39,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
 
         Assert.Equal((0, "Nothing is wrong."), (run.ExitCode, run.Lines[^1]));
         Assert.Contains(run.Lines, l => l.StartsWith("ok     node b-node1", StringComparison.Ordinal));
+        Assert.Contains(run.Lines, l => l.StartsWith("ok     load: the cluster writes", StringComparison.Ordinal));
         Assert.Contains("ok     admin key: accepted", run.Lines);
         Assert.Equal(3, run.Lines.Count(l => l.EndsWith(": handled a probe", StringComparison.Ordinal)));
     }

@@ -7,6 +7,7 @@ using Baton.Cli.Text;
 using Baton.Cli.Witness;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Core.Status;
 using Spectre.Console;
 
 namespace Baton.Cli.Doctor;
@@ -60,6 +61,12 @@ internal static class DoctorCommand
         await foreach (var finding in NodeFindings.LookAsync(cluster, sight.Topology, Patience, cancellationToken))
         {
             yield return finding;
+        }
+
+        // At most a note: the cluster still serves, and the load may be a burst.
+        if (LoadCheck.Of(sight.Topology) is { } load)
+        {
+            yield return new("load", load.Fix is null ? Verdict.Ok : Verdict.Note, load.Detail, load.Fix);
         }
 
         if (cluster.Cluster.Profile.Gateway is { } gateway)

@@ -150,7 +150,8 @@ public sealed record NodeView(
     int Capacity,
     DateTimeOffset? LastHeartbeat,
     bool Draining = false,
-    string? ProgramVersion = null);
+    string? ProgramVersion = null,
+    NodeLoad? Load = null);
 
 /// <summary>A channel of a topology.</summary>
 /// <param name="Name">Its name.</param>

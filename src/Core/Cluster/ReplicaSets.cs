@@ -12,6 +12,9 @@ public sealed record NodeBeat(DateTimeOffset At, IReadOnlyList<HeartbeatChannel>
     // Built at the first lookup. It is kept beside the list, so that it takes no part in a record's equality or copies.
     private static readonly ConditionalWeakTable<IReadOnlyList<HeartbeatChannel>, ILookup<string, HeartbeatChannel>> ByName = [];
 
+    /// <summary>The node's load; null before 0.5.0, and where the control plane wrote the heartbeat for it.</summary>
+    public NodeLoad? Load { get; init; }
+
     /// <summary>What it says of one channel. Callers ask for every channel, so this does not search the list.</summary>
     public IEnumerable<HeartbeatChannel> Of(string name) =>
         ByName.GetValue(Channels, all => all.ToLookup(c => c.Name, StringComparer.Ordinal))[name];

@@ -26,7 +26,8 @@ public static class Topologies
                     n.Value.Capacity,
                     beats?.GetValueOrDefault(n.Key)?.At,
                     n.Value.Draining,
-                    beats?.GetValueOrDefault(n.Key)?.ProgramVersion))],
+                    beats?.GetValueOrDefault(n.Key)?.ProgramVersion,
+                    beats?.GetValueOrDefault(n.Key)?.Load))],
             [.. state.Channels.OrderBy(c => c.Value.Index).Select(c => ChannelOf(state, c.Key, beats))]);
     }
 

@@ -12,6 +12,7 @@ using Baton.Node.Time;
 using Baton.Storage;
 using Baton.Storage.Cluster;
 using Baton.Storage.Status;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Cluster;
@@ -33,6 +34,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     private readonly TableClient _timeline;
     private readonly string _clusterId;
     private readonly string _nodeId;
+    private readonly WalStore _store;
     private readonly EarlyBeat _early;
     private readonly Outage _outage;
     private readonly NodeMetrics _metrics;
@@ -44,6 +46,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
 
     public ClusterTables(
         BatonStorage storage,
+        WalStore store,
         IOptions<NodeSettings> node,
         IOptions<ClusterSettings> cluster,
         EarlyBeat early,
@@ -58,7 +61,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         _timeline = storage.SingleAttemptTables.GetTableClient(TimelineRow.Table);
         (_clusterId, _nodeId) = (cluster.Value.Id, node.Value.Id);
         _timeout = TimeSpan.FromMilliseconds(node.Value.ControlPlaneTimeoutMs);
-        (_early, _outage, _metrics, _time, _log) = (early, outage, metrics, time, log);
+        (_store, _early, _outage, _metrics, _time, _log) = (store, early, outage, metrics, time, log);
     }
 
     /// <inheritdoc/>
@@ -174,8 +177,12 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         await attempts.CancelAsync();
         await writing;
 
-        Task WriteAsync() =>
-            NodeRow.WriteAsync(_nodes, _nodeId, new(_time.StorageNow, beat.Channels, ProgramVersion.Number), attempts.Token);
+        Task WriteAsync()
+        {
+            var load = new NodeLoad(_store.JournalBytesPerSecond, Environment.ProcessorCount);
+            var row = new NodeBeat(_time.StorageNow, beat.Channels, ProgramVersion.Number) { Load = load };
+            return NodeRow.WriteAsync(_nodes, _nodeId, row, attempts.Token);
+        }
     }
 
     // Whoever waits here while another reads needs one that begins after he came, and shares it with all who wait beside him.

@@ -22,6 +22,8 @@ public static class NodeRow
 
     // Here and not in the cluster's state, from which a control plane of an earlier version would drop it.
     private const string VersionColumn = "ProgramVersion";
+    private const string BytesPerSecondColumn = "BytesPerSecond";
+    private const string CoresColumn = "Cores";
 
     private static readonly string[] Marks = ["PartitionKey", "RowKey", AtColumn, "Timestamp"];
 
@@ -34,6 +36,11 @@ public static class NodeRow
         if (beat.ProgramVersion is not null)
         {
             row[VersionColumn] = beat.ProgramVersion;
+        }
+
+        if (beat.Load is { } load)
+        {
+            (row[BytesPerSecondColumn], row[CoresColumn]) = (load.BytesPerSecond, load.Cores);
         }
 
         try
@@ -67,7 +74,10 @@ public static class NodeRow
     {
         ArgumentNullException.ThrowIfNull(row);
         var channels = LargeValue.Read<IReadOnlyList<HeartbeatChannel>>(row) ?? [];
-        return new NodeBeat(row.GetDateTimeOffset(AtColumn)!.Value, channels, row.GetString(VersionColumn));
+        return new NodeBeat(row.GetDateTimeOffset(AtColumn)!.Value, channels, row.GetString(VersionColumn))
+        {
+            Load = row.GetInt64(BytesPerSecondColumn) is { } bytes && row.GetInt32(CoresColumn) is { } cores ? new(bytes, cores) : null,
+        };
     }
 
     /// <summary>What tells one beat of a node from the next, for every node.</summary>

@@ -36,6 +36,7 @@ public sealed class WalStore
         _options = options;
         _time = time;
         Cache = new BlockCache(time);
+        JournalRate = new WriteRate(time);
         _retry = new WalRetry(options, time);
         _fence = new WalFence(storage, _retry, time);
         Directory = new DirectoryClient(storage, _retry);
@@ -83,6 +84,11 @@ public sealed class WalStore
 
     /// <summary>The pace of this node's journal in blobs.</summary>
     public WritePace JournalPace => WritePace.OfJournal(_options, Leaders);
+
+    /// <summary>The batches that this node has written to its journal, averaged over about a minute.</summary>
+    public long JournalBytesPerSecond => JournalRate.BytesPerSecond;
+
+    internal WriteRate JournalRate { get; }
 
     internal IWalStorage Storage => _storage;
 

@@ -36,6 +36,22 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
     }
 
     [Fact]
+    public async Task A_heartbeat_says_how_much_the_node_writes()
+    {
+        await using var scene = await Scene.StartAsync(fixture, "node-1");
+        var channel = NodeFixture.NewChannel();
+        await scene.Cluster.ChangeAsync(s => Led(s, channel, "node-1", 1));
+        await scene.Node.LeadsAsync(channel, 1);
+
+        await scene.Node.AppendAsync(channel, new string('x', 200_000));
+
+        await Eventually.HoldsAsync(
+            async () => (await NodeRow.ReadAllAsync(scene.Cluster.Nodes, default)).GetValueOrDefault("node-1")?.Load
+                is { BytesPerSecond: > 1_000, Cores: > 0 },
+            "its row has its load");
+    }
+
+    [Fact]
     public async Task A_node_shares_the_write_budget_with_those_that_lead_by_the_stored_state()
     {
         await using var scene = await Scene.StartAsync(fixture, "node-1", "node-2");

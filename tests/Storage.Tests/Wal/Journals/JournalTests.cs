@@ -50,6 +50,22 @@ public sealed class JournalTests
     }
 
     [Fact]
+    public async Task The_write_rate_follows_a_steady_load_and_falls_without_one()
+    {
+        await using var node = new JournalNode(_model.Direct());
+        var log = await node.OpenAsync("ch", 1, writesState: false);
+        for (var second = 0; second < 90; second++)
+        {
+            node.Time.Advance(TimeSpan.FromSeconds(1));
+            await log.Append(new string('x', 10_000)).Durable;
+        }
+
+        Assert.InRange(node.Store.JournalBytesPerSecond, 9_500, 11_000);
+        node.Time.Advance(TimeSpan.FromMinutes(1));
+        Assert.InRange(node.Store.JournalBytesPerSecond, 0, 1_000);
+    }
+
+    [Fact]
     public async Task A_full_block_does_not_wait_for_the_interval()
     {
         await using var node = new JournalNode(_model.Direct(), new WalOptions { PaceMs = 1_000, MaxBatchBytes = 1_000 });

@@ -1,0 +1,6 @@
+namespace Baton.Core.Cluster;
+
+/// <summary>How much a node writes, and with what.</summary>
+/// <param name="BytesPerSecond">What it has written to its journal, averaged over about a minute.</param>
+/// <param name="Cores">The processors that it may use.</param>
+public sealed record NodeLoad(long BytesPerSecond, int Cores);
