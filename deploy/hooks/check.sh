@@ -12,7 +12,7 @@ apply() { gateway POST metadata/commands "{\"commands\": [{\"name\": \"$topic\",
 
 rejected_as() { [ "$status" = 409 ] && [ "$(field .code)" = "$1" ]; }
 
-# A partition for each node, so that the check reaches them all. An interrupted run may have left the topic.
+# A partition for each node, so that the check reaches all that lead. An interrupted run may have left the topic.
 round_trip() {
   apply "\"type\": \"CreateTopic\", \"partitions\": $BATON_NODES" || rejected_as Conflict || return
   gateway GET "metadata/topics/$topic" || return
