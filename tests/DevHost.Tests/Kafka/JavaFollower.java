@@ -42,7 +42,7 @@ public class JavaFollower {
     private static void produce(Map<String, Object> config, String topic) {
         var producer = new KafkaProducer<>(config, new StringSerializer(), new StringSerializer());
         for (var number = 0; number < 10_000; number++) {
-            producer.send(new ProducerRecord<>(topic, number % 8, "", "" + number), (written, error) ->
+            producer.send(new ProducerRecord<>(topic, number % 12, "", "" + number), (written, error) ->
                 System.out.println(error == null ? "acked " + written.partition() + " " + written.offset() : "failed " + error));
             LockSupport.parkNanos(Duration.ofMillis(200).toNanos());
         }

@@ -10,7 +10,7 @@ async function produce () {
   const producer = kafka.producer({ createPartitioner: Partitioners.DefaultPartitioner, retry })
   await producer.connect()
   for (let number = 0; number < 10000; number++) {
-    const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ partition: number % 8, value: `${number}` }] })
+    const [{ partition, baseOffset }] = await producer.send({ topic, messages: [{ partition: number % 12, value: `${number}` }] })
     console.log(`acked ${partition} ${baseOffset}`)
     await delay(200)
   }

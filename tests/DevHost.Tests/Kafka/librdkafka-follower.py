@@ -32,7 +32,9 @@ for member in members:
     member.subscribe([topic])
 
 for number in range(10000):
-    producer.produce(topic, str(number), partition=number % 8, on_delivery=delivered)
+    # Batches for two brokers at once, so that the gateway spreads this producer.
+    for partition in (number % 6, number % 6 + 6):
+        producer.produce(topic, str(number), partition=partition, on_delivery=delivered)
     producer.poll(0)
     for index, member in enumerate(members):
         while (message := member.poll(0)) is not None:

@@ -10,7 +10,10 @@ using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
 
-/// <summary>Every <see cref="Follower"/> through each kind of loss, on one new pair for each. The output has the times.</summary>
+/// <summary>
+/// Every <see cref="Follower"/> through each kind of loss, on one new pair for each. The output has the times. The numbers are
+/// <c>Kafka:BrokerIds</c>, and null is the default.
+/// </summary>
 [Collection(nameof(RunsAlone))]
 public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
 {
@@ -47,7 +50,9 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData(Loss.Network, false, 1)]
     [InlineData(Loss.Network, true, 1)]
     [InlineData(Loss.Nodes, false, 25)]
-    public async Task Clients_follow_a_promotion(Loss loss, bool hasShortTimeouts, int ids)
+    [InlineData(Loss.Nodes, false, null)]
+    [InlineData(Loss.Network, true, null)]
+    public async Task Clients_follow_a_promotion(Loss loss, bool hasShortTimeouts, int? ids)
     {
         await StartPairAsync(ids, ids);
 
@@ -64,7 +69,8 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData(1, 1)]
     [InlineData(25, 25)]
     [InlineData(25, 1)]
-    public async Task Clients_follow_a_switchover_and_return_when_the_whole_new_primary_is_lost(int idsOfA, int idsOfB)
+    [InlineData(null, null)]
+    public async Task Clients_follow_a_switchover_and_return_when_the_whole_new_primary_is_lost(int? idsOfA, int? idsOfB)
     {
         await StartPairAsync(idsOfA, idsOfB);
         await StartAsync($"{_pair.B.Kafka},{_pair.A.Kafka}");
@@ -89,7 +95,8 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
     [InlineData(Loss.Everything, 25)]
     [InlineData(Loss.Nodes, 25)]
     [InlineData(Loss.FrozenNodes, 25)]
-    public async Task Clients_leave_a_failed_secondary(Loss loss, int ids)
+    [InlineData(Loss.Everything, null)]
+    public async Task Clients_leave_a_failed_secondary(Loss loss, int? ids)
     {
         await StartPairAsync(ids, ids);
         await StartAsync($"{_pair.B.Kafka},{_pair.A.Kafka}");
@@ -99,7 +106,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         await AllWorkAsync("loss", _pair.A);
     }
 
-    private async Task StartPairAsync(int idsOfA, int idsOfB)
+    private async Task StartPairAsync(int? idsOfA, int? idsOfB)
     {
         _pair = await TwoClusters.StartAsync(
             _folder,

@@ -8,13 +8,13 @@ using Baton.DevHost.Tests.Kafka;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>
-/// One client library in a process: a producer and a group of two members, on a topic of its own with eight partitions. It prints
+/// One client library in a process: a producer and a group of two members, on a topic of its own with twelve partitions. It prints
 /// <c>acked|committed PARTITION OFFSET</c>, <c>read PARTITION OFFSET MEMBER</c>, and <c>failed REASON</c> if the client gives up.
 /// </summary>
 internal sealed class Follower : IAsyncDisposable
 {
     /// <summary>With several broker ids, the producer and one member then use two brokers.</summary>
-    public const int Partitions = 8;
+    public const int Partitions = 12;
 
     /// <summary>The clients spend minutes in their own default timeouts.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(8);

@@ -60,6 +60,9 @@ public sealed class TcpRelay : IAsyncDisposable
     /// <summary>Connections that were accepted so far, forwarded or not.</summary>
     public int Connections => Volatile.Read(ref _connections);
 
+    /// <summary>Those of them that have not ended.</summary>
+    public int OpenConnections => _callers.Count;
+
     /// <summary>Sets where the node listens. Connections that come before it is known for the first time wait for that.</summary>
     public void Aim(Uri target) => Aim(_ => target);
 
