@@ -4118,10 +4118,11 @@ components:
     NodeLoad:
       description: How much a node writes, by its last heartbeat. Absent before 0.5.0, and as it joins or leaves.
       type: object
-      required: [bytesPerSecond, cores]
+      required: [bytesPerSecond, cores, writesPerSecond]
       properties:
         bytesPerSecond: {type: integer, format: int64, description: 'What it has written to its journal, averaged over about a minute.'}
         cores: {type: integer, format: int32, description: 'The processors that it may use.'}
+        writesPerSecond: {type: number, format: double, description: 'Blocks written to its journal, averaged over a few seconds.'}
     NodeMirrorStatus:
       type: object
       required: [version, channels]

@@ -31,8 +31,8 @@ public sealed record ClusterState(
     [JsonIgnore]
     public bool ServesConsumerProtocol => Nodes.Count > 0 && Nodes.Values.All(n => n.KnowsConsumerProtocol || n.RemovedAt is not null);
 
-    /// <summary>How many nodes lead a channel of the clients, and so write a journal.</summary>
-    public int CountLeaders() => PChannels.Select(c => c.Value.Leader).OfType<string>().Distinct(StringComparer.Ordinal).Count();
+    /// <summary>The nodes that lead a channel of the clients, and so write a journal.</summary>
+    public IEnumerable<string> FindLeaders() => PChannels.Select(c => c.Value.Leader).OfType<string>().Distinct(StringComparer.Ordinal);
 
     /// <summary>Whether clients have a channel <paramref name="name"/>.</summary>
     public bool HasPChannel(string name) => !MetadataChannel.Is(name) && Channels.ContainsKey(name);

@@ -3,4 +3,5 @@ namespace Baton.Core.Cluster;
 /// <summary>How much a node writes, and with what.</summary>
 /// <param name="BytesPerSecond">What it has written to its journal, averaged over about a minute.</param>
 /// <param name="Cores">The processors that it may use.</param>
-public sealed record NodeLoad(long BytesPerSecond, int Cores);
+/// <param name="WritesPerSecond">The blocks that it has written to its journal, averaged over a few seconds.</param>
+public sealed record NodeLoad(long BytesPerSecond, int Cores, double WritesPerSecond = 0);

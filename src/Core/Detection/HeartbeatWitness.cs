@@ -4,7 +4,8 @@ namespace Baton.Core.Detection;
 /// <param name="NodeId">The node.</param>
 /// <param name="StoredAt">When the storage service took it, by the service's clock.</param>
 /// <param name="Mark">What is another with each beat.</param>
-public sealed record SeenBeat(string NodeId, DateTimeOffset StoredAt, string Mark);
+/// <param name="WritesPerSecond">See <see cref="Cluster.NodeLoad.WritesPerSecond"/>; null if the heartbeat does not say.</param>
+public sealed record SeenBeat(string NodeId, DateTimeOffset StoredAt, string Mark, double? WritesPerSecond = null);
 
 /// <summary>A node that has been silent for too long.</summary>
 /// <param name="NodeId">The node.</param>

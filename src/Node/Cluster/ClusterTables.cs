@@ -179,7 +179,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
 
         Task WriteAsync()
         {
-            var load = new NodeLoad(_store.JournalBytesPerSecond, Environment.ProcessorCount);
+            var load = new NodeLoad(_store.JournalBytesPerSecond, Environment.ProcessorCount, _store.JournalWritesPerSecond);
             var row = new NodeBeat(_time.StorageNow, beat.Channels, ProgramVersion.Number) { Load = load };
             return NodeRow.WriteAsync(_nodes, _nodeId, row, attempts.Token);
         }

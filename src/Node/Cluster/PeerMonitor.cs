@@ -11,17 +11,20 @@ using Baton.Node.Settings;
 using Baton.Node.Time;
 using Baton.Storage;
 using Baton.Storage.Cluster;
+using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Cluster;
 
 /// <summary>
 /// Feeds this node's <see cref="FailureDetector"/> with heartbeats and refused connections. The metadata leader, which polls every node,
-/// also requests a reconciliation when replicas lag, or when a node that was reported during a pause sends heartbeats again.
+/// also requests a reconciliation when replicas lag, or when a node that was reported during a pause sends heartbeats again. It
+/// learns from the same poll how much of the cluster's write budget the other leaders leave to it.
 /// </summary>
 internal sealed partial class PeerMonitor(
     ICluster cluster,
     BatonStorage storage,
+    WalStore store,
     FailureReports reports,
     IOptions<NodeSettings> node,
     AgreedTime agreed,
@@ -70,6 +73,8 @@ internal sealed partial class PeerMonitor(
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
+                store.OtherWritesPerSecond = double.PositiveInfinity;
+
                 // A gap between polls counts as two intervals of silence at most.
                 LogPollFailed(log, e.Message.Split('\n')[0].Trim());
             }
@@ -90,6 +95,7 @@ internal sealed partial class PeerMonitor(
             reports.Send(report);
         }
 
+        store.OtherWritesPerSecond = all ? WritesOfOtherLeaders(state, heartbeats) : double.PositiveInfinity;
         if (all && (_replicasCheckedAt is not { } last || time.GetElapsedTime(last) >= ReplicaCheckInterval))
         {
             _replicasCheckedAt = time.GetTimestamp();
@@ -98,6 +104,11 @@ internal sealed partial class PeerMonitor(
 
         return check.NextPoll(Interval);
     }
+
+    // A node before 0.5.0 does not say what it writes.
+    private double WritesOfOtherLeaders(ClusterState state, IReadOnlyList<SeenBeat> heartbeats) => state.FindLeaders()
+        .Where(leader => leader != node.Value.Id)
+        .Sum(leader => heartbeats.FirstOrDefault(h => h.NodeId == leader)?.WritesPerSecond ?? double.PositiveInfinity);
 
     private async Task CheckReplicasAsync(ClusterState state, TimeSpan timeout, long readyLag, CancellationToken ct)
     {

@@ -84,7 +84,7 @@ internal sealed partial class StateFollower(
             if (state is not null)
             {
                 channels.UseJournal(state.UsesJournal);
-                store.Leaders = state.CountLeaders();
+                store.Leaders = state.FindLeaders().Count();
             }
 
             channels.Follow(assignments, state?.Trace is { } failover && failover.Version > _followedVersion ? failover.Traceparent : null);

@@ -24,8 +24,9 @@ public static class NodeRow
     private const string VersionColumn = "ProgramVersion";
     private const string BytesPerSecondColumn = "BytesPerSecond";
     private const string CoresColumn = "Cores";
+    private const string WritesPerSecondColumn = "WritesPerSecond";
 
-    private static readonly string[] Marks = ["PartitionKey", "RowKey", AtColumn, "Timestamp"];
+    private static readonly string[] Marks = ["PartitionKey", "RowKey", AtColumn, "Timestamp", WritesPerSecondColumn];
 
     /// <summary>Keeps a beat.</summary>
     public static Task WriteAsync(TableClient table, string nodeId, NodeBeat beat, CancellationToken cancellationToken)
@@ -41,6 +42,7 @@ public static class NodeRow
         if (beat.Load is { } load)
         {
             (row[BytesPerSecondColumn], row[CoresColumn]) = (load.BytesPerSecond, load.Cores);
+            row[WritesPerSecondColumn] = load.WritesPerSecond;
         }
 
         try
@@ -76,7 +78,9 @@ public static class NodeRow
         var channels = LargeValue.Read<IReadOnlyList<HeartbeatChannel>>(row) ?? [];
         return new NodeBeat(row.GetDateTimeOffset(AtColumn)!.Value, channels, row.GetString(VersionColumn))
         {
-            Load = row.GetInt64(BytesPerSecondColumn) is { } bytes && row.GetInt32(CoresColumn) is { } cores ? new(bytes, cores) : null,
+            Load = row.GetInt64(BytesPerSecondColumn) is { } bytes && row.GetInt32(CoresColumn) is { } cores
+                ? new(bytes, cores, row.GetDouble(WritesPerSecondColumn) ?? 0)
+                : null,
         };
     }
 
@@ -108,6 +112,9 @@ public static class NodeRow
         return [.. rows.Where(r => r.HasValue).Select(r => MarkOf(r.Value!))];
     }
 
-    private static SeenBeat MarkOf(TableEntity row) =>
-        new(row.RowKey, row.Timestamp ?? default, $"{row.ETag} {row.GetDateTimeOffset(AtColumn)?.UtcTicks}");
+    private static SeenBeat MarkOf(TableEntity row) => new(
+        row.RowKey,
+        row.Timestamp ?? default,
+        $"{row.ETag} {row.GetDateTimeOffset(AtColumn)?.UtcTicks}",
+        row.GetDouble(WritesPerSecondColumn));
 }

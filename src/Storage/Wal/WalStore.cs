@@ -36,7 +36,8 @@ public sealed class WalStore
         _options = options;
         _time = time;
         Cache = new BlockCache(time);
-        JournalRate = new WriteRate(time);
+        JournalBytes = new WriteRate(TimeSpan.FromMinutes(1), time);
+        JournalWrites = new WriteRate(TimeSpan.FromSeconds(5), time);
         _retry = new WalRetry(options, time);
         _fence = new WalFence(storage, _retry, time);
         Directory = new DirectoryClient(storage, _retry);
@@ -82,13 +83,21 @@ public sealed class WalStore
     /// <summary>How many nodes of the cluster lead partitions, and so share its write budget. Set by the node.</summary>
     public int Leaders { get; set; } = WritePace.MaxShares;
 
+    /// <summary>What the other leaders write together. Set by the metadata leader, and infinite on other nodes.</summary>
+    public double OtherWritesPerSecond { get; set; } = double.PositiveInfinity;
+
     /// <summary>The pace of this node's journal in blobs.</summary>
-    public WritePace JournalPace => WritePace.OfJournal(_options, Leaders);
+    public WritePace JournalPace => WritePace.OfJournal(_options, Leaders, OtherWritesPerSecond);
 
     /// <summary>The batches that this node has written to its journal, averaged over about a minute.</summary>
-    public long JournalBytesPerSecond => JournalRate.BytesPerSecond;
+    public long JournalBytesPerSecond => (long)JournalBytes.PerSecond;
 
-    internal WriteRate JournalRate { get; }
+    /// <summary>The blocks that this node has written to its journal, averaged over a few seconds.</summary>
+    public double JournalWritesPerSecond => Math.Round(JournalWrites.PerSecond, 1);
+
+    internal WriteRate JournalBytes { get; }
+
+    internal WriteRate JournalWrites { get; }
 
     internal IWalStorage Storage => _storage;
 

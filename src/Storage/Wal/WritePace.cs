@@ -11,8 +11,11 @@ public readonly record struct WritePace(TimeSpan Interval, TimeSpan HurriedInter
     /// <summary>The budget is split no further, so that adding nodes to a large cluster does not slow its writes.</summary>
     public const int MaxShares = 3;
 
-    /// <summary>The pace of each journal while <paramref name="leaders"/> nodes lead partitions.</summary>
-    public static WritePace OfJournal(WalOptions options, int leaders)
+    /// <summary>The pace of a node's journal: its share of the budget, or what the others leave if that is more.</summary>
+    /// <param name="options">The node's settings.</param>
+    /// <param name="leaders">How many nodes lead partitions.</param>
+    /// <param name="otherWritesPerSecond">What the others write. Only one node may take what they leave.</param>
+    public static WritePace OfJournal(WalOptions options, int leaders, double otherWritesPerSecond = double.PositiveInfinity)
     {
         ArgumentNullException.ThrowIfNull(options);
         if (options.PaceMs is { } paceMs)
@@ -25,11 +28,11 @@ public readonly record struct WritePace(TimeSpan Interval, TimeSpan HurriedInter
             return default;
         }
 
-        // A hurried node goes twice as fast, but never faster than the whole budget.
-        var shares = Math.Clamp(leaders, 1, MaxShares);
-        return new(IntervalOf(shares), IntervalOf(Math.Max(1, shares / 2.0)));
+        double budget = options.WritesPerSecond;
+        var rate = Math.Max(budget / Math.Clamp(leaders, 1, MaxShares), budget - otherWritesPerSecond);
 
-        TimeSpan IntervalOf(double parts) => TimeSpan.FromSeconds(parts) / options.WritesPerSecond;
+        // A hurried node goes twice as fast, but never faster than the whole budget.
+        return new(TimeSpan.FromSeconds(1) / rate, TimeSpan.FromSeconds(1) / Math.Min(2 * rate, budget));
     }
 
     /// <summary>The interval of the metadata log, which is that of the smallest share wherever the leaders are.</summary>

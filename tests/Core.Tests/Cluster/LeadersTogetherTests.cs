@@ -43,7 +43,7 @@ public sealed class LeadersTogetherTests
     }
 
     [Fact]
-    public void The_leader_of_the_metadata_alone_takes_no_share_of_the_budget() => Assert.Equal(1, Cluster("n1", _ => "n3").CountLeaders());
+    public void The_leader_of_the_metadata_alone_takes_no_share_of_the_budget() => Assert.Single(Cluster("n1", _ => "n3").FindLeaders());
 
     private static ClusterState Cluster(string coordinator, Func<int, string> leader) => States.Of(
         Nodes, [(MetadataChannel.Name, States.Led(coordinator, 1)), .. Enumerable.Range(0, 6).Select(i => ($"ch{i}", InSync(leader(i))))]);

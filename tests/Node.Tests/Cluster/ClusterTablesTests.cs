@@ -47,7 +47,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
 
         await Eventually.HoldsAsync(
             async () => (await NodeRow.ReadAllAsync(scene.Cluster.Nodes, default)).GetValueOrDefault("node-1")?.Load
-                is { BytesPerSecond: > 1_000, Cores: > 0 },
+                is { BytesPerSecond: > 1_000, Cores: > 0, WritesPerSecond: > 0 },
             "its row has its load");
     }
 
@@ -63,6 +63,27 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
 
         await scene.Cluster.ChangeAsync(s => Led(s, other, "node-1", 2));
         await Eventually.HoldsAsync(() => store.Leaders == 1, "it has the whole budget");
+    }
+
+    [Fact]
+    public async Task Only_the_metadata_leader_takes_what_other_leaders_leave_of_the_write_budget()
+    {
+        await using var scene = await Scene.StartAsync(fixture, "node-1", "node-2");
+        var store = scene.Node.Services.GetRequiredService<WalStore>();
+        var beat = new NodeBeat(DateTimeOffset.UtcNow, []);
+        await scene.Cluster.ChangeAsync(s => Led(Led(s, MetadataChannel.Name, "node-1", 1), NodeFixture.NewChannel(), "node-2", 1));
+
+        await NodeRow.WriteAsync(scene.Cluster.Nodes, "node-2", beat with { Load = new(0, 2, WritesPerSecond: 2) }, default);
+        await Eventually.HoldsAsync(() => store.OtherWritesPerSecond == 2, "it knows what node-2 writes");
+
+        await NodeRow.WriteAsync(scene.Cluster.Nodes, "node-2", beat, default);
+        await Eventually.HoldsAsync(() => double.IsInfinity(store.OtherWritesPerSecond), "an older node leaves nothing");
+
+        await NodeRow.WriteAsync(scene.Cluster.Nodes, "node-2", beat with { Load = new(0, 2) }, default);
+        await Eventually.HoldsAsync(() => store.OtherWritesPerSecond == 0, "node-2 is idle");
+
+        await scene.Cluster.ChangeAsync(s => Led(s, MetadataChannel.Name, "node-2", 2));
+        await Eventually.HoldsAsync(() => double.IsInfinity(store.OtherWritesPerSecond), "the rest is for node-2 now");
     }
 
     [Theory]

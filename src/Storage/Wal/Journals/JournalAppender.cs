@@ -116,7 +116,8 @@ internal sealed class JournalAppender(long id, WalStore store)
             _choice.Appended(beganAt);
         }
 
-        store.JournalRate.Add(entries.Sum(e => e.Kind == JournalEntryKind.Batch ? e.Body.Length : 0));
+        store.JournalWrites.Add(1);
+        store.JournalBytes.Add(entries.Sum(e => e.Kind == JournalEntryKind.Batch ? e.Body.Length : 0));
         Window = JournalWindow.Of(id, _end, segment.Length, Window, WindowBytes);
         LastBlock = (_end, new JournalPlace(_end.Segment, segment.Blocks, segment.Length));
         _end = LastBlock.End;

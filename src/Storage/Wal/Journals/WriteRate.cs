@@ -1,26 +1,25 @@
 namespace Baton.Storage.Wal.Journals;
 
-/// <summary>Bytes a second, as an exponential moving average in which the last minute has 95% of the weight.</summary>
-internal sealed class WriteRate(TimeProvider time)
+/// <summary>An amount a second: an exponential moving average in which the last <paramref name="window"/> weighs 95%.</summary>
+internal sealed class WriteRate(TimeSpan window, TimeProvider time)
 {
-    private const double DecaySeconds = 20;
-
     private readonly Lock _gate = new();
+    private readonly double _decaySeconds = window.TotalSeconds / 3;
     private long _at = time.GetTimestamp();
-    private double _bytes;
+    private double _sum;
 
-    public long BytesPerSecond => (long)(Decay(0) / DecaySeconds);
+    public double PerSecond => Decay(0) / _decaySeconds;
 
-    public void Add(long bytes) => Decay(bytes);
+    public void Add(long amount) => Decay(amount);
 
-    private double Decay(long addedBytes)
+    private double Decay(long added)
     {
         lock (_gate)
         {
             var now = time.GetTimestamp();
-            _bytes = (_bytes * Math.Exp(-time.GetElapsedTime(_at, now).TotalSeconds / DecaySeconds)) + addedBytes;
+            _sum = (_sum * Math.Exp(-time.GetElapsedTime(_at, now).TotalSeconds / _decaySeconds)) + added;
             _at = now;
-            return _bytes;
+            return _sum;
         }
     }
 }

@@ -40,6 +40,19 @@ public sealed class JournalPaceTests
     }
 
     [Theory]
+    [InlineData(0, 33.3)]
+    [InlineData(10, 50)]
+    [InlineData(20, 100)]
+    [InlineData(40, 100)]
+    public void A_node_takes_what_the_other_leaders_leave_and_never_less_than_its_share(double others, double meanIntervalMs)
+    {
+        var store = Store(new WalOptions { WritesPerSecond = 30 });
+        (store.Leaders, store.OtherWritesPerSecond) = (3, others);
+
+        Assert.Equal(meanIntervalMs, MeanIntervalMs(store, "-"), tolerance: 0.1);
+    }
+
+    [Theory]
     [InlineData(0, 30, 0)]
     [InlineData(250, 30, 250)]
     [InlineData(null, 0, 0)]
