@@ -29,6 +29,9 @@ internal sealed record Application(string Name, string Description)
 
     public bool IsIdempotent { get; init; }
 
+    /// <summary>The producer's <c>linger.ms</c>; null for its default.</summary>
+    public int? LingerMs { get; init; }
+
     public bool IsCompacted { get; init; }
 
     public bool IsBulk { get; init; }

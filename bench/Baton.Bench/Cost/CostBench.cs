@@ -33,10 +33,12 @@ internal static class CostBench
         {
             Description = "Use an idempotent producer. Without --application, runs only that producer.",
         };
+        var linger = DevHost.Commands.WholeNumber.Optional(
+            "--linger-ms", "The producer's linger.ms, 0 to 1000. Default: librdkafka's 5.", least: 0, most: 1_000);
         var lowLatency = new Option<bool>("--low-latency") { Description = "Run the nodes with Wal:LowLatency." };
         var command = new Command("cost", "Storage calls, their bill in Azure, CPU, connections and latency of Kafka applications.")
         {
-            names, partitions, rate, consumers, seconds, warmUp, idempotent, brokerIds, lowLatency,
+            names, partitions, rate, consumers, seconds, warmUp, idempotent, linger, brokerIds, lowLatency,
         };
         var conditions = ConditionsOptions.AddTo(command, isPaced: true);
         command.SetAction((parsed, ct) =>
@@ -53,7 +55,9 @@ internal static class CostBench
             {
                 IsLowLatency = parsed.GetValue(lowLatency),
             };
-            return RunAsync(Select(parsed.GetValue(names) ?? [], parsed.GetValue(idempotent)), parsed.GetValue(partitions)!, plan, ct);
+            var applications = Select(parsed.GetValue(names) ?? [], parsed.GetValue(idempotent))
+                .ConvertAll(a => a with { LingerMs = parsed.GetValue(linger) });
+            return RunAsync(applications, parsed.GetValue(partitions)!, plan, ct);
         });
         return command;
     }

@@ -31,8 +31,8 @@ internal static class CostGoals
         var onlyProduces = application is { Consumption: Consumption.None, IsCompacted: false };
         yield return ("blob writes a second", Math.Round(result.Bill.Writes - moreFlushes), onlyProduces ? 31 : 41);
 
-        // The other goals are for the default broker ids, and for a journal in blobs.
-        if (plan.BrokerIds is not null || plan.IsLowLatency)
+        // The other goals are for the default broker ids and linger, and for a journal in blobs.
+        if (plan.BrokerIds is not null || plan.IsLowLatency || application.LingerMs is not null)
         {
             yield break;
         }

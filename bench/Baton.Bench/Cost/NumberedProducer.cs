@@ -27,6 +27,7 @@ internal sealed class NumberedProducer : IDisposable
         var config = new ProducerConfig(topic.ClientConfig())
         {
             EnableIdempotence = application.IsIdempotent,
+            LingerMs = application.LingerMs,
             DeliveryReportFields = "none",
         };
         if (application.IsBulk)

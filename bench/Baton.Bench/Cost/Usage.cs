@@ -11,7 +11,8 @@ namespace Baton.Bench.Cost;
 /// <param name="Processed">Messages of the consumers; null without consumers.</param>
 /// <param name="GatewayCores">CPU of the gateway.</param>
 /// <param name="NodeCores">CPU of all nodes.</param>
-/// <param name="OtherCores">CPU of the clients, the storage proxy and Azurite, which tells whether the machine was saturated.</param>
+/// <param name="ClientCores">CPU of this process: the clients and the storage proxy.</param>
+/// <param name="StorageCores">CPU of Azurite.</param>
 /// <param name="Connections">TCP connections that any process of the machine opened.</param>
 /// <param name="Replication">Work of the disk replicas.</param>
 internal sealed record Usage(
@@ -19,7 +20,8 @@ internal sealed record Usage(
     double? Processed,
     double GatewayCores,
     double NodeCores,
-    double OtherCores,
+    double ClientCores,
+    double StorageCores,
     double Connections,
     ReplicationCounts Replication)
 {
@@ -30,7 +32,7 @@ internal sealed record Usage(
         var replication = await ReplicationCounts.ReadAsync(cluster, ct);
         var gateway = new ProcessorTime(cluster.GatewayProcessId);
         var nodes = new ProcessorTime([.. cluster.RunningNodes.Select(cluster.NodeProcessId)]);
-        var others = new ProcessorTime(Environment.ProcessId, machine.Azurite.Process.Id);
+        var (clients, storage) = (new ProcessorTime(Environment.ProcessId), new ProcessorTime(machine.Azurite.Process.Id));
         var (connections, acknowledged, processed) = (OpenedConnections(), producer.Acknowledged, group?.Deliveries.Distinct);
         var began = Stopwatch.GetTimestamp();
         await Task.Delay(time, ct);
@@ -40,7 +42,8 @@ internal sealed record Usage(
             (group?.Deliveries.Distinct - processed) / elapsed.TotalSeconds,
             gateway.Cores(elapsed),
             nodes.Cores(elapsed),
-            others.Cores(elapsed),
+            clients.Cores(elapsed),
+            storage.Cores(elapsed),
             (OpenedConnections() - connections) / elapsed.TotalSeconds,
             (await ReplicationCounts.ReadAsync(cluster, ct)).PerSecondSince(replication, Stopwatch.GetElapsedTime(began)));
     }
