@@ -15,9 +15,10 @@ internal sealed record Wait(double Ms, int? Blocks)
 }
 
 /// <summary>What the clients saw of one fault.</summary>
-internal sealed record AgedOutage(LeaderFault Fault, bool LedMetadata, Wait Write, Wait Commit, Wait LaggingRead, double HealthyReadMs);
+internal sealed record AgedOutage(
+    LeaderFault Fault, bool LedMetadata, Wait Write, Wait Commit, Wait LaggingRead, double HealthyReadMs, DateTimeOffset Ended);
 
-/// <summary>A cluster under a steady load of messages and offset commits, which goes on through its faults.</summary>
+/// <summary>A cluster under a steady load of a producer, its consumers and offset commits, which goes on through its faults.</summary>
 internal sealed class AgedCluster : IAsyncDisposable
 {
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(3);
@@ -27,22 +28,25 @@ internal sealed class AgedCluster : IAsyncDisposable
     private const int PastProducers = 96;
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _stopConsumers = new();
     private readonly ReplicatedTopic _topic;
     private readonly FlakyStorage? _proxy;
     private readonly FailoverRun _run;
     private readonly LaggingConsumer _lagging;
     private readonly Task _load;
+    private readonly Task _consuming;
 
     public AgedCluster(ReplicatedTopic topic, FlakyStorage? proxy, FailoverRun run)
     {
         (_topic, _proxy, _run, _lagging, Committer) = (topic, proxy, run, new LaggingConsumer(topic), new OffsetCommitter(topic));
-
-        // An idempotent librdkafka needs 2 s to write to 100 paced partitions even without a fault.
-        Producer = new PacedProducer(topic, idempotent: false, KafkaBench.MessageBytes);
+        (Producer, Consumers) = (new PacedProducer(topic, idempotent: true, KafkaBench.MessageBytes), new TailingGroup(topic));
         _load = Task.WhenAll(Producer.RunAsync(MessagesPerSecond, _stop.Token), Committer.RunAsync(_stop.Token));
+        _consuming = Consumers.RunAsync(_stopConsumers.Token);
     }
 
     public PacedProducer Producer { get; }
+
+    public TailingGroup Consumers { get; }
 
     public OffsetCommitter Committer { get; }
 
@@ -58,26 +62,15 @@ internal sealed class AgedCluster : IAsyncDisposable
         return PastProducers * _topic.Partitions;
     }
 
-    /// <summary>The nodes that lead partitions. The metadata leader is first, so that it fails with its whole log.</summary>
-    public async Task<List<string>> LeadersAsync(CancellationToken ct)
+    /// <summary>
+    /// Waits until all replicas are in sync, and fails the node that leads the most partitions. When every client is served again, it
+    /// brings the node back.
+    /// </summary>
+    public async Task<AgedOutage> FailLeaderAsync(LeaderFault fault, CancellationToken ct)
     {
-        var (partitions, metadataLeader) = (await _topic.InSyncAsync(ct), await MetadataLeaderAsync(ct));
-        return [.. partitions.Select(p => p.Leader!).Distinct(StringComparer.Ordinal).OrderByDescending(node => node == metadataLeader)];
-    }
-
-    /// <summary>Fails a node, waits until every client is served again, and brings the node back.</summary>
-    /// <returns>Null if the node has already lost its partitions.</returns>
-    public async Task<AgedOutage?> FailAsync(string nodeId, LeaderFault fault, CancellationToken ct)
-    {
-        var (cluster, node) = (_topic.Cluster, _topic.Cluster.NodeIndex(nodeId));
-        var led = (await _topic.InSyncAsync(ct)).Where(p => p.Leader == nodeId)
-            .Select(p => int.Parse(p.Name.Split('-')[^1], CultureInfo.InvariantCulture)).ToList();
-        if (led.Count == 0)
-        {
-            _run.Say($"Skipping {nodeId}: it lost its partitions without a fault.");
-            return null;
-        }
-
+        var partitions = (await _topic.InSyncAsync(ct)).GroupBy(p => p.Leader!, StringComparer.Ordinal).MaxBy(g => g.Count())!;
+        var (cluster, nodeId, node) = (_topic.Cluster, partitions.Key, _topic.Cluster.NodeIndex(partitions.Key));
+        var led = partitions.Select(p => int.Parse(p.Name.Split('-')[^1], CultureInfo.InvariantCulture)).ToList();
         var ledMetadata = await MetadataLeaderAsync(ct) == nodeId;
         var offset = Math.Max(0, Producer.Acknowledged - (long)(_run.Age.TotalSeconds * MessagesPerSecond)) / _topic.Partitions;
         var healthyReadMs = await HealthyReadAsync(led, offset, ct);
@@ -93,7 +86,7 @@ internal sealed class AgedCluster : IAsyncDisposable
             + $"writes after {waits[0]}, commits after {waits[1]}, lagging consumer after {waits[2]}"
             + (_proxy?.LostResponses > lostBefore ? "; a storage response was lost" : ""));
         await (fault == LeaderFault.Kill ? cluster.StartNodeAsync(node, ct) : cluster.ThawNodeAsync(node, ct));
-        return new AgedOutage(fault, ledMetadata, waits[0], waits[1], waits[2], healthyReadMs);
+        return new AgedOutage(fault, ledMetadata, waits[0], waits[1], waits[2], healthyReadMs, began.AddMilliseconds(waits[0].Ms));
 
         async Task<Wait> WaitAsync(Task<DateTimeOffset> served, string path)
         {
@@ -111,10 +104,12 @@ internal sealed class AgedCluster : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         using (_stop)
+        using (_stopConsumers)
         using (_lagging)
         using (Producer)
         {
-            await StopLoadAsync();
+            await _stopConsumers.CancelAsync();
+            await Task.WhenAll(StopLoadAsync(), _consuming);
         }
     }
 

@@ -26,7 +26,7 @@ internal static class FailoverBench
             least: 1,
             most: 1_000);
         var age = WholeNumber.Option(
-            "--age", "Seconds of load that age the logs, and the consumer's lag; 0 skips that part", 0, 3_600, () => 300);
+            "--age", "Seconds of load before each fault, and the consumer's lag; 0 skips that part", 0, 3_600, () => 300);
         var conditions = new ConditionsOptions("with aged logs or --as-deployed");
         var seed = WholeNumber.Option("--seed", "Random seed that picks each round's target", 0, int.MaxValue, () => 1121);
         var seconds = WholeNumber.Option("--seconds", "Seconds after which a part starts no further round", 1, 100_000, () => 1_200);
@@ -40,7 +40,7 @@ internal static class FailoverBench
         var only = new Option<string?>("--only")
         {
             Description = $"{FailoverRun.OnlyPartitions}: SIGKILL, SIGSTOP and black holes under a Kafka client, compared with etcd. "
-                + $"{FailoverRun.OnlyAged}: SIGKILL and SIGSTOP after --age seconds of load, with a lagging consumer. "
+                + $"{FailoverRun.OnlyAged}: SIGKILL and SIGSTOP, each after --age seconds of a producer and its consumers. "
                 + $"{FailoverRun.OnlyFirst}: each SIGKILL in a new cluster, which no other run includes. "
                 + $"{FailoverRun.OnlyKills}: SIGKILL under HTTP clients, step by step. "
                 + $"{FailoverRun.OnlyLeaders}: the same, plus leaders that hang, hand over and are removed. "
@@ -109,7 +109,8 @@ internal static class FailoverBench
         var budgets = new Budgets();
         try
         {
-            string[] clusterIds = ["a", "b", FarStoragePart.ClusterId, PartitionsPart.ClusterId, PartitionsPart.RelayedClusterId];
+            string[] clusterIds =
+                ["a", "b", AgedPart.ClusterId, FarStoragePart.ClusterId, PartitionsPart.ClusterId, PartitionsPart.RelayedClusterId];
             await using var machine = await LocalMachine.StartAsync(
                 run.Folder, clusterIds, keepData: false, run.Conditions.Storage, cancellationToken);
             if (run.Only is null or FailoverRun.OnlyPartitions)
@@ -119,7 +120,7 @@ internal static class FailoverBench
 
             if (run.Only is null or FailoverRun.OnlyAged && run.Age > TimeSpan.Zero)
             {
-                await new AgedPart(run, budgets, cancellationToken).RunAsync();
+                await new AgedPart(machine, run, budgets, cancellationToken).RunAsync();
             }
 
             if (run.Only is FailoverRun.OnlyFirst)

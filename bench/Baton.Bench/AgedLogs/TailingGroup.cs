@@ -1,0 +1,38 @@
+using Baton.Bench.Kafka;
+using Baton.DevHost.Clusters;
+using Confluent.Kafka;
+
+namespace Baton.Bench.AgedLogs;
+
+/// <summary>Four consumers of one group with default settings, which read the whole topic and then follow its end.</summary>
+internal sealed class TailingGroup(ReplicatedTopic topic)
+{
+    private const int Members = 4;
+
+    private readonly long[] _nextOffsets = new long[topic.Partitions];
+    private int _outOfOrder;
+
+    /// <summary>Messages whose offset did not follow that of the previous one.</summary>
+    public int OutOfOrder => Volatile.Read(ref _outOfOrder);
+
+    public Task RunAsync(CancellationToken stop) =>
+        Task.WhenAll(Enumerable.Range(0, Members).Select(_ => ClientThread.RunAsync(() => Consume(stop))));
+
+    public Task WaitUntilReadAsync(long messages, CancellationToken ct) => ClusterClient.UntilAsync(
+        $"the consumers have read {messages} messages", () => Task.FromResult(_nextOffsets.Sum() >= messages), AgedCluster.Timeout, ct);
+
+    private void Consume(CancellationToken stop)
+    {
+        var config = new ConsumerConfig(topic.ClientConfig()) { GroupId = "tailing", AutoOffsetReset = AutoOffsetReset.Earliest };
+        using var consumer = new ConsumerBuilder<Ignore, Ignore>(config).Build();
+        consumer.Subscribe(ReplicatedTopic.Name);
+        while (!stop.IsCancellationRequested)
+        {
+            if (consumer.Consume(TimeSpan.FromMilliseconds(100)) is { } message
+                && Interlocked.Exchange(ref _nextOffsets[message.Partition], message.Offset + 1) != message.Offset)
+            {
+                Interlocked.Increment(ref _outOfOrder);
+            }
+        }
+    }
+}
