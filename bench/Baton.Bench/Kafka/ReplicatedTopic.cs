@@ -102,5 +102,6 @@ internal sealed record ReplicatedTopic(LocalCluster Cluster, long Id, int Partit
             (id = (await cluster.Client.TopologyAsync(ct)).Channels.FirstOrDefault(c => c.Name == $"{name}-0")?.TopicId) is not null;
     }
 
-    private static LocalClusterOptions Options(LocalClusterOptions options) => options with { Nodes = Nodes, Channels = 1, KafkaPort = 0 };
+    // A channel without replicas may get another leader than the topic, which would then have to share the write budget.
+    private static LocalClusterOptions Options(LocalClusterOptions options) => options with { Nodes = Nodes, Channels = 0, KafkaPort = 0 };
 }
