@@ -63,7 +63,7 @@ internal sealed class FastPath(
             done.Plan.Outcome == FailoverOutcome.Planned
                 ? new FailoverReport(Summary(evidence, reason, done.Plan), Timings(queued, done, hintMs, missed), Orders.Present)
                 : null,
-            AwaitsLeaders: done.Plan.Moves.Count >= OpeningLeaders.ManyChannels);
+            AwaitsLeaders: MayHaveMovedMany(done.Plan));
         var message = JsonSerializer.Serialize(routine, BatonJson.Options);
         try
         {
@@ -78,6 +78,10 @@ internal sealed class FastPath(
 
         return done.Plan;
     }
+
+    // Gateways and nodes all report the same failure. The later reports move nothing, and do not know how much the first one has moved.
+    private static bool MayHaveMovedMany(FailoverPlan plan) =>
+        (plan.Outcome == FailoverOutcome.Planned ? plan.Moves.Count : plan.State.Channels.Count) >= OpeningLeaders.ManyChannels;
 
     private static string Summary(FailureEvidence evidence, string reason, FailoverPlan plan)
     {

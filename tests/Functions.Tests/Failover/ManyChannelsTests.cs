@@ -86,6 +86,17 @@ public sealed class ManyChannelsTests(AzuriteFixture azurite, ITestOutputHelper 
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
     }
 
+    [Fact]
+    public async Task A_second_report_of_the_same_failure_does_not_start_the_reconciliation_early()
+    {
+        await using var plane = await StartAsync(333, ("Failover:HeartbeatTimeoutMs", "600000"));
+        await plane.HandleAsync(UrgentQueue.Report("n1"));
+
+        await plane.AskAsync((await plane.HandleAsync(UrgentQueue.Report("n1"))).Reconcile!);
+
+        Assert.Empty(plane.Engine.InstanceIds);
+    }
+
     [Theory]
     [InlineData("Spread", 10)]
     [InlineData("PreferCoordinator", 30)]
