@@ -5,6 +5,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
 using Baton.Functions.Nodes;
+using Baton.Functions.Probes;
 using Baton.Functions.Tables;
 using Baton.Functions.Topology;
 
@@ -12,11 +13,12 @@ namespace Baton.Functions.Failover;
 
 /// <summary>
 /// A dry run of the fast path when the worker starts, so that the first failover does not wait for the JIT compiler, JSON metadata or an
-/// access token. Its only I/O is a read of the cluster state and one node's health check.
+/// access token. It reads the cluster state, sends the urgent queue's trigger a message that changes nothing, and checks one node's health.
 /// </summary>
 internal sealed class FailoverWarmUp(
     FastPath fastPath,
     NodeClient nodes,
+    IMessageQueues queues,
     FailoverOptions options,
     PlacementOptions placement,
     TimeProvider time,
@@ -25,6 +27,9 @@ internal sealed class FailoverWarmUp(
     // Not a valid id, so no node has it, and the fast path ends before its write.
     private const string NoNode = "(warm-up)";
 
+    // A probe that was never started. Control planes since 0.4.0 complete it without a write.
+    private static readonly ProbeMessage NoProbe = new(long.MaxValue);
+
     /// <summary>Runs it once.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -32,6 +37,7 @@ internal sealed class FailoverWarmUp(
         var evidence = new FailureEvidence(NoNode, FailureEvidenceKind.HeartbeatLost);
         PlanInMemory(evidence);
         var read = await fastPath.RunAsync(evidence, report.EventId, report.Reason, observedAt: null, cancellationToken);
+        await queues.SendAsync(QueueNames.Urgent, JsonSerializer.Serialize(NoProbe, BatonJson.Options), cancellationToken);
         if (read.State.Nodes.Values.FirstOrDefault(n => n.IsLive) is { } node)
         {
             await nodes.HealthAsync(node.Endpoint, NodeClient.StatusTimeout, cancellationToken);

@@ -1,3 +1,4 @@
+using System.Text;
 using Baton.Core.Api;
 using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
@@ -11,7 +12,7 @@ public sealed class FailoverWarmUpTests(AzuriteFixture azurite) : IClassFixture<
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task The_warm_up_only_reads(bool hasNodes)
+    public async Task The_warm_up_and_its_urgent_message_only_read(bool hasNodes)
     {
         await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
         await (hasNodes ? plane.WithTwoNodesAsync() : Task.CompletedTask);
@@ -23,7 +24,12 @@ public sealed class FailoverWarmUpTests(AzuriteFixture azurite) : IClassFixture<
         Assert.Equal(["GET ClusterState"], plane.Storage.Calls);
         Assert.Equal(hasNodes ? ["health"] : [], plane.Nodes.SelectMany(n => n.Calls).Select(c => c.Verb));
         Assert.Equal(routine, plane.Sent.In(QueueNames.Routine));
-        Assert.Empty(plane.Sent.In(QueueNames.Urgent));
+
+        plane.ClearCalls();
+        var outputs = await plane.HandleAsync(Encoding.UTF8.GetBytes(Assert.Single(plane.Sent.In(QueueNames.Urgent))));
+
+        Assert.Null(outputs.DeadLetter);
+        Assert.Equal(["GET Operations"], plane.Storage.Calls);
     }
 
     [Fact]
