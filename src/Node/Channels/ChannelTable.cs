@@ -99,6 +99,9 @@ internal sealed partial class ChannelTable(
     /// <summary>The highest term of the channel that was met here, or is about to be opened.</summary>
     public long TermOrdered(string channel) => Math.Max(TermSeen(channel), orders.TermOf(channel));
 
+    /// <summary>Whether the channel is about to be opened here, at <paramref name="term"/> or a later one.</summary>
+    public bool IsOpening(string channel, long term) => orders.TermOf(channel) >= Math.Max(1, term);
+
     /// <summary>Completes with the reason when this node must let go of everything and join again: only a new term can repair it.</summary>
     public Task<string> TroubleAsync() => Volatile.Read(ref _trouble).Task;
 

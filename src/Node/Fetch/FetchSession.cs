@@ -84,11 +84,19 @@ internal sealed class FetchSession(
             : throw new ApiException(ApiErrorCode.Overloaded, $"the link has {MaxQueuedBytes} bytes of responses queued");
     }
 
-    // A gateway that names no topic is older than that error. A retired partition has it too.
-    private static ChannelRead Readable(ChannelRead read, ChannelToFetch wanted) =>
-        read.Found.Error == ApiErrorCode.NotFound && wanted.TopicId == 0
-            ? read with { Found = read.Found with { Error = ApiErrorCode.Unavailable } }
-            : read;
+    private ChannelRead Readable(ChannelRead read, ChannelToFetch wanted)
+    {
+        var isUnavailable = read.Found.Error switch
+        {
+            // A gateway that names no topic is older than that error. A retired partition has it too.
+            ApiErrorCode.NotFound => wanted.TopicId == 0,
+
+            // The gateway's route is right. It would have the nodes poll the storage for a newer one, beside the takeover.
+            ApiErrorCode.NotLeader => channels.IsOpening(wanted.Channel, wanted.Term),
+            _ => false,
+        };
+        return isUnavailable ? read with { Found = read.Found with { Error = ApiErrorCode.Unavailable } } : read;
+    }
 
     private LedChannel? Watch(ChannelToFetch wanted)
     {

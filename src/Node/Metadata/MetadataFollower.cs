@@ -196,6 +196,7 @@ internal sealed partial class MetadataFollower(
                 else if (entry.Event == FeedEvent.Started)
                 {
                     hasStarted = true;
+                    leader.Responded(known);
                     Volatile.Write(ref _problem, null);
                     LogFollowing(log, known.NodeId, known.Term, entry.Lsn, request.LastLsn);
                     if (entry.Lsn > request.LastLsn)

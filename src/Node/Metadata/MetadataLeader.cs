@@ -83,6 +83,18 @@ internal sealed partial class MetadataLeader(ICluster cluster, TimeProvider time
         _ = LookAsync();
     }
 
+    /// <summary>The leader serves after all, as a new one does once it has opened the metadata. That ends the polls of the route.</summary>
+    public void Responded(LeaderHint leader)
+    {
+        lock (_gate)
+        {
+            if (_missedTerm == leader.Term)
+            {
+                _missedTerm--;
+            }
+        }
+    }
+
     // Owned by the flag that it takes back; never fails.
     private async Task LookAsync()
     {

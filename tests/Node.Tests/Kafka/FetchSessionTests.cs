@@ -55,6 +55,21 @@ public sealed class FetchSessionTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal([_channel], (await PollAsync(read.Position)).Changed);
     }
 
+    [Theory]
+    [InlineData(2, ApiErrorCode.Unavailable)]
+    [InlineData(3, ApiErrorCode.NotLeader)]
+    public async Task A_channel_that_is_being_opened_at_the_term_of_the_route_needs_no_other_route(long term, ApiErrorCode error)
+    {
+        var (channel, held) = (NodeFixture.NewChannel(), new TaskCompletionSource());
+        _node.Services.GetRequiredService<ChannelOpener>().Joining = held.Task;
+        _node.Services.GetRequiredService<ChannelTable>().Order([new ChannelAtTerm(channel, 2)]);
+
+        var response = await CallAsync(new(default, new([new(channel, 1, term)]), 10_000));
+        held.SetResult();
+
+        Assert.Equal(error, response.Reads[0].Found.Error);
+    }
+
     [Fact]
     public async Task A_batch_is_sent_only_when_the_caller_has_room_for_it()
     {
