@@ -185,6 +185,7 @@ internal sealed class Journal : IAsyncDisposable
     {
         End(new WalFaultedException($"Journal {Id} was closed."));
         await Task.WhenAll(_writing, Upkeep.Stopped).ConfigureAwait(false);
+        await Appender.FirstSegmentCreated.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Checkpoints.Published.ConfigureAwait(false);
         _stop.Dispose();
     }

@@ -18,6 +18,7 @@ internal sealed class JournalAppender(long id, WalStore store)
 
     private readonly SegmentChoice _choice = new(id, store);
     private WalSegmentAppender? _segment;
+    private Task<WalSegmentAppender>? _first;
     private bool _isInTable;
     private volatile JournalPlace _end = new(0, 1, 0);
     private long _leastSegment = 1;
@@ -45,6 +46,19 @@ internal sealed class JournalAppender(long id, WalStore store)
 
     /// <summary>What the next block may hold beside its headers.</summary>
     public int MaxBodyBytes => PrefersTable ? SegmentChoice.MaxTableBodyBytes : store.Options.MaxBlockBodyBytes;
+
+    /// <summary>Completes when no call of <see cref="CreateFirstSegment"/> is in flight. Its failure is that of the first block.</summary>
+    public Task FirstSegmentCreated => _first ?? Task.CompletedTask;
+
+    /// <summary>Begins to create the first segment, so that the first block has only to list it.</summary>
+    public void CreateFirstSegment(CancellationToken ct)
+    {
+        // In low-latency mode the first block decides between a table and a blob.
+        if (!store.Options.LowLatency)
+        {
+            _first = CreateAsync(store.Storage, 1, store.Retry, ct);
+        }
+    }
 
     /// <summary>Has the next block begin a new segment.</summary>
     public void RollBeforeNextBlock() => Volatile.Write(ref _leastSegment, _end.Segment + 1);
@@ -127,9 +141,9 @@ internal sealed class JournalAppender(long id, WalStore store)
     private async Task RollAsync(bool toTable, CancellationToken ct)
     {
         _segment = null;
-        var number = _end.Segment + 1;
-        var inTable = toTable ? await TryCreateInTableAsync(number, ct).ConfigureAwait(false) : null;
-        var next = inTable ?? await CreateAsync(store.Storage, number, store.Retry, ct).ConfigureAwait(false);
+        var (number, first) = (_end.Segment + 1, Interlocked.Exchange(ref _first, null));
+        var inTable = toTable && first is null ? await TryCreateInTableAsync(number, ct).ConfigureAwait(false) : null;
+        var next = inTable ?? await (first ?? CreateAsync(store.Storage, number, store.Retry, ct)).ConfigureAwait(false);
         await store.Directory.ChangeAsync(d => d.WithSegment(id, number, inTable is not null), ct).ConfigureAwait(false);
         if (inTable is not null && !_isInTable)
         {

@@ -64,6 +64,8 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
     // Channels whose state is restored, and whose later batches did not fit the budget.
     private readonly List<Replayed> _overBudget = [];
 
+    private readonly List<(Replayed Log, IEnumerable<WalRawBatch> Batches)> _restored = [];
+
     /// <summary>Completes every request. Never fails.</summary>
     public async Task RunAsync(IReadOnlyList<OpenRequest> requests)
     {
@@ -95,9 +97,7 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         var reader = new CheckpointReader(store, directory, _budget, stop.Token);
         var reading = store.Retry.RunAsync(
             "read manifests", ct => store.Storage.ReadManifestsAsync([.. requests.Select(r => r.Channel)], ct), node.Stop);
-
-        // The tenure before the last is read at the same time, in case the last leader died before it wrote a state.
-        List<Task<Dictionary<string, TenureEnd>>> reads = [ReadAsync(requests, 0), ReadAsync(requests, 1)];
+        List<Task<Dictionary<string, TenureEnd>>> reads = [ReadAsync(requests, 0)];
         try
         {
             await Task.WhenAll(reading, reads[0]).ConfigureAwait(false);
@@ -149,16 +149,22 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
             if (manifests.GetValueOrDefault(request.Channel) is { IsJournalled: true, DeletedAt: null } manifest
                 && manifest.Term <= request.Term)
             {
+                var ends = endsOf(request);
+                if (!ends.IsCompleted)
+                {
+                    OpenRestored();
+                }
+
                 await TryAsync(request, async () =>
-                    await RestoreAsync(request, manifest, await endsOf(request).ConfigureAwait(false)).ConfigureAwait(false))
-                    .ConfigureAwait(false);
+                    await RestoreAsync(request, manifest, await ends.ConfigureAwait(false)).ConfigureAwait(false)).ConfigureAwait(false);
             }
         }
 
+        OpenRestored();
         return [.. requests.Where(r => !r.Opened.Task.IsCompleted).Except(_overBudget.Select(log => log.Request))];
     }
 
-    /// <summary>Opens a channel from the state of the first of its last tenures, unless a change after that state is missing.</summary>
+    /// <summary>Restores a channel from the state of the first of its last tenures, unless a change after that state is missing.</summary>
     private async Task<bool> RestoreAsync(OpenRequest request, WalManifest manifest, List<TenureEnd> ends)
     {
         if (ends is not [{ State: { } state }, ..] || state.Term < manifest.JournalTerm || request.Replay.OnSnapshot is not { } restore)
@@ -196,10 +202,28 @@ internal sealed class JournalTakeover(WalStore store, NodeJournal node, Journal 
         }
         else
         {
-            Open(log, steps.SelectMany(s => s.Tail.Batches));
+            _restored.Add((log, steps.SelectMany(s => s.Tail.Batches)));
         }
 
         return true;
+    }
+
+    // Together: one by one, the clients of the first would take the processor from the rest, and a producer waits for its last partition.
+    private void OpenRestored()
+    {
+        foreach (var (log, batches) in _restored)
+        {
+            try
+            {
+                Open(log, batches);
+            }
+            catch (Exception failure)
+            {
+                log.Request.Opened.TrySetException(failure);
+            }
+        }
+
+        _restored.Clear();
     }
 
     private async Task<Replayed?> ReplayOwnLogAsync(OpenRequest request, WalManifest? manifest)

@@ -18,7 +18,7 @@ namespace Baton.Storage.Wal.Journals;
 /// in 1, after the claim             a marked manifest and no tenure             claims and seals again; older nodes refuse the log
 /// after 2, 3 or 4                   a tenure without a state, or an empty one   seals the tenure before too, and takes its state
 /// in 5                              a state or none                             comes to the same records either way
-/// in a roll                         a segment that is not listed                nothing in it counts; it is swept with its journal
+/// in a roll, or before the first    a segment that is not listed                nothing in it counts; it is swept with its journal
 /// in a flush                        an own log that is a prefix of the truth    continues at its end
 /// after a flush, before a trim      batches in both places                      skips them by LSN
 /// in a checkpoint                   the previous checkpoint                     reads more
@@ -239,8 +239,13 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
 
         if (taken.Contains(true))
         {
-            await (Current?.Id == id ? Task.CompletedTask : ReplaceAsync(new Journal(id, store))).ConfigureAwait(false);
-            var takeover = new JournalTakeover(store, this, Current!, directory);
+            if (Current?.Id != id)
+            {
+                await ReplaceAsync(new Journal(id, store)).ConfigureAwait(false);
+                Current!.Appender.CreateFirstSegment(Current.Stop);
+            }
+
+            var takeover = new JournalTakeover(store, this, Current, directory);
             _ = Task.Run(() => takeover.RunAsync([.. taken[true]]), CancellationToken.None);
         }
     }

@@ -226,7 +226,7 @@ public sealed class IncrementalCheckpointTests
         }
     }
 
-    /// <summary>Returns the most blocks that were read of one journal, in sequence or not. Journals are read at the same time.</summary>
+    /// <summary>Returns the most blocks that were read of one journal, in sequence or not.</summary>
     private async Task<int> TakeOverAsync(AgedLeader dead, int channels, long term)
     {
         await dead.Journal.Checkpoints.Published;
