@@ -46,6 +46,7 @@ using Baton.Node.Settings;
 using Baton.Node.Status;
 using Baton.Node.Time;
 using Baton.Node.Transactions;
+using Baton.Node.WarmUp;
 using Baton.Node.Witness;
 using Baton.Storage;
 using Baton.Storage.Cache;
@@ -76,6 +77,7 @@ internal static class NodeApplication
         LogOutput.Add(builder, $"{NodeSettings.Section}:{nameof(NodeSettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);
+        builder.Services.AddHostedService<LeaderWarmUp>();
         configure?.Invoke(builder);
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
@@ -104,6 +106,13 @@ internal static class NodeApplication
 
         app.Services.AddTlsMetrics();
         app.Services.TrackLimits();
+        MapRoutes(app);
+        return app;
+    }
+
+    /// <summary>The request pipeline and every route.</summary>
+    public static void MapRoutes(WebApplication app)
+    {
         app.UseNamedAnswers();
         app.UseLinks();
         app.Use(app.Services.GetRequiredService<RequestMetrics>().CountAsync);
@@ -139,7 +148,6 @@ internal static class NodeApplication
         app.MapGroups();
         app.MapCoordinator();
         app.MapMirror();
-        return app;
     }
 
     private static void AddSettings(WebApplicationBuilder builder)

@@ -20,6 +20,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
     {
         WritesPerSecond = 30,
         LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator,
+        WarmsUp = true,
     };
 
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>; null leaves it unset.</summary>
@@ -28,8 +29,11 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
     /// <summary>The control plane's <c>Placement:LeaderPolicy</c>; null keeps that of the cluster's options.</summary>
     public LeaderPolicy? LeaderPolicy { get; init; }
 
+    /// <inheritdoc cref="LocalClusterOptions.WarmsUp"/>
+    public bool WarmsUp { get; init; }
+
     /// <summary>Pacing and leaders are those of <see cref="Deployed"/>, whatever the storage and TLS.</summary>
-    public bool IsPacedAsDeployed => this with { Storage = Deployed.Storage, UsesTls = Deployed.UsesTls } == Deployed;
+    public bool IsPacedAsDeployed => this with { Storage = Deployed.Storage, UsesTls = Deployed.UsesTls, WarmsUp = true } == Deployed;
 
     /// <summary>With the write budget and the leader policy of <see cref="Deployed"/>, unless others were given.</summary>
     public Conditions Paced() => this with
@@ -44,6 +48,7 @@ public sealed record Conditions(StorageProfile? Storage, int? PaceMs = null, boo
         PaceMs = PaceMs ?? options.PaceMs,
         WritesPerSecond = WritesPerSecond ?? options.WritesPerSecond,
         LeaderPolicy = LeaderPolicy ?? options.LeaderPolicy,
+        WarmsUp = WarmsUp || options.WarmsUp,
         Tls = UsesTls ? machine.Certificates : options.Tls,
     };
 

@@ -353,6 +353,7 @@ public sealed class LocalCluster : IAsyncDisposable
             // All nodes are stopped together, perhaps without a control plane: none must wait for long to be taken over from.
             ["Node__DrainTimeoutMs"] = "3000",
         };
+        SetUnlessInherited(environment, "Node__RehearseOpening", _options.WarmsUp ? null : "false");
         SetUnlessInherited(environment, "Wal__PaceMs", _options.PaceMs?.ToString(CultureInfo.InvariantCulture));
         SetUnlessInherited(environment, "Wal__WritesPerSecond", _options.WritesPerSecond?.ToString(CultureInfo.InvariantCulture));
         _options.Tls?.ConfigureNode(environment);

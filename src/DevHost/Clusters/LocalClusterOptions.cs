@@ -48,6 +48,9 @@ public sealed record LocalClusterOptions
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>, unless the environment has one.</summary>
     public int? WritesPerSecond { get; init; }
 
+    /// <summary>The nodes warm up for a failover, as deployed ones do. Here they share their cores, so it slows a cluster's start.</summary>
+    public bool WarmsUp { get; init; }
+
     /// <summary>Number of nodes.</summary>
     public int Nodes { get; init; } = 2;
 

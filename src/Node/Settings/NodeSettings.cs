@@ -118,7 +118,7 @@ internal sealed class NodeSettings
     /// </summary>
     public int RejoinTimeoutMs { get; set; } = 60_000;
 
-    /// <summary>Has no effect. Released versions warmed up with it, and their settings must stay valid.</summary>
+    /// <summary>A follower runs failovers in memory after its start, so that a real one does not wait for the JIT compiler.</summary>
     public bool RehearseOpening { get; set; } = true;
 
     /// <summary>How logs are printed: <c>text</c>, a line each to read; <c>json</c>, an object a line with every named property, for machines.</summary>

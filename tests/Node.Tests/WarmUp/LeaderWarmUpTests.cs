@@ -1,0 +1,63 @@
+using Baton.Core.Cluster;
+using Baton.Node.Channels;
+using Baton.Node.Tests.Harness;
+using Baton.Node.WarmUp;
+using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Node.Tests.WarmUp;
+
+public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+{
+    private readonly LogLines _log = new();
+
+    [Fact]
+    public async Task The_load_takes_every_partition_over_from_a_state_that_has_records()
+    {
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await using var node = new ScratchNode(_log.CreateLogger(typeof(LeaderWarmUp).FullName!));
+
+        await new WarmUpLoad(node, limit.Token).RunAsync();
+
+        Assert.Equal(WarmUpLoad.Terms, node.Channels.Led(MetadataChannel.Name).Term);
+        var opened = $"opened at term {WarmUpLoad.Terms} with last LSN {(WarmUpLoad.Terms - 1) * WarmUpLoad.BlocksPerTerm},";
+        Assert.Equal(WarmUpLoad.Partitions, _log.Of<LeaderWarmUp>().Count(line =>
+            line.Contains(opened, StringComparison.Ordinal) && !line.Contains("snapshot at LSN 0 ", StringComparison.Ordinal)));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_warms_up_if_it_is_set_to_and_shows_no_other_sign_of_it(bool isSet)
+    {
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.StartAsync(
+            fixture, plane, "node-1", builder => builder.Logging.AddProvider(_log), ("Node:RehearseOpening", $"{isSet}"),
+            ("Logging:LogLevel:Baton", "Information"));
+
+        await node.Services.GetServices<IHostedService>().OfType<LeaderWarmUp>().Single().ExecuteTask!;
+
+        Assert.Equal(isSet ? ["Warmed up"] : [], _log.Of<LeaderWarmUp>().Select(line => line[.."Warmed up".Length]));
+        Assert.DoesNotContain("scratch", await node.Control.GetStringAsync("metrics"), StringComparison.Ordinal);
+        Assert.False(node.Services.GetRequiredService<ChannelTable>().HasLed);
+        Assert.Single(plane.Joins);
+        Assert.Empty(plane.Failures);
+    }
+
+    [Fact]
+    public async Task A_leader_warms_up_only_when_it_no_longer_leads()
+    {
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.LeadingAsync(
+            fixture, plane, NodeFixture.NewChannel(), settings: [("Node:RehearseOpening", "true"), ("Node:HeartbeatIntervalMs", "500")]);
+        var warmUp = node.Services.GetServices<IHostedService>().OfType<LeaderWarmUp>().Single().ExecuteTask!;
+
+        await Eventually.HoldsAsync(() => plane.Beats.Count >= 10, "the node has led for longer than a warm-up takes");
+        Assert.False(warmUp.IsCompleted);
+
+        plane.Assign(node.Id);
+        await warmUp.WaitAsync(TimeSpan.FromMinutes(2));
+    }
+}
