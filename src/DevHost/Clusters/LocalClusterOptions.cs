@@ -48,7 +48,7 @@ public sealed record LocalClusterOptions
     /// <summary>The nodes' <c>Wal:WritesPerSecond</c>, unless the environment has one.</summary>
     public int? WritesPerSecond { get; init; }
 
-    /// <summary>The nodes warm up for a failover, as deployed ones do. Here they share their cores, so it slows a cluster's start.</summary>
+    /// <summary>The nodes warm up for a failover, as deployed ones do. On shared cores that slows the start.</summary>
     public bool WarmsUp { get; init; }
 
     /// <summary>Number of nodes.</summary>
