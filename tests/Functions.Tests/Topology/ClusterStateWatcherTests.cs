@@ -41,8 +41,8 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
         Assert.All(waiting, w => Assert.Equal(2, w.Result!.Version));
         Assert.All(plane.Storage.Calls, c => Assert.Equal("GET ClusterState", c));
 
-        // One to begin with, one per pause, and the new state.
-        Assert.InRange(plane.Storage.Calls.Count, 2, 60);
+        // One to begin with, one per pause, and the new state. A call counts when it is sent, so the first may already find the change.
+        Assert.InRange(plane.Storage.Calls.Count, 1, 60);
     }
 
     [Fact]
