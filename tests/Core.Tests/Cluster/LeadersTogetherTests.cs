@@ -39,7 +39,7 @@ public sealed class LeadersTogetherTests
     {
         var spread = Cluster("n2", i => Nodes[i % 3]);
 
-        Assert.Equal((3, 1), (spread.CountLeaders(), RebalancePlanner.Plan(spread).After.CountLeaders()));
+        Assert.Equal((3, 1), (spread.FindLeaders().Count(), RebalancePlanner.Plan(spread).After.FindLeaders().Count()));
     }
 
     [Fact]
