@@ -159,7 +159,8 @@ internal static class UpCommand
                 Terminal.Console.MarkupLine($"[grey]Storage profile: {profile.Name}[/]");
             }
 
-            await using var machine = await LocalMachine.StartAsync(data, [clusterId], keepData: true, conditions.Storage, cancellationToken);
+            await using var machine = await LocalMachine.StartAsync(
+                data, [clusterId], keepData: true, conditions.Storage, cancellationToken);
             var cluster = await machine.StartClusterAsync(
                 clusterId, o => conditions.Apply(machine, configure(o)) with { KafkaPort = kafkaPort }, cancellationToken);
             await PrintAsync(cluster, new DataFolder(data), cluster.Tls, cancellationToken);
