@@ -4118,7 +4118,7 @@ components:
     NodeLoad:
       description: How much a node writes, by its last heartbeat. Absent before 0.5.0, and as it joins or leaves.
       type: object
-      required: [bytesPerSecond, cores, writesPerSecond]
+      required: [bytesPerSecond, cores]
       properties:
         bytesPerSecond: {type: integer, format: int64, description: 'What it has written to its journal, averaged over about a minute.'}
         cores: {type: integer, format: int32, description: 'The processors that it may use.'}

@@ -80,6 +80,7 @@ internal static class TypeSchema
             _ when value == typeof(short) => new JsonObject { ["type"] = "integer", ["format"] = "int16" },
             _ when value == typeof(int) => new JsonObject { ["type"] = "integer", ["format"] = "int32" },
             _ when value == typeof(long) => new JsonObject { ["type"] = "integer", ["format"] = "int64" },
+            _ when value == typeof(double) => new JsonObject { ["type"] = "number", ["format"] = "double" },
             _ when value == typeof(string) => new JsonObject { ["type"] = "string" },
             _ when value == typeof(DateTimeOffset) => new JsonObject { ["type"] = "string", ["format"] = "date-time" },
             _ when value == typeof(Uri) => new JsonObject { ["type"] = "string", ["format"] = "uri" },
