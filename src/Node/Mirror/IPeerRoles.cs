@@ -7,5 +7,5 @@ internal interface IPeerRoles
 {
     /// <summary>The role of <paramref name="peer"/> by its metadata leader, which knows of a promotion before any client writes.</summary>
     /// <exception cref="PeerException">That has not responded within <paramref name="timeout"/>.</exception>
-    Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct);
+    public Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct);
 }

@@ -1,3 +1,5 @@
+using System.Runtime.InteropServices;
+
 namespace Baton.Storage.Wal;
 
 /// <summary>
@@ -6,6 +8,7 @@ namespace Baton.Storage.Wal;
 /// </summary>
 /// <param name="Interval">Between two writes; zero for no pacing.</param>
 /// <param name="HurriedInterval">The same while a producer can send no more until the next write.</param>
+[StructLayout(LayoutKind.Auto)]
 public readonly record struct WritePace(TimeSpan Interval, TimeSpan HurriedInterval)
 {
     /// <summary>The budget is split no further, so that adding nodes to a large cluster does not slow its writes.</summary>

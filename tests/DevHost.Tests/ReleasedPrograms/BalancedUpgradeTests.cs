@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
@@ -14,6 +15,7 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// </summary>
 [Collection(nameof(RunsAlone))]
 [Trait("Gate", "true")]
+[SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync of IAsyncLifetime.")]
 public sealed class BalancedUpgradeTests() : OneCluster("balanced-upgrade")
 {
     /// <summary>Four runs, so an idempotent producer that is spread has at least three connections more.</summary>

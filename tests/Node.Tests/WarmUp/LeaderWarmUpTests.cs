@@ -9,9 +9,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Node.Tests.WarmUp;
 
-public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeFixture>
+public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IDisposable
 {
     private readonly LogLines _log = new();
+
+    public void Dispose() => _log.Dispose();
 
     [Fact]
     public async Task The_load_takes_every_partition_over_from_a_state_that_has_records()
