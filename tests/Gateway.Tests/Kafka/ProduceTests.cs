@@ -275,7 +275,7 @@ public sealed class ProduceTests : IAsyncLifetime
         Assert.Equal([0, 2], rejected.RecordErrors!.Select(r => r.BatchIndex));
     }
 
-    private static byte[] Batch(long timestamp, int? sequence = null)
+    internal static byte[] Batch(long timestamp, int? sequence = null)
     {
         var batch = RecordBatch.Of([new KafkaRecord(0, timestamp, null, new byte[1], [])]);
         if (sequence is { } first)

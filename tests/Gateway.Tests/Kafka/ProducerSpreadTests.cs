@@ -1,8 +1,6 @@
-using System.Buffers.Binary;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Core.Wal;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Tests.Harness;
@@ -127,19 +125,8 @@ public sealed class ProducerSpreadTests : IAsyncLifetime
     private static Task<MetadataResponse> MetadataAsync(RawClient client) =>
         client.AskAsync<MetadataRequest, MetadataResponse>(new([new("wide"), new("small")]));
 
-    private static ProduceRequest Produce(string topic, int partition, int? sequence)
-    {
-        var batch = RecordBatch.Of([new KafkaRecord(0, 1, null, new byte[1], [])]);
-        if (sequence is { } first)
-        {
-            BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(43), 7);
-            BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(51), 0);
-            BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(53), first);
-            BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(17), Crc32C.Compute(batch.AsSpan(21)));
-        }
-
-        return new(null, -1, 30_000, [new(topic, [new(partition, batch)])]);
-    }
+    private static ProduceRequest Produce(string topic, int partition, int? sequence) =>
+        new(null, -1, 30_000, [new(topic, [new(partition, ProduceTests.Batch(timestamp: 1, sequence))])]);
 
     /// <summary>The node responds only when the gateway has read all the batches.</summary>
     private async Task<List<KafkaError>> ProduceAtOnceAsync(RawClient client, params (int Partition, int Sequence)[] batches)
