@@ -35,14 +35,18 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
 
         var waiting = Enumerable.Range(0, 10_000).Select(_ => WaitAsync(plane, 1)).ToList();
         await Until.TrueAsync(() => Task.FromResult(plane.Storage.Calls.Count == 1));
+
+        // A call counts when it is sent. The change must come after its response.
+        var read = WaitAsync(plane, 0);
+        await MoveAsync(time, () => read.IsCompleted);
         await ChangeAsync(other);
         await MoveAsync(time, () => waiting.TrueForAll(w => w.IsCompleted));
 
         Assert.All(waiting, w => Assert.Equal(2, w.Result!.Version));
         Assert.All(plane.Storage.Calls, c => Assert.Equal("GET ClusterState", c));
 
-        // One to begin with, one per pause, and the new state. A call counts when it is sent, so the first may already find the change.
-        Assert.InRange(plane.Storage.Calls.Count, 1, 60);
+        // One to begin with, one per pause, and the new state.
+        Assert.InRange(plane.Storage.Calls.Count, 2, 60);
     }
 
     [Fact]
