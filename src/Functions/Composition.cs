@@ -1,5 +1,6 @@
 using Azure.Core;
 using Baton.Edge.Connections;
+using Baton.Edge.Hosting;
 using Baton.Edge.Queues;
 using Baton.Edge.Tls;
 using Baton.Functions.Access;
@@ -44,8 +45,9 @@ internal static class Composition
     public static IServiceCollection AddCapabilities(this IServiceCollection services, IConfiguration configuration)
     {
         // What one instance writes down another compares with, and nodes do both: one clock for all, whatever this machine's shows.
-        var clock = new StorageTime(TimeProvider.System);
-        services.AddSingleton<TimeProvider>(clock);
+        services.AddSingleton(s => new StorageTime(s.GetMachineTime()));
+        services.AddSingleton<TimeProvider>(s => s.GetRequiredService<StorageTime>());
+        services.AddMachine();
         services.AddSingleton(ClusterOptions.From(configuration));
         services.AddSingleton(new ClusterAccess(configuration));
         services.AddSingleton(ForceUpdateOptions.From(configuration));
@@ -61,9 +63,11 @@ internal static class Composition
 
         services.AddMetricsExport(configuration);
         services.AddHooks(configuration);
-        services.AddSingleton(BatonStorage.Open(
-            configuration.ReadSettings<StorageOptions>(StorageOptions.Section),
-            configureTables: o => o.AddPolicy(clock.Listener, HttpPipelinePosition.PerRetry)));
+        var storage = configuration.ReadSettings<StorageOptions>(StorageOptions.Section);
+        services.AddSingleton(s => BatonStorage.Open(
+            storage,
+            configureTables: o => o.AddPolicy(s.GetRequiredService<StorageTime>().Listener, HttpPipelinePosition.PerRetry)));
+        services.AddSingleton<ConditionalWrite>();
         services.AddSingleton<ControlPlaneTables>();
         services.AddHostedService(s => s.GetRequiredService<ControlPlaneTables>());
         services.AddHostedService<StorageKeepAlive>();
@@ -76,8 +80,7 @@ internal static class Composition
 
         // One client for all nodes and the whole life of the process. Every call has a limit of its own.
         services.AddTlsTrust(configuration);
-        services.AddSingleton(
-            s => new HttpClient(NodeConnections(s.GetRequiredService<TlsTrust>())) { Timeout = Timeout.InfiniteTimeSpan });
+        services.AddSingleton(s => s.GetRequiredService<Connector>().CreateClient(NodeClient.Connections));
         services.AddSingleton<NodeClient>();
 
         services.AddSingleton<ReplicateConfigurationStore>();
@@ -159,14 +162,4 @@ internal static class Composition
         services.AddSingleton<OpeningLeaders>();
         return services;
     }
-
-    /// <summary>Connections to nodes. Addresses are looked up again now and then.</summary>
-    internal static HttpMessageHandler NodeConnections(TlsTrust trust) => new ConnectFaults(new SocketsHttpHandler
-    {
-        ConnectCallback = ConnectFaults.ConnectWithin(NodeClient.ConnectTimeout),
-        SslOptions = trust.ClientOptions(),
-        PooledConnectionLifetime = TimeSpan.FromMinutes(2),
-        AllowAutoRedirect = false,
-        UseProxy = false,
-    });
 }

@@ -2,6 +2,7 @@ using Azure.Messaging.ServiceBus;
 using Baton.Edge.Hosting;
 using Baton.Functions;
 using Baton.Functions.Hosting;
+using Baton.Storage;
 using Microsoft.Azure.Functions.Worker.Builder;
 
 try
@@ -38,7 +39,8 @@ IHost Build()
     builder.Services.AddCapabilities(builder.Configuration);
     var app = builder.Build();
 
-    // Made now, so that a connection that is none is told like every other setting.
+    // Made now, so that an invalid connection is reported like every other setting.
+    app.Services.GetRequiredService<BatonStorage>();
     app.Services.GetRequiredService<ServiceBusClient>();
     return app;
 }

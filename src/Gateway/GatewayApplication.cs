@@ -103,7 +103,8 @@ internal static partial class GatewayApplication
     /// <summary>What follows the route, forwards and reports.</summary>
     private static void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(TimeProvider.System);
+        services.AddMachine();
+        services.AddSingleton(s => s.GetMachineTime());
         services.AddSingleton(s => new BodyBudget(Settings(s).MaxRequestBytesInFlight, $"{GatewaySettings.Section}:{nameof(GatewaySettings.MaxRequestBytesInFlight)}", s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(s => new HeldRequests(Settings(s).MaxHeldRequests));
         services.AddMetrics();

@@ -186,7 +186,8 @@ internal static class NodeApplication
     /// <summary>Every part of a node. The simulation runs them with another clock, storage, network and disk.</summary>
     public static void AddServices(IServiceCollection services)
     {
-        services.AddSingleton(new AgreedTime(TimeProvider.System));
+        services.AddMachine();
+        services.AddSingleton(s => new AgreedTime(s.GetMachineTime()));
         services.AddSingleton<TimeProvider>(s => s.GetRequiredService<AgreedTime>());
         services.AddSingleton(OpenStorage);
         services.AddServiceCheck();
@@ -196,7 +197,8 @@ internal static class NodeApplication
             s.GetRequiredService<BatonStorage>(),
             s.GetRequiredService<IOptions<WalOptions>>().Value,
             s.GetRequiredService<TimeProvider>(),
-            s.GetRequiredService<ILoggerFactory>())
+            s.GetRequiredService<ILoggerFactory>(),
+            s.GetRequiredService<Random>())
         {
             MaySplitBlocks = () => s.GetRequiredService<SplitBlockSupport>().CheckAsync(),
         });
@@ -211,7 +213,8 @@ internal static class NodeApplication
             s.GetRequiredService<IOptions<NodeSettings>>(),
             s.GetRequiredService<IOptions<ClusterSettings>>(),
             s.GetRequiredService<IOptions<ControlPlaneSettings>>(),
-            s.GetRequiredService<NodeMetrics>()));
+            s.GetRequiredService<NodeMetrics>(),
+            s.GetRequiredService<TimeProvider>()));
         services.AddSingleton<ClusterTables>();
         services.AddSingleton<ICluster>(s => s.GetRequiredService<ClusterTables>());
         services.AddSingleton(s => new StatusReader(
@@ -362,14 +365,8 @@ internal static class NodeApplication
         services.AddOidc();
         services.AddSingleton<UserAccess>();
 
-        services.AddKeyedSingleton(PeerHttp, (s, _) => Http(s, new ConnectFaults(new SocketsHttpHandler
-        {
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            ConnectTimeout = TimeSpan.FromSeconds(2),
-            SslOptions = s.GetRequiredService<TlsTrust>().ClientOptions(),
-        })));
+        services.AddKeyedSingleton(PeerHttp, (s, _) =>
+            Http(s, s.GetRequiredService<Connector>().CreateHandler(new ConnectionOptions { ConnectTimeout = TimeSpan.FromSeconds(2) })));
         services.AddSingleton<ForwardingLoop>();
         services.AddSingleton<MetadataForwarder>();
         services.AddSingleton<PartitionForwarder>();
@@ -412,7 +409,7 @@ internal static class NodeApplication
             services.GetRequiredService<IOptions<StorageOptions>>().Value,
             configureTables: tables => Observe(tables, problems.Tables),
             configureBlobs: blobs => Observe(blobs, problems.Blobs),
-            hedgeTime: TimeProvider.System);
+            hedgeTime: services.GetMachineTime());
 
         void Observe(ClientOptions client, StorageMonitor monitor)
         {
@@ -421,11 +418,8 @@ internal static class NodeApplication
         }
     }
 
-    private static ConnectFaults Connections(IServiceProvider services) => new(new SocketsHttpHandler
-    {
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        SslOptions = services.GetRequiredService<TlsTrust>().ClientOptions(),
-    });
+    private static HttpMessageHandler Connections(IServiceProvider services) =>
+        services.GetRequiredService<Connector>().CreateHandler(new ConnectionOptions { UsesProxy = true, FollowsRedirects = true });
 
     /// <summary>A client that says which node calls: who reads another's log sees it there. Each call has a limit of its own.</summary>
     private static HttpClient Http(IServiceProvider services, HttpMessageHandler handler)

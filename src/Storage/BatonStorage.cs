@@ -62,20 +62,21 @@ public sealed class BatonStorage
     /// <summary>A witness in another account. No call is made.</summary>
     /// <param name="uri">The blob.</param>
     /// <param name="signature">A shared access signature; null to use this account's identity.</param>
+    /// <param name="time">The clock of its calls' timeout.</param>
     /// <exception cref="ApiException">There is no signature, and the identity cannot be used.</exception>
-    public WitnessBlob OpenWitness(string uri, string? signature)
+    public WitnessBlob OpenWitness(string uri, string? signature, TimeProvider time)
     {
         var (address, options) = (new Uri(uri), new BlobClientOptions { Transport = WitnessTransport.Value });
         SetPace(options.Retry, maxRetries: 1, SingleAttemptTimeout);
         if (!string.IsNullOrEmpty(signature))
         {
-            return new WitnessBlob(new BlobClient(address, new Azure.AzureSasCredential(signature), options), uri);
+            return new WitnessBlob(new BlobClient(address, new Azure.AzureSasCredential(signature), options), uri, time);
         }
 
         // The address comes from a configuration, and the identity's token opens this account too. Only Azure Storage may see it.
         var domain = Blobs.Uri.Host[(Blobs.Uri.Host.IndexOf('.', StringComparison.Ordinal) + 1)..];
         return Identity is not null && address.Scheme == "https" && address.Host.EndsWith($".{domain}", StringComparison.OrdinalIgnoreCase)
-            ? new WitnessBlob(new BlobClient(address, Identity, options), uri)
+            ? new WitnessBlob(new BlobClient(address, Identity, options), uri, time)
             : throw ApiError.InvalidArgument($"The witness {uri} needs a shared access signature: " + (Identity is null
                 ? "this cluster uses Storage:ConnectionString, and has no identity."
                 : $"this cluster's identity is used only for https addresses in {domain}.")).ToException();

@@ -124,6 +124,7 @@ public sealed class ClusterClient : IDisposable
         var retries = RetryPipeline.Create(
             new ExponentialBackoff(FirstMs: 200, MaxMs: 1_000),
             TimeProvider.System,
+            Random.Shared,
             attempt => attempt.Outcome.Exception is ApiAnswerException { Status: >= 500 },
             maxAttempts: 4);
         var (path, body) = ($"api/channels/{name}", new CreateChannelRequest(replicationFactor));

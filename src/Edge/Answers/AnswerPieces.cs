@@ -14,7 +14,8 @@ public static class AnswerPieces
 
     /// <summary>Writes and flushes <paramref name="pieces"/>.</summary>
     /// <exception cref="TimeoutException">The receiver does not take them.</exception>
-    public static async Task WritePiecesAsync(this PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> pieces, CancellationToken ct)
+    public static async Task WritePiecesAsync(
+        this PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> pieces, TimeProvider time, CancellationToken ct)
     {
         ArgumentNullException.ThrowIfNull(output);
         ArgumentNullException.ThrowIfNull(pieces);
@@ -25,7 +26,7 @@ public static class AnswerPieces
             while (rest.Length > room)
             {
                 output.Write(rest.Span[..room]);
-                await FlushAsync(output, ct);
+                await FlushAsync(output, time, ct);
                 (rest, room) = (rest[room..], PartBytes);
             }
 
@@ -33,12 +34,12 @@ public static class AnswerPieces
             room -= rest.Length;
         }
 
-        await FlushAsync(output, ct);
+        await FlushAsync(output, time, ct);
     }
 
-    private static async ValueTask FlushAsync(PipeWriter output, CancellationToken ct)
+    private static async ValueTask FlushAsync(PipeWriter output, TimeProvider time, CancellationToken ct)
     {
         var flushed = output.FlushAsync(ct);
-        _ = flushed.IsCompleted ? await flushed : await flushed.AsTask().WaitAsync(MaxStall, ct);
+        _ = flushed.IsCompleted ? await flushed : await flushed.AsTask().WaitAsync(MaxStall, time, ct);
     }
 }

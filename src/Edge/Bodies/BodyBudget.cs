@@ -29,6 +29,9 @@ public sealed class BodyBudget(long maxBytes, string setting, TimeProvider time)
     private long _largeBytes;
     private Waiting? _waiting;
 
+    /// <summary>The clock of waits for room, and of the bodies that have it.</summary>
+    public TimeProvider Time => time;
+
     /// <summary>The budget of the large bodies, and that of the small ones.</summary>
     public Limit Limit => new("request_bytes_in_flight", maxBytes, $"Raise {setting}, or add instances.");
 

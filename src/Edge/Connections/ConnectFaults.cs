@@ -11,13 +11,6 @@ namespace Baton.Edge.Connections;
 public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(inner)
 {
     /// <summary>
-    /// A <see cref="SocketsHttpHandler.ConnectCallback"/> with a timeout for the TCP connection alone. The handler's own timeout includes
-    /// the TLS handshake, and would make a node that is only busy look unreachable.
-    /// </summary>
-    public static Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> ConnectWithin(TimeSpan timeout) =>
-        (context, cancellationToken) => ConnectAsync(context, timeout, cancellationToken);
-
-    /// <summary>
     /// Whether a live server and this client disagree about TLS, as over a certificate. Nothing was sent. It does not say that the server
     /// has failed: the fault may be the client's, or that of all servers. A connection that breaks during the handshake is not meant.
     /// </summary>
@@ -34,10 +27,11 @@ public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(
         {
             throw new HttpRequestException(HttpRequestError.ConnectionError, e.Message, e);
         }
-        catch (HttpRequestException e) when (e is { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } cause })
+        catch (HttpRequestException e) when (HandshakeFailure(e) is { } cause)
         {
             // The runtime's message is only "see inner exception".
-            throw new HttpRequestException(e.HttpRequestError, $"TLS handshake failed: {cause.GetBaseException().Message}", cause);
+            throw new HttpRequestException(
+                HttpRequestError.SecureConnectionError, $"TLS handshake failed: {cause.GetBaseException().Message}", cause);
         }
         catch (HttpRequestException e) when (e.InnerException is TimeoutException timeout)
         {
@@ -46,27 +40,9 @@ public sealed class ConnectFaults(HttpMessageHandler inner) : DelegatingHandler(
         }
     }
 
-    private static async ValueTask<Stream> ConnectAsync(
-        SocketsHttpConnectionContext context, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-        try
-        {
-            await socket.ConnectAsync(context.DnsEndPoint, limit.Token);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch (Exception e)
-        {
-            socket.Dispose();
-            cancellationToken.ThrowIfCancellationRequested();
-            if (e is OperationCanceledException)
-            {
-                throw new TimeoutException("The connection timed out.", e);
-            }
-
-            throw;
-        }
-    }
+    // The handler wraps the failure of a handshake that Connector made.
+    private static Exception? HandshakeFailure(HttpRequestException e) =>
+        (e.InnerException as HttpRequestException ?? e) is { HttpRequestError: HttpRequestError.SecureConnectionError } failure
+            ? failure.InnerException
+            : null;
 }

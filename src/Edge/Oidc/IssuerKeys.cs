@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Baton.Core.Retries;
-using Baton.Edge.Tls;
+using Baton.Edge.Connections;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
@@ -18,7 +18,8 @@ namespace Baton.Edge.Oidc;
 /// IdentityModel's ConfigurationManager refreshes in the background, and so rejects the first token of a new key. Kafka's Java client does
 /// not retry after a rejection.
 /// </remarks>
-public sealed partial class IssuerKeys(IOptions<OidcSettings> settings, TlsTrust trust, TimeProvider time, ILogger<IssuerKeys> log)
+public sealed partial class IssuerKeys(
+    IOptions<OidcSettings> settings, Connector connector, TimeProvider time, Random random, ILogger<IssuerKeys> log)
     : BackgroundService
 {
     private const int MaxDocumentBytes = 1024 * 1024;
@@ -29,16 +30,8 @@ public sealed partial class IssuerKeys(IOptions<OidcSettings> settings, TlsTrust
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 1_000, MaxMs: 60_000);
 
     private readonly Lock _lock = new();
-    private readonly HttpClient _http = new(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        UseProxy = settings.Value.DiscoveryUrl()?.IsLoopback != true,
-        SslOptions = trust.ClientOptions(),
-    })
-    {
-        MaxResponseContentBufferSize = MaxDocumentBytes,
-    };
+    private readonly HttpClient _http = connector.CreateClient(
+        new ConnectionOptions { UsesProxy = settings.Value.DiscoveryUrl()?.IsLoopback != true }, MaxDocumentBytes);
 
     private volatile SecurityKey[] _keys = [];
     private Task<bool> _fetch = Task.FromResult(false);
@@ -88,7 +81,7 @@ public sealed partial class IssuerKeys(IOptions<OidcSettings> settings, TlsTrust
             }
 
             failures = await fetch.WaitAsync(stoppingToken).ConfigureAwait(false) ? 0 : failures + 1;
-            var delay = failures == 0 ? RefreshInterval : Backoff.Delay(failures - 1, Random.Shared);
+            var delay = failures == 0 ? RefreshInterval : Backoff.Delay(failures - 1, random);
             await Task.Delay(delay, time, stoppingToken).ConfigureAwait(false);
         }
     }

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Core.Witness;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
-using Baton.Edge.Tls;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Edge.Queues;
@@ -26,22 +26,14 @@ public sealed class FailureMessages : IDisposable
     private readonly string _apiPath;
 
     /// <summary>Sends by <paramref name="queues"/> where there are any.</summary>
-    public FailureMessages(IOptions<ControlPlaneSettings> controlPlane, TlsTrust trust, TimeProvider time, IMessageQueues? queues = null)
+    public FailureMessages(
+        IOptions<ControlPlaneSettings> controlPlane, Connector connector, TimeProvider time, IMessageQueues? queues = null)
     {
         ArgumentNullException.ThrowIfNull(controlPlane);
-        ArgumentNullException.ThrowIfNull(trust);
+        ArgumentNullException.ThrowIfNull(connector);
         (_time, _queues) = (time, queues);
-        _http = new HttpClient(new ConnectFaults(new SocketsHttpHandler
-        {
-            PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-            ConnectTimeout = CallTimeout,
-            UseCookies = false,
-            SslOptions = trust.ClientOptions(),
-        }))
-        {
-            BaseAddress = controlPlane.Value.Url!.AsFolder(),
-            Timeout = CallTimeout,
-        };
+        _http = connector.CreateClient(new ConnectionOptions { ConnectTimeout = CallTimeout, UsesProxy = true, FollowsRedirects = true });
+        _http.BaseAddress = controlPlane.Value.Url!.AsFolder();
         controlPlane.Value.Authorize(_http);
         _apiPath = controlPlane.Value.ApiPath;
     }
@@ -136,7 +128,8 @@ public sealed class FailureMessages : IDisposable
         try
         {
             var path = new Uri($"{_apiPath}/{route}", UriKind.Relative);
-            using var answer = await _http.PostAsync(path, body, cancellationToken);
+            using var limit = new Deadline(CallTimeout, _time, cancellationToken);
+            using var answer = await _http.PostAsync(path, body, limit.Token);
             if (!answer.IsSuccessStatusCode)
             {
                 throw NotTaken($"it responded {(int)answer.StatusCode}");

@@ -9,7 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Edge.Queues;
 
 /// <summary>The queues in Service Bus, where the triggers of the function app take them from.</summary>
-public sealed partial class MessageQueues(ServiceBusClient client, ILogger<MessageQueues> logger) : BackgroundService, IMessageQueues
+public sealed partial class MessageQueues(
+    ServiceBusClient client, TimeProvider time, ILogger<MessageQueues> logger) : BackgroundService, IMessageQueues
 {
     /// <summary>Service Bus closes what was not used for ten minutes, and a failure must not wait until it is open again.</summary>
     private static readonly TimeSpan Renewal = TimeSpan.FromMinutes(5);
@@ -99,7 +100,7 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
             var body = new ServiceBusMessage(message);
             if (delay > TimeSpan.Zero)
             {
-                body.ScheduledEnqueueTime = DateTimeOffset.UtcNow + delay;
+                body.ScheduledEnqueueTime = time.GetUtcNow() + delay;
             }
 
             await sender.SendMessageAsync(body, cancellationToken);
@@ -133,7 +134,7 @@ public sealed partial class MessageQueues(ServiceBusClient client, ILogger<Messa
                 LogNotReached(logger, e, QueueNames.Urgent);
             }
 
-            await Task.Delay(Renewal, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Renewal, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // Closed a turn later: somebody may be sending by it.
             (unused, last, _urgent) = (last, _urgent, client.CreateSender(QueueNames.Urgent));

@@ -21,7 +21,7 @@ internal sealed record StoredBroadcast(BroadcastTask Task, string? SourceCluster
 internal sealed record BroadcastChange(StoredBroadcast Known, Func<BroadcastTask, BroadcastTask> Rule);
 
 /// <summary>Table <c>BroadcastTasks</c>: the tasks in the order of ids, their places in the order of callbacks, and the counter that gives ids out.</summary>
-internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore tombstones, TimeProvider time)
+internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore tombstones, TimeProvider time, ConditionalWrite conditional)
 {
     private const string Partition = BroadcastRows.Partition;
     private const string CounterPartition = "ids";
@@ -117,7 +117,7 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
 
     /// <summary>Changes a task by a pure rule until the write wins. A rule that answers the same task writes nothing.</summary>
     public Task<BroadcastTask> UpdateAsync(long broadcastId, Func<BroadcastTask, BroadcastTask> rule, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             $"broadcast {broadcastId}",
             async ct =>
             {
@@ -153,7 +153,7 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
 
     /// <summary>Takes in the ack of a node; an unknown id becomes a replicated task, unless it is that of a tombstone that is gone.</summary>
     public Task<BroadcastTask> AckAsync(long broadcastId, string vchannel, BroadcastAck ack, BroadcastMessage message, SourcePosition? source, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             $"broadcast {broadcastId}",
             async ct =>
             {
@@ -181,7 +181,7 @@ internal sealed class BroadcastStore(ControlPlaneTables tables, TombstoneStore t
             cancellationToken);
 
     private Task<long> MoveCounterAsync(Func<long, long> move, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             "the broadcast id counter",
             async ct =>
             {

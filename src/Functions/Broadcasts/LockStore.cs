@@ -9,7 +9,7 @@ namespace Baton.Functions.Broadcasts;
 /// The table of locks, one row: all of an owner's locks are taken by one conditional write or none. An owner is an operation, so a next
 /// attempt of it enters again; and a lock outlives every process. Who is blocked waits in the row from its first attempt on, which is written once; its place goes with its operation.
 /// </summary>
-internal sealed class LockStore(ControlPlaneTables tables)
+internal sealed class LockStore(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const string Partition = "locks";
     private const string Row = "table";
@@ -21,7 +21,7 @@ internal sealed class LockStore(ControlPlaneTables tables)
     /// <param name="first">It goes before all that wait.</param>
     /// <returns>Null when they are held now, else the owners in the way.</returns>
     public Task<IReadOnlyList<string>?> TryAcquireAsync(string owner, IReadOnlyList<ResourceKey> keys, CancellationToken cancellationToken, bool first = false) =>
-        ConditionalWrite.RunAsync<IReadOnlyList<string>?>(
+        conditional.RunAsync<IReadOnlyList<string>?>(
             "the locks",
             async ct =>
             {
@@ -51,7 +51,7 @@ internal sealed class LockStore(ControlPlaneTables tables)
     /// <param name="isPresent">Whether the caller still speaks for the owner.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public Task ReleaseAsync(string owner, Func<CancellationToken, Task<bool>> isPresent, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             "the locks",
             async ct =>
             {
@@ -70,7 +70,7 @@ internal sealed class LockStore(ControlPlaneTables tables)
     /// <param name="isFinished">Whether the operation with this id is finished.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public Task ReleaseFinishedAsync(Func<string, CancellationToken, Task<bool>> isFinished, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             "the locks",
             async ct =>
             {

@@ -27,6 +27,7 @@ internal sealed class CdcReportReceive(
     ReplicateConfigurationStore configurations,
     Supersessions supersessions,
     ClusterOptions cluster,
+    ConditionalWrite conditional,
     ILogger<CdcReportReceive> logger)
 {
     private const int MaxBodyBytes = 512 * 1024;
@@ -40,7 +41,7 @@ internal sealed class CdcReportReceive(
         access.RequireNode(request);
         var (channel, target) = (request.RouteId("channel"), request.RouteId("targetCluster"));
         var report = await RequestBody.ReadAsync<CdcReport>(request, MaxBodyBytes, cancellationToken);
-        var task = await ConditionalWrite.RunAsync(
+        var task = await conditional.RunAsync(
             $"the CDC task for channel {channel} and cluster {target}", ct => TakeAsync(channel, target, report, ct), cancellationToken);
         return Results.Json(task.ToView(), BatonJson.Options);
     }

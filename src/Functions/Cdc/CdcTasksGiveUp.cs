@@ -17,6 +17,7 @@ internal sealed class CdcTasksGiveUp(
     ReplicateConfigurationStore configurations,
     OrderLog orders,
     ClusterOptions cluster,
+    ConditionalWrite conditional,
     ILogger<CdcTasksGiveUp> logger)
 {
     /// <summary>Gives them up.</summary>
@@ -27,7 +28,7 @@ internal sealed class CdcTasksGiveUp(
     {
         var target = request.RouteId("targetCluster");
         var ended = 0;
-        await ConditionalWrite.RunAsync(
+        await conditional.RunAsync(
             $"the CDC tasks for cluster {target}",
             async ct =>
             {

@@ -1,6 +1,7 @@
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Core.Recovery;
+using Baton.Core.Time;
 using Baton.Edge.Queues;
 using Baton.Functions.Failover;
 using Baton.Functions.Looks;
@@ -57,8 +58,7 @@ internal sealed class HttpHeartbeatMonitor(
         var pause = Interval;
         try
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            limit.CancelAfter(PollTimeout);
+            using var limit = new Deadline(PollTimeout, time, cancellationToken);
             pause = await PollAsync(state, sender, began, limit.Token);
         }
         catch (Exception e)

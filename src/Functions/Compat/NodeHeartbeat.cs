@@ -29,6 +29,7 @@ internal sealed class NodeHeartbeat(
     ReplicateConfigurationStore configurations,
     FastPath fastPath,
     HttpHeartbeatMonitor monitor,
+    ConditionalWrite conditional,
     ILogger<NodeHeartbeat> logger)
 {
     private const int MaxBodyBytes = 8 * 1024 * 1024;
@@ -99,7 +100,7 @@ internal sealed class NodeHeartbeat(
         var evidence = new FailureEvidence(nodeId, FailureEvidenceKind.Leaving, beat.Incarnation);
 
         // No queue redelivers this report, and nodes that stop together conflict more than once.
-        var plan = await ConditionalWrite.RunAsync(
+        var plan = await conditional.RunAsync(
             "the cluster state",
             ct => fastPath.RunAsync(evidence, $"leaving-{beat.Incarnation}-{nodeId}", "it is stopping", observedAt: null, ct),
             cancellationToken);

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
@@ -49,9 +48,9 @@ internal sealed class FastPath(
         }
 
         // Step 4: one attempt per new leader, all at once, under one short deadline.
-        var hinting = Stopwatch.GetTimestamp();
+        var hinting = time.GetTimestamp();
         var missed = await hints.SendAsync(done.Plan.State, done.Plan.Moves, cancellationToken);
-        var hintMs = Stopwatch.GetElapsedTime(hinting).TotalMilliseconds;
+        var hintMs = time.GetElapsedTime(hinting).TotalMilliseconds;
 
         // Step 5: one routine message. A repeat sends it again: the first may have died before it got this far.
         Report(evidence, eventId, reason, done, hintMs);

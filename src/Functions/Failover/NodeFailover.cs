@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Azure;
 using Baton.Core.Cluster;
 using Baton.Core.Hooks;
@@ -33,6 +32,7 @@ internal sealed class NodeFailover(
     PlacementOptions placement,
     HookOptions hooks,
     TimeProvider time,
+    Random random,
     ILogger<NodeFailover> logger)
 {
     /// <summary>How long one delivery of a report outlasts faults of the storage.</summary>
@@ -53,6 +53,7 @@ internal sealed class NodeFailover(
         var pipeline = RetryPipeline.Create(
             Backoff,
             time,
+            random,
             attempt => StorageFault.IsTransient(attempt.Outcome.Exception!) && time.GetElapsedTime(began) < StorageRetryTime,
             retry =>
             {
@@ -86,11 +87,11 @@ internal sealed class NodeFailover(
 
     private async Task<FailoverDone> OnceAsync(FailureEvidence evidence, Round round, FailoverPlan? unsure, CancellationToken cancellationToken)
     {
-        var began = Stopwatch.GetTimestamp();
+        var began = time.GetTimestamp();
         var read = await states.ReadOnceAsync(cancellationToken);
-        var planning = Stopwatch.GetTimestamp();
+        var planning = time.GetTimestamp();
         var plan = FailoverPlanner.Plan(read.State, evidence, options.SuspicionCooldown, time.GetUtcNow(), placement.LeaderPolicy);
-        var writing = Stopwatch.GetTimestamp();
+        var writing = time.GetTimestamp();
         if (plan.Outcome == FailoverOutcome.Planned)
         {
             plan = hooks.TellsFailovers ? plan with { State = FailoverNote.AddTo(plan, evidence, time.GetUtcNow()) } : plan;
@@ -98,12 +99,12 @@ internal sealed class NodeFailover(
             await states.WriteOnceAsync(read, plan.State, cancellationToken);
         }
 
-        var done = Stopwatch.GetTimestamp();
+        var done = time.GetTimestamp();
         return new FailoverDone(
             plan.Outcome == FailoverOutcome.Planned || unsure is null ? plan : InForce(plan, unsure),
-            Stopwatch.GetElapsedTime(began, planning).TotalMilliseconds,
-            Stopwatch.GetElapsedTime(planning, writing).TotalMilliseconds,
-            plan.Outcome == FailoverOutcome.Planned ? Stopwatch.GetElapsedTime(writing, done).TotalMilliseconds : 0,
+            time.GetElapsedTime(began, planning).TotalMilliseconds,
+            time.GetElapsedTime(planning, writing).TotalMilliseconds,
+            plan.Outcome == FailoverOutcome.Planned ? time.GetElapsedTime(writing, done).TotalMilliseconds : 0,
             round.BeganMs);
     }
 

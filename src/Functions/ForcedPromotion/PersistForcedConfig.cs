@@ -27,6 +27,7 @@ internal sealed class PersistForcedConfig(
     WitnessGuard witness,
     ClusterOptions cluster,
     TimeProvider time,
+    ConditionalWrite conditional,
     ILogger<PersistForcedConfig> logger)
 {
     /// <summary>Persists it.</summary>
@@ -51,7 +52,7 @@ internal sealed class PersistForcedConfig(
 
         if (fenced.WasReplaced)
         {
-            await ConditionalWrite.RunAsync("the CDC tasks", ct => EndTasksAsync(fenced, ct), cancellationToken);
+            await conditional.RunAsync("the CDC tasks", ct => EndTasksAsync(fenced, ct), cancellationToken);
         }
 
         var stored = await configurations.ApplyAsync(

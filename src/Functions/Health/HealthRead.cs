@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Settings;
 
@@ -9,7 +10,8 @@ namespace Baton.Functions.Health;
 internal sealed record HealthView(string Status, string ClusterId, ClusterRole Role);
 
 /// <summary>Probes, by GET or HEAD. Anonymous, so they say nothing but health and role.</summary>
-internal sealed class HealthRead(ReplicateConfigurationStore configurations, ClusterOptions cluster, ILogger<HealthRead> logger)
+internal sealed class HealthRead(
+    ReplicateConfigurationStore configurations, ClusterOptions cluster, TimeProvider time, ILogger<HealthRead> logger)
 {
     /// <summary>A probe waits no longer than this for storage: slow is as good as gone for whoever asks.</summary>
     private static readonly TimeSpan StorageTimeout = TimeSpan.FromSeconds(2);
@@ -44,8 +46,7 @@ internal sealed class HealthRead(ReplicateConfigurationStore configurations, Clu
 
     private async Task<StoredConfiguration> ReadAsync(CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(StorageTimeout);
+        using var limit = new Deadline(StorageTimeout, time, cancellationToken);
         try
         {
             return await configurations.ReadAsync(limit.Token);

@@ -1,4 +1,5 @@
 using System.Net.Http.Headers;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 
 namespace Baton.Functions.Hooks;
@@ -12,22 +13,13 @@ internal sealed record HookReply(string? Problem, byte[] Answer);
 /// Posts to hooks, signed. It waits for <see cref="HookOptions.Timeout"/>, follows nobody to another address, and reads little of what
 /// they say.
 /// </summary>
-internal sealed class HookClient(HookOptions options, TimeProvider time) : IDisposable
+internal sealed class HookClient(HookOptions options, TimeProvider time, Connector connector) : IDisposable
 {
     /// <summary>The most bytes of an answer that are read.</summary>
     public const int MostAnswerBytes = 4 * 1024;
 
-    private readonly HttpClient _http = new(new ConnectFaults(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        UseProxy = false,
-        MaxResponseDrainSize = MostAnswerBytes,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(2),
-    }))
-    {
-        Timeout = System.Threading.Timeout.InfiniteTimeSpan,
-    };
+    private readonly HttpClient _http = connector.CreateClient(
+        new ConnectionOptions { Lifetime = TimeSpan.FromMinutes(2), UsesSystemTrust = true, MaxDrainBytes = MostAnswerBytes });
 
     /// <summary>Posts <paramref name="body"/> once.</summary>
     /// <param name="hook">Where to.</param>
@@ -44,8 +36,7 @@ internal sealed class HookClient(HookOptions options, TimeProvider time) : IDisp
         request.Headers.Add("webhook-id", id);
         request.Headers.Add("webhook-timestamp", $"{timestamp}");
         request.Headers.Add("webhook-signature", options.Keys!.Sign(id, timestamp, body));
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(options.Timeout);
+        using var limit = new Deadline(options.Timeout, time, cancellationToken);
         try
         {
             using var answer = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, limit.Token);

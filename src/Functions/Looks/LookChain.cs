@@ -37,7 +37,8 @@ internal sealed record LookMessage(string Id, string? After = null);
 /// A message that comes twice is the same as the last line. While the storage is away the message comes again every ten seconds, and while
 /// the queue is away work begins without looks.
 /// </summary>
-internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues, TimeProvider time, ILogger<LookChain> logger)
+internal sealed class LookChain(
+    ControlPlaneTables tables, IMessageQueues queues, TimeProvider time, ConditionalWrite conditional, ILogger<LookChain> logger)
 {
     /// <summary>The pace while nothing is urgent; also how long after asking work may take to be written.</summary>
     public static readonly TimeSpan Pace = TimeSpan.FromSeconds(10);
@@ -68,12 +69,12 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
             return;
         }
 
-        var (row, isNew) = await ConditionalWrite.RunAsync("the sweep schedule", ct => AskOnceAsync(within, ct), cancellationToken);
+        var (row, isNew) = await conditional.RunAsync("the sweep schedule", ct => AskOnceAsync(within, ct), cancellationToken);
         Interlocked.Exchange(ref _isCertainUntil, row.IsCertainUntil.UtcTicks);
         if (isNew)
         {
             var sending = SendFirstAsync(row, within);
-            await sending.WaitAsync(SendPatience, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await sending.WaitAsync(SendPatience, time, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -90,7 +91,7 @@ internal sealed class LookChain(ControlPlaneTables tables, IMessageQueues queues
         string? sent = null;
         try
         {
-            await ConditionalWrite.RunAsync(
+            await conditional.RunAsync(
                 "the sweep schedule",
                 async ct =>
                 {

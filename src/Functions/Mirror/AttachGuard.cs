@@ -15,7 +15,11 @@ namespace Baton.Functions.Mirror;
 /// since only nodes need to reach the other cluster. A source that cannot reach its new secondary goes on: that one checks for itself.
 /// </summary>
 internal sealed class AttachGuard(
-    ReplicateConfigurationStore configurations, ClusterStateStore states, NodeClient nodes, ClusterOptions cluster)
+    ReplicateConfigurationStore configurations,
+    ClusterStateStore states,
+    NodeClient nodes,
+    ClusterOptions cluster,
+    ConditionalWrite conditional)
 {
     /// <summary>Null if the update, which is valid and not forced, may start.</summary>
     public async Task<ApiError?> CheckAsync(UpdateReplicateConfigurationRequest update, StoredConfiguration stored, CancellationToken ct)
@@ -47,7 +51,7 @@ internal sealed class AttachGuard(
     }
 
     /// <summary>Stores the operator's consent for this cluster's nodes: see <see cref="MirrorStanding.DiscardVersion"/>.</summary>
-    public Task<StoredConfiguration> AllowDiscardAsync(CancellationToken cancellationToken) => ConditionalWrite.RunAsync(
+    public Task<StoredConfiguration> AllowDiscardAsync(CancellationToken cancellationToken) => conditional.RunAsync(
         "the replicate configuration",
         async ct =>
         {

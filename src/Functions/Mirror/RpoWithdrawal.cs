@@ -13,7 +13,11 @@ namespace Baton.Functions.Mirror;
 /// been decided by then, and a crash repeats both steps.
 /// </summary>
 internal sealed class RpoWithdrawal(
-    ReplicateConfigurationStore configurations, MirrorNodes nodes, ClusterOptions cluster, ILogger<RpoWithdrawal> logger)
+    ReplicateConfigurationStore configurations,
+    MirrorNodes nodes,
+    ClusterOptions cluster,
+    ConditionalWrite conditional,
+    ILogger<RpoWithdrawal> logger)
 {
     /// <summary>For a failover of the metadata leader, and the 2 s that it gives the secondaries.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(15);
@@ -22,7 +26,7 @@ internal sealed class RpoWithdrawal(
     public async Task RunAsync(Configuration wanted, long broadcastId, bool ignoresWitness, CancellationToken cancellationToken)
     {
         if (ReplicateAdmission.Replicates(wanted, cluster.Id)
-            || !await ConditionalWrite.RunAsync("the replicate configuration", LiftAsync, cancellationToken))
+            || !await conditional.RunAsync("the replicate configuration", LiftAsync, cancellationToken))
         {
             return;
         }

@@ -22,7 +22,11 @@ namespace Baton.Functions.Mirror;
 /// which is what the nodes are asked to have heard.
 /// </summary>
 internal sealed class TopicHandover(
-    ReplicateConfigurationStore configurations, OperationStore operations, MirrorNodes nodes, ILogger<TopicHandover> logger)
+    ReplicateConfigurationStore configurations,
+    OperationStore operations,
+    MirrorNodes nodes,
+    ConditionalWrite conditional,
+    ILogger<TopicHandover> logger)
 {
     private static readonly TimeSpan ApproachWithin = TimeSpan.FromSeconds(30);
 
@@ -86,7 +90,7 @@ internal sealed class TopicHandover(
         return status.SupersededBy == successor ? null : status;
     }
 
-    private Task<bool> SetAsync(string operationId, string? successor, CancellationToken cancellationToken) => ConditionalWrite.RunAsync(
+    private Task<bool> SetAsync(string operationId, string? successor, CancellationToken cancellationToken) => conditional.RunAsync(
         "the replicate configuration",
         async ct =>
         {

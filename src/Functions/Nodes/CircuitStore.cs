@@ -9,7 +9,7 @@ namespace Baton.Functions.Nodes;
 /// Table <c>Nodes</c>, partition <c>circuit</c>: a row for each node that calls have failed on lately, read by every instance of this app. A closed circuit without failures has no row, so a healthy
 /// cluster costs one query that finds nothing. Failovers never look here.
 /// </summary>
-internal sealed class CircuitStore(ControlPlaneTables tables)
+internal sealed class CircuitStore(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const string Partition = "circuit";
 
@@ -27,7 +27,7 @@ internal sealed class CircuitStore(ControlPlaneTables tables)
 
     /// <summary>Applies a rule to a node's circuit until its write wins. A rule that answers the same circuit writes nothing.</summary>
     /// <returns>The circuit afterwards.</returns>
-    public Task<NodeCircuit> UpdateAsync(string nodeId, Func<NodeCircuit, NodeCircuit> rule, CancellationToken cancellationToken) => ConditionalWrite.RunAsync(
+    public Task<NodeCircuit> UpdateAsync(string nodeId, Func<NodeCircuit, NodeCircuit> rule, CancellationToken cancellationToken) => conditional.RunAsync(
         $"the circuit of node {nodeId}",
         async ct =>
         {

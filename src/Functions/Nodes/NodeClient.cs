@@ -64,6 +64,10 @@ internal sealed class NodeClient(HttpClient http, ClusterOptions cluster, TimePr
     /// <summary>How long a connection may take. A node whose host swallows packets must not cost more than this to be recognised.</summary>
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(1);
 
+    /// <summary>The connections to nodes.</summary>
+    public static readonly ConnectionOptions Connections =
+        new() { ConnectTimeout = ConnectTimeout, TimesHandshake = false, Lifetime = TimeSpan.FromMinutes(2) };
+
     /// <summary>How long a control message may take: the node flushes what it owes the control plane before it answers.</summary>
     public static readonly TimeSpan ControlTimeout = TimeSpan.FromSeconds(10);
 

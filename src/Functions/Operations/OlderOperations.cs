@@ -9,7 +9,7 @@ namespace Baton.Functions.Operations;
 /// Gives operations that an earlier version has written their <see cref="OperationPlaces"/>: all of them once, and afterwards those that
 /// run, which such a version may begin while it is being replaced. What is interrupted, the next one goes on with.
 /// </summary>
-internal sealed class OlderOperations(ControlPlaneTables tables)
+internal sealed class OlderOperations(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const int AtOnce = 16;
 
@@ -53,7 +53,7 @@ internal sealed class OlderOperations(ControlPlaneTables tables)
         await Parallel.ForEachAsync(
             lacking,
             new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
-            async (id, ct) => await ConditionalWrite.RunAsync($"operation {id}", c => PlaceOneAsync(id, c), ct));
+            async (id, ct) => await conditional.RunAsync($"operation {id}", c => PlaceOneAsync(id, c), ct));
     }
 
     private async Task<bool> PlaceOneAsync(string id, CancellationToken cancellationToken)

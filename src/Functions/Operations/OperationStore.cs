@@ -19,7 +19,7 @@ namespace Baton.Functions.Operations;
 /// <c>input</c> (what the next attempt starts with), <c>step-NN-name</c>, <c>note-name</c> (what one attempt decided and every later one
 /// must keep to), <c>result</c>.
 /// </summary>
-internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider time)
+internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider time, ConditionalWrite conditional)
 {
     private const string Heads = OperationRow.Heads;
     private const string InputRow = "input";
@@ -71,7 +71,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
     /// <param name="reopen">Which finished operations run again when asked for.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public Task<OperationHead> RequestAsync<T>(string id, string kind, T input, Func<OperationStatus, bool> reopen, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             $"operation {id}",
             async ct =>
             {
@@ -168,7 +168,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
     /// </summary>
     public Task<T> ChangeNoteAsync<T>(string id, string name, Func<T?, T> rule, CancellationToken cancellationToken)
         where T : class =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             $"note {name} of operation {id}",
             async ct =>
             {
@@ -208,7 +208,7 @@ internal sealed class OperationStore(ControlPlaneTables tables, TimeProvider tim
     /// served. A finished one stays as it is, and so does one that was reopened since.
     /// </summary>
     public Task<bool> FinishAsync(OperationEnd end, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             $"operation {end.OperationId}",
             async ct =>
             {

@@ -26,11 +26,12 @@ internal sealed class PauseEnd(
     TimelineStore timeline,
     IMessageQueues queues,
     FailoverOptions options,
-    TimeProvider time)
+    TimeProvider time,
+    ConditionalWrite conditional)
 {
     /// <summary>Looks whether a pause is over.</summary>
     /// <returns>How long the present one lasts; null where there is none any more.</returns>
-    public Task<TimeSpan?> RunAsync(CancellationToken cancellationToken) => ConditionalWrite.RunAsync<TimeSpan?>(
+    public Task<TimeSpan?> RunAsync(CancellationToken cancellationToken) => conditional.RunAsync<TimeSpan?>(
         "the cluster state",
         async ct =>
         {

@@ -19,7 +19,7 @@ internal sealed record ProbeMessage(long Probe);
 /// of a probe never started  none: it would pass future probes
 /// </code>
 /// </summary>
-internal sealed class ProbeStore(ControlPlaneTables tables)
+internal sealed class ProbeStore(ControlPlaneTables tables, ConditionalWrite conditional)
 {
     private const string Key = "probe";
     private const string Started = "Started";
@@ -51,7 +51,7 @@ internal sealed class ProbeStore(ControlPlaneTables tables)
     }
 
     private Task<long> RaiseAsync(string column, Func<long, long> fromStarted, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             "the state of probes",
             async token =>
             {

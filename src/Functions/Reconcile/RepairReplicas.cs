@@ -17,16 +17,16 @@ namespace Baton.Functions.Reconcile;
 internal sealed record ReplicasRepaired(int Channels, long Version, long ElapsedMs);
 
 /// <summary>Activity: the repair of a pass (<see cref="ReplicaRepair"/>).</summary>
-internal sealed class RepairReplicas(OperationStore operations, ReplicaRepair repair)
+internal sealed class RepairReplicas(OperationStore operations, ReplicaRepair repair, TimeProvider time)
 {
     /// <summary>Repairs them.</summary>
     [Function(nameof(RepairReplicas))]
     public async Task<ReplicasRepaired> RunAsync([ActivityTrigger] ReconcileInput input, CancellationToken cancellationToken)
     {
-        var began = Stopwatch.GetTimestamp();
+        var began = time.GetTimestamp();
         await operations.RecordStepAsync(input.OperationId, 3, "Replicas", null, cancellationToken);
         var (changed, state) = await repair.RunAsync(null, cancellationToken);
-        return new ReplicasRepaired(changed, state.Version, (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds);
+        return new ReplicasRepaired(changed, state.Version, (long)time.GetElapsedTime(began).TotalMilliseconds);
     }
 }
 

@@ -14,7 +14,8 @@ namespace Baton.Functions.Recovery;
 /// SessionRunner        how far a session is, and what came of it; ends a session whose run was lost
 /// </code>
 /// </summary>
-internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore log, TimeProvider time) : IDisposable
+internal sealed class RecoveryStore(
+    ControlPlaneTables tables, RecoveryLogStore log, TimeProvider time, ConditionalWrite conditional) : IDisposable
 {
     // Up to this many rows are read one by one: the key range between them may be the whole table.
     private const int MaxPointReads = 4;
@@ -117,7 +118,7 @@ internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore 
         await (isBulk ? _bulkChange.WaitAsync(cancellationToken) : Task.CompletedTask);
         try
         {
-            await ConditionalWrite.RunAsync("the recovery of replicas", ct => TryChangeAsync(open, ct), cancellationToken);
+            await conditional.RunAsync("the recovery of replicas", ct => TryChangeAsync(open, ct), cancellationToken);
         }
         finally
         {
@@ -179,7 +180,7 @@ internal sealed class RecoveryStore(ControlPlaneTables tables, RecoveryLogStore 
     }
 
     // The last id before the ones that were taken. Ids that a lost change took are gone: they rise, they need not be dense.
-    private Task<long> TakeIdsAsync(int count, CancellationToken cancellationToken) => ConditionalWrite.RunAsync(
+    private Task<long> TakeIdsAsync(int count, CancellationToken cancellationToken) => conditional.RunAsync(
         "the last session id",
         async ct =>
         {

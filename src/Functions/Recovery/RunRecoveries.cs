@@ -1,4 +1,5 @@
 using Baton.Core.Recovery;
+using Baton.Core.Time;
 using Baton.Functions.Nodes;
 using Baton.Functions.Operations;
 using Baton.Functions.Tables;
@@ -40,9 +41,8 @@ internal sealed class RunRecoveries(
             return new RecoverySliceEnd(0, PollInterval, slice.Input.LoggedUntil);
         }
 
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        using var stop = new Deadline(Length, time, cancellationToken);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        stop.CancelAfter(Length);
         var sessions = new Sessions();
         try
         {

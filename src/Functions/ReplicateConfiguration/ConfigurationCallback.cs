@@ -30,6 +30,7 @@ internal sealed class ConfigurationCallback(
     WitnessGuard witness,
     ClusterOptions cluster,
     TimeProvider time,
+    ConditionalWrite conditional,
     ILogger<ConfigurationCallback> logger)
 {
     /// <summary>Runs the callback of a broadcast that is acked everywhere.</summary>
@@ -44,7 +45,7 @@ internal sealed class ConfigurationCallback(
         }
 
         var change = task.Message.AlterReplicateConfig!;
-        var (refused, changed) = await ConditionalWrite.RunAsync("the replicate configuration", ct => PutInForceAsync(broadcast, change, ct), cancellationToken);
+        var (refused, changed) = await conditional.RunAsync("the replicate configuration", ct => PutInForceAsync(broadcast, change, ct), cancellationToken);
         if (refused is not null)
         {
             logger.LogWarning("Rejected the configuration of broadcast {BroadcastId}: {Reason}", task.BroadcastId, refused);

@@ -32,7 +32,8 @@ internal sealed record StoredConfiguration(
 }
 
 /// <summary>Table <c>ReplicateConfig</c>: one row, one conditional write a change.</summary>
-internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster)
+internal sealed class ReplicateConfigurationStore(
+    ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster, ConditionalWrite conditional)
 {
     private const string Partition = StandingRow.Partition;
 
@@ -71,7 +72,7 @@ internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, Hoo
     /// <param name="cancellationToken">Gives up.</param>
     /// <returns>What is in force afterwards.</returns>
     public Task<StoredConfiguration> ApplyAsync(string changeId, Func<StoredConfiguration, StoredConfiguration?> rule, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             "the replicate configuration",
             async ct =>
             {

@@ -10,7 +10,8 @@ namespace Baton.Functions.ReplicateConfiguration;
 /// <c>POST /api/supersession</c>: a node has seen a cluster that replaced this one in a higher epoch. No replication task reports that if
 /// this cluster has none, or if the other one was not following it. The node repeats the report until it reads the result.
 /// </summary>
-internal sealed class SupersessionReceive(ClusterAccess access, ReplicateConfigurationStore configurations, Supersessions supersessions)
+internal sealed class SupersessionReceive(
+    ClusterAccess access, ReplicateConfigurationStore configurations, Supersessions supersessions, ConditionalWrite conditional)
 {
     private const int MaxBodyBytes = 1024;
 
@@ -27,7 +28,7 @@ internal sealed class SupersessionReceive(ClusterAccess access, ReplicateConfigu
             throw ApiError.InvalidArgument("'broadcastId' must be 1 or above, and below 2^53.").ToException();
         }
 
-        await ConditionalWrite.RunAsync("the replicate configuration", ct => RecordAsync(report, ct), cancellationToken);
+        await conditional.RunAsync("the replicate configuration", ct => RecordAsync(report, ct), cancellationToken);
         return Results.Json(report, BatonJson.Options);
     }
 

@@ -38,7 +38,8 @@ internal sealed class SwitchoverSchedule(
     OperationStore operations,
     OperationStarter starter,
     TimelineStore timeline,
-    TimeProvider time)
+    TimeProvider time,
+    ConditionalWrite conditional)
 {
     /// <summary>One that could not begin within this time does not begin any more: nobody expects it then.</summary>
     public static readonly TimeSpan Latest = TimeSpan.FromMinutes(15);
@@ -108,7 +109,7 @@ internal sealed class SwitchoverSchedule(
     /// <summary>Cancels the one that waits. Null where none does any more.</summary>
     public async Task<ScheduledSwitchover?> CancelAsync(CancellationToken cancellationToken)
     {
-        var cancelled = await ConditionalWrite.RunAsync(
+        var cancelled = await conditional.RunAsync(
             "the scheduled switchover",
             async ct =>
             {

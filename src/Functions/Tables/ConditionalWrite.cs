@@ -8,7 +8,7 @@ using Polly;
 namespace Baton.Functions.Tables;
 
 /// <summary>Read, decide, write under a condition; again when somebody else wrote in between.</summary>
-internal static class ConditionalWrite
+internal sealed class ConditionalWrite(TimeProvider time, Random random)
 {
     /// <summary>
     /// Rounds before a writer gives up. Each lost round means that somebody else's write won, so this many in a row mean a storm of
@@ -17,9 +17,10 @@ internal static class ConditionalWrite
     private const int MaxRounds = 32;
 
     // Full jitter spreads writers that lost to each other, so that they do not meet again at once.
-    private static readonly ResiliencePipeline Pipeline = RetryPipeline.Create(
+    private readonly ResiliencePipeline _pipeline = RetryPipeline.Create(
         new ExponentialBackoff(FirstMs: 5, MaxMs: 100, Jitter: 1),
-        TimeProvider.System,
+        time,
+        random,
         attempt => attempt.Outcome.Exception is RequestFailedException e && IsLostRace(e),
         maxAttempts: MaxRounds);
 
@@ -28,11 +29,11 @@ internal static class ConditionalWrite
     /// <param name="round">Reads, decides and writes once.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ApiException"><see cref="ApiErrorCode.Unavailable"/> after too many lost rounds.</exception>
-    public static async Task<T> RunAsync<T>(string what, Func<CancellationToken, Task<T>> round, CancellationToken cancellationToken)
+    public async Task<T> RunAsync<T>(string what, Func<CancellationToken, Task<T>> round, CancellationToken cancellationToken)
     {
         try
         {
-            return await Pipeline.ExecuteAsync(token => new ValueTask<T>(round(token)), cancellationToken);
+            return await _pipeline.ExecuteAsync(token => new ValueTask<T>(round(token)), cancellationToken);
         }
         catch (RequestFailedException e) when (IsLostRace(e))
         {

@@ -12,7 +12,8 @@ namespace Baton.Functions.Tables;
 /// The tables of the control plane. Creates them when the app starts, so that no later call has to ask whether one is there. A storage service that is away just then
 /// must not end the app (the host gives up after three such ends): the start waits a moment for it and goes on trying beside the first calls.
 /// </summary>
-internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPlaneTables> logger) : BackgroundService
+internal sealed class ControlPlaneTables(
+    BatonStorage storage, TimeProvider time, Random random, ILogger<ControlPlaneTables> logger) : BackgroundService
 {
     /// <summary>The most actions that the service takes in one transaction.</summary>
     public const int MaxTransactionActions = 100;
@@ -57,7 +58,7 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await base.StartAsync(cancellationToken);
-        await Task.WhenAny(ExecuteTask!, Task.Delay(StartPatience, cancellationToken));
+        await Task.WhenAny(ExecuteTask!, Task.Delay(StartPatience, time, cancellationToken));
     }
 
     /// <inheritdoc/>
@@ -66,7 +67,8 @@ internal sealed class ControlPlaneTables(BatonStorage storage, ILogger<ControlPl
         TableClient[] tables = [ReplicateConfig, ClusterState, Nodes, Operations, BroadcastTasks, CdcTasks, Recovery, Timeline];
         var pipeline = RetryPipeline.Create(
             Backoff,
-            TimeProvider.System,
+            time,
+            random,
             attempt => attempt.Outcome.Exception is RequestFailedException or AggregateException,
             retry => logger.LogError(
                 "Failed to create the control plane's tables; retrying: {Reason}", retry.Outcome.Exception!.GetBaseException().Message),

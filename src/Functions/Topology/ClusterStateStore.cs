@@ -11,7 +11,8 @@ using Baton.Storage.Cluster;
 namespace Baton.Functions.Topology;
 
 /// <summary>Table <c>ClusterState</c>: one row, one conditional write a change. Whoever the row names leads: it is the verdict, everything else follows it.</summary>
-internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOptions cluster, ILogger<ClusterStateStore> logger)
+internal sealed class ClusterStateStore(
+    ControlPlaneTables tables, ClusterOptions cluster, ConditionalWrite conditional, ILogger<ClusterStateStore> logger)
 {
     private Action<ClusterState> _written = _ => { };
 
@@ -48,7 +49,7 @@ internal sealed class ClusterStateStore(ControlPlaneTables tables, ClusterOption
     /// </summary>
     public Task<ClusterState> UpdateAsync(
         Func<ClusterState, CancellationToken, Task<ClusterState?>> rule, CancellationToken cancellationToken) =>
-        ConditionalWrite.RunAsync(
+        conditional.RunAsync(
             "the cluster state",
             async ct =>
             {

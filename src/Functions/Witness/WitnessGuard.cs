@@ -16,6 +16,7 @@ internal sealed class WitnessGuard(
     ReplicateConfigurationStore configurations,
     MirrorNodes mirror,
     ClusterOptions cluster,
+    ConditionalWrite conditional,
     ILogger<WitnessGuard> logger)
 {
     private const string Flag = "`--ignore-witness` (\"ignoreWitness\": true)";
@@ -194,7 +195,7 @@ internal sealed class WitnessGuard(
     {
         try
         {
-            return await ConditionalWrite.RunAsync<ApiError?>(
+            return await conditional.RunAsync<ApiError?>(
                 "the witness",
                 async ct =>
                 {

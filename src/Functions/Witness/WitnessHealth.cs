@@ -14,12 +14,13 @@ internal sealed class WitnessHealth(
     ReplicateConfigurationStore configurations,
     AutomaticOperations automatic,
     ForceUpdateOptions forceUpdate,
-    ClusterOptions cluster)
+    ClusterOptions cluster,
+    ConditionalWrite conditional)
 {
     /// <summary>The status; null without a witness.</summary>
     /// <param name="mirroring">The nodes' status, which is awaited only after the witness was read.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public Task<WitnessStatus?> CheckAsync(Task<MirrorStatus> mirroring, CancellationToken cancellationToken) => ConditionalWrite.RunAsync(
+    public Task<WitnessStatus?> CheckAsync(Task<MirrorStatus> mirroring, CancellationToken cancellationToken) => conditional.RunAsync(
         "the witness",
         async ct =>
         {

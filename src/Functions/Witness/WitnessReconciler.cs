@@ -25,6 +25,7 @@ internal sealed class WitnessReconciler(
     TimelineStore timeline,
     ClusterOptions cluster,
     TimeProvider time,
+    ConditionalWrite conditional,
     ILogger<WitnessReconciler> logger)
 {
     /// <summary>More than the longest chain: a successor takes the witness, copies its pause, joins, lists and is protected.</summary>
@@ -49,7 +50,7 @@ internal sealed class WitnessReconciler(
         {
             for (var (step, goesOn) = (0, true); goesOn && step < MaxSteps; step++)
             {
-                goesOn = await ConditionalWrite.RunAsync("the witness", ct => StepAsync(client, reportedBy, ct), cancellationToken);
+                goesOn = await conditional.RunAsync("the witness", ct => StepAsync(client, reportedBy, ct), cancellationToken);
             }
         }
         catch (Exception e) when (e is ApiException or NodeCallException)

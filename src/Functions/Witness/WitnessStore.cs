@@ -40,7 +40,7 @@ internal sealed class WitnessStore(
     public async Task<WitnessSnapshot> ReadAsync(
         StoredConfiguration stored, WitnessStanding witness, bool mayBeMissing, CancellationToken ct)
     {
-        var blob = storage.OpenWitness(witness.Uri, witness.Token);
+        var blob = storage.OpenWitness(witness.Uri, witness.Token, time);
         var (record, etag) = await blob.ReadAsync(ct);
         record ??= mayBeMissing ? new WitnessRecord(witness.Pair, 0, cluster.Id, 0) : throw ApiError.Conflict(
             $"The witness {witness.Uri} was deleted. Run `baton witness remove --ignore-witness`, then set it again.").ToException();

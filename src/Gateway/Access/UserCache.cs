@@ -21,6 +21,7 @@ internal sealed partial class UserCache(
     Forwarder forwarder,
     IOptions<GatewaySettings> settings,
     TimeProvider time,
+    Random random,
     ILogger<UserCache> log) : BackgroundService
 {
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(20);
@@ -80,7 +81,7 @@ internal sealed partial class UserCache(
         {
             var newer = routes.Superseded;
             var leader = failures % 2 == 0 && routes.Find(MetadataChannel.Name) is { Leader: not null } led ? led : null;
-            if ((leader ?? routes.AnyNode(Random.Shared.Next())) is not { } asked)
+            if ((leader ?? routes.AnyNode(random.Next())) is not { } asked)
             {
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, newer);
                 await Task.Delay(Timeout.InfiniteTimeSpan, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -91,7 +92,7 @@ internal sealed partial class UserCache(
             }
             else
             {
-                await Task.Delay(Backoff.Delay(failures++, Random.Shared), time, stoppingToken)
+                await Task.Delay(Backoff.Delay(failures++, random), time, stoppingToken)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

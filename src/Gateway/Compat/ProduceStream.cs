@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics.CodeAnalysis;
 using System.Threading.Channels;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Compat;
 using Baton.Edge.Connections;
 using Baton.Edge.Links;
@@ -21,7 +22,7 @@ internal sealed class ProduceStream
 
     private readonly ConcurrentDictionary<int, TaskCompletionSource<byte[]>> _inFlight = new();
     private readonly Channel<byte[]> _unsent = Channel.CreateUnbounded<byte[]>();
-    private readonly CancellationTokenSource _closed = new(IdleTimeout);
+    private readonly Deadline _closed;
     private readonly LinkPeer _node;
     private readonly NodeConnections _nodes;
     private readonly Task<LinkException> _ended;
@@ -30,6 +31,7 @@ internal sealed class ProduceStream
     public ProduceStream(LinkPeer node, NodeConnections nodes)
     {
         (_node, _nodes) = (node, nodes);
+        _closed = new Deadline(IdleTimeout, nodes.Time, CancellationToken.None);
         _ended = RunAsync();
     }
 
@@ -48,7 +50,7 @@ internal sealed class ProduceStream
             var response = _inFlight[id] = new(TaskCreationOptions.RunContinuationsAsynchronously);
             if (_inFlight.Count == 1)
             {
-                _closed.CancelAfter(_nodes.Silence);
+                _closed.Restart(_nodes.Silence);
             }
 
             _unsent.Writer.TryWrite(frame);
@@ -102,7 +104,7 @@ internal sealed class ProduceStream
         }
         catch (LinkException e) when (e.Fault == LinkFault.Declined)
         {
-            _closed.CancelAfter(IdleTimeout);
+            _closed.Restart(IdleTimeout);
             return e;
         }
         catch (Exception e) when (e is IOException or OperationCanceledException or ObjectDisposedException)
@@ -127,7 +129,7 @@ internal sealed class ProduceStream
         {
             var (id, message) = await ProduceStreamFrames.ReadAsync(stream, isRequest: false, _closed.Token);
             _inFlight.TryRemove(id, out var response);
-            _closed.CancelAfter(_inFlight.IsEmpty ? IdleTimeout : _nodes.Silence);
+            _closed.Restart(_inFlight.IsEmpty ? IdleTimeout : _nodes.Silence);
             response?.SetResult(message);
         }
     }

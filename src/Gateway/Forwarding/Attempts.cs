@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Links;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
@@ -21,7 +22,8 @@ internal sealed class Attempts(
     Stopping stopping,
     NodeMonitor monitor,
     GatewayMetrics metrics,
-    IOptions<GatewaySettings> settings)
+    IOptions<GatewaySettings> settings,
+    TimeProvider time)
 {
     private readonly TimeSpan _timeout = TimeSpan.FromMilliseconds(settings.Value.AttemptTimeoutMs);
 
@@ -80,12 +82,9 @@ internal sealed class Attempts(
     {
         var waits = waitLeft > TimeSpan.Zero;
         var limit = waitLeft + _timeout + request.Slack;
-        var attempt = waits
-            ? CancellationTokenSource.CreateLinkedTokenSource(ct, stopping.Token)
-            : CancellationTokenSource.CreateLinkedTokenSource(ct);
         var isCutShort = mostLeft < limit;
         limit = isCutShort ? mostLeft : limit;
-        attempt.CancelAfter(limit > TimeSpan.Zero ? limit : TimeSpan.Zero);
+        var attempt = new Deadline(limit > TimeSpan.Zero ? limit : TimeSpan.Zero, time, ct, waits ? stopping.Token : default);
 
         // What may not be sent twice is not given up for another leader: its own may still answer.
         var watch = request.IsRepeatable
@@ -100,7 +99,7 @@ internal sealed class Attempts(
             response = (request.IsOfHttpClient ? null : await HttpCalls.SendAsync(nodes.Links, peer, message, attempt.Token))
                 ?? await nodes.SendAsync(peer, message, attempt.Token);
             tracked.Responded();
-            var answer = await NodeAnswer.ReadAsync(response, memory, attempt, _timeout);
+            var answer = await NodeAnswer.ReadAsync(response, memory, attempt, _timeout, time);
             if (answer.Status is not (HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable))
             {
                 (response, attempt) = (null, null);

@@ -16,8 +16,16 @@ namespace Baton.Gateway.Forwarding;
 /// Sends a request to the leader of its channel and holds it while there is none that answers: attempt after attempt, at the pace of <see cref="Turns"/>, each at whom the route names then.
 /// </summary>
 internal sealed class Forwarder(
-    RouteTable routes, RouteDemand demand, Attempts attempts, ProducerPools producers, HeldRequests held,
-        Stopping stopping, GatewayMetrics metrics, IOptions<GatewaySettings> settings, TimeProvider time)
+    RouteTable routes,
+    RouteDemand demand,
+    Attempts attempts,
+    ProducerPools producers,
+    HeldRequests held,
+    Stopping stopping,
+    GatewayMetrics metrics,
+    IOptions<GatewaySettings> settings,
+    TimeProvider time,
+    Random random)
 {
     private static readonly RepeatableBody NoBody = new(ReadOnlyMemory<byte>.Empty, null);
 
@@ -89,7 +97,7 @@ internal sealed class Forwarder(
     private async Task<T> RetryAsync<T>(
         ForwardedRequest request, Hold hold, Func<RouteEntry, Destination, string?, Task<T>> attemptAsync, Func<T, Setback?> setbackOf)
     {
-        var anyNode = Random.Shared.Next();
+        var anyNode = random.Next();
         RouteEntry? hint = null;
         PooledProducer? producer = null;
         try

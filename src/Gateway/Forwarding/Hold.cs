@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Forwarding;
@@ -73,10 +74,8 @@ internal sealed class Hold(
         }
 
         // A read that waits looks at its time anew when the gateway stops.
-        using var end = stopping.Token.IsCancellationRequested
-            ? CancellationTokenSource.CreateLinkedTokenSource(aborted, change)
-            : CancellationTokenSource.CreateLinkedTokenSource(aborted, change, stopping.Token);
-        end.CancelAfter(Left is { Ticks: > 0 } left ? left : TimeSpan.Zero);
+        var stop = stopping.Token.IsCancellationRequested ? default : stopping.Token;
+        using var end = new Deadline(Left is { Ticks: > 0 } left ? left : TimeSpan.Zero, time, aborted, change, stop);
         try
         {
             await waiting(end.Token);

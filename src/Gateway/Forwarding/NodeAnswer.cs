@@ -3,6 +3,7 @@ using System.Collections.Frozen;
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Answers;
 
 namespace Baton.Gateway.Forwarding;
@@ -27,23 +28,24 @@ internal sealed class NodeAnswer : IDisposable
 
     private readonly HttpResponseMessage _response;
     private readonly AnswerMemory _memory;
-    private readonly CancellationTokenSource _attempt;
+    private readonly Deadline _attempt;
+    private readonly TimeProvider _time;
     private readonly TimeSpan _timeout;
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(FirstBuffer);
     private int _length;
     private int _takenBytes;
     private Stream? _rest;
 
-    private NodeAnswer(HttpResponseMessage response, AnswerMemory memory, CancellationTokenSource attempt, TimeSpan timeout) =>
-        (_response, _memory, _attempt, _timeout) = (response, memory, attempt, timeout);
+    private NodeAnswer(HttpResponseMessage response, AnswerMemory memory, Deadline attempt, TimeSpan timeout, TimeProvider time) =>
+        (_response, _memory, _attempt, _timeout, _time) = (response, memory, attempt, timeout, time);
 
     public HttpStatusCode Status => _response.StatusCode;
 
     /// <summary>Reads an answer as far as it is kept. From then on it owns the response and the attempt; before, when this throws, the caller does.</summary>
     public static async Task<NodeAnswer> ReadAsync(
-        HttpResponseMessage response, AnswerMemory memory, CancellationTokenSource attempt, TimeSpan timeout)
+        HttpResponseMessage response, AnswerMemory memory, Deadline attempt, TimeSpan timeout, TimeProvider time)
     {
-        var answer = new NodeAnswer(response, memory, attempt, timeout);
+        var answer = new NodeAnswer(response, memory, attempt, timeout, time);
         try
         {
             await answer.FillAsync(await response.Content.ReadAsStreamAsync(attempt.Token), isWhole: false, attempt.Token);
@@ -85,8 +87,7 @@ internal sealed class NodeAnswer : IDisposable
     {
         if (_rest is not null)
         {
-            using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            end.CancelAfter(_timeout);
+            using var end = new Deadline(_timeout, _time, ct);
             try
             {
                 await FillAsync(_rest, isWhole: true, end.Token);
@@ -166,7 +167,7 @@ internal sealed class NodeAnswer : IDisposable
             if (_length == _buffer.Length && !TryGrow(isWhole))
             {
                 // It takes what its client takes to take it.
-                _attempt.CancelAfter(Timeout.InfiniteTimeSpan);
+                _attempt.Restart(Timeout.InfiniteTimeSpan);
                 _rest = stream;
                 return;
             }

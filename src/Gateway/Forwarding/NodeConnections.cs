@@ -1,10 +1,7 @@
-using System.Net;
-using System.Text;
 using Baton.Core.Api;
 using Baton.Edge.Access;
 using Baton.Edge.Connections;
 using Baton.Edge.Links;
-using Baton.Edge.Tls;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
@@ -19,36 +16,29 @@ internal sealed class NodeConnections : IDisposable
 
     public NodeConnections(
         RouteTable routes,
-        TlsTrust trust,
+        Connector connector,
         IOptions<GatewaySettings> settings,
         IOptions<ClusterSettings> cluster,
         TimeProvider time,
         ILogger<LinkPool> log)
     {
         (_routes, Authorization) = (routes, $"Bearer {cluster.Value.SecretForNodes}");
-        _http = new HttpMessageInvoker(new ConnectFaults(new SocketsHttpHandler
+        _http = new HttpMessageInvoker(connector.CreateHandler(new ConnectionOptions
         {
-            ConnectCallback = ConnectFaults.ConnectWithin(TimeSpan.FromMilliseconds(settings.Value.ConnectTimeoutMs)),
-            SslOptions = trust.ClientOptions(),
-
-            // Sooner than a node closes it: a request that met the closing would be taken for the end of the node.
-            PooledConnectionIdleTimeout = TimeSpan.FromMinutes(1),
-            PooledConnectionLifetime = TimeSpan.FromMinutes(10),
-            AllowAutoRedirect = false,
-            AutomaticDecompression = DecompressionMethods.None,
-            UseCookies = false,
-            UseProxy = false,
-
-            // As this server reads them: what is not ASCII would fail here, over and over, where the node can say what is wrong with it.
-            RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
-            ActivityHeadersPropagator = null,
+            ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.ConnectTimeoutMs),
+            TimesHandshake = false,
+            Lifetime = TimeSpan.FromMinutes(10),
+            Forwards = true,
         }));
+        Time = time;
         Silence = TimeSpan.FromMilliseconds(Math.Max(4_000, settings.Value.ConnectTimeoutMs + settings.Value.AttemptTimeoutMs));
         var options = new LinkPoolOptions(cluster.Value.SecretForNodes, () => routes.ClusterId, TimeSpan.FromSeconds(1), Silence);
         Links = new LinkPool(_http.SendAsync, options with { Protocol = LinkPool.GatewayProtocol }, time, log);
     }
 
     public LinkPool Links { get; }
+
+    public TimeProvider Time { get; }
 
     /// <summary>The header with this gateway's secret.</summary>
     public string Authorization { get; }

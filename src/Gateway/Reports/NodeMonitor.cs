@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Detection;
+using Baton.Core.Time;
 using Baton.Edge.Queues;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
@@ -148,8 +149,7 @@ internal sealed class NodeMonitor(
 
     private async Task PingAsync(Destination node, CancellationToken ct)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, node.Left);
-        end.CancelAfter(PingWitness.MaxTimeout);
+        using var end = new Deadline(PingWitness.MaxTimeout, time, ct, node.Left);
         var result = await client.PingAsync(node.Leader!, end.Token);
         lock (_lock)
         {

@@ -6,8 +6,9 @@ namespace Baton.Gateway.Routing;
 /// <summary>Where the requests of one channel go, as the route says. A later route that says otherwise makes another and leaves this one.</summary>
 /// <param name="leader">The channel's leader; null while it is offline.</param>
 /// <param name="time">The clock of the turns.</param>
+/// <param name="random">Their jitter.</param>
 [SuppressMessage("Design", "CA1001:Types that own disposable fields should be disposable", Justification = "The token source has no timer, and whoever still looks at its token must find it as it is.")]
-internal sealed class Destination(RouteEntry? leader, TimeProvider time)
+internal sealed class Destination(RouteEntry? leader, TimeProvider time, Random random)
 {
     private readonly CancellationTokenSource _left = new();
 
@@ -15,7 +16,7 @@ internal sealed class Destination(RouteEntry? leader, TimeProvider time)
     public RouteEntry? Leader { get; } = leader;
 
     /// <summary>Who may try it next, while it fails.</summary>
-    public Turns Turns { get; } = new(time);
+    public Turns Turns { get; } = new(time, random);
 
     /// <summary>Is cancelled when the route says otherwise: what is under way there may be given up, and who waits looks again.</summary>
     public CancellationToken Left => _left.Token;

@@ -4,10 +4,10 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Detection;
+using Baton.Core.Time;
 using Baton.Edge.Access;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
-using Baton.Edge.Tls;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
@@ -22,14 +22,18 @@ internal sealed class RouteClient : IDisposable
     private readonly HttpClient _controlPlane;
     private readonly HttpClient _nodes;
     private readonly string _routePath;
+    private readonly TimeProvider _time;
 
-    public RouteClient(IOptions<ControlPlaneSettings> controlPlane, IOptions<ClusterSettings> cluster, TlsTrust trust)
+    public RouteClient(
+        IOptions<ControlPlaneSettings> controlPlane, IOptions<ClusterSettings> cluster, Connector connector, TimeProvider time)
     {
-        _controlPlane = NewClient(trust, useProxy: true);
+        _time = time;
+        var options = new ConnectionOptions { ConnectTimeout = CallTimeout };
+        _controlPlane = connector.CreateClient(options with { UsesProxy = true, FollowsRedirects = true });
         _controlPlane.BaseAddress = controlPlane.Value.Url!.AsFolder();
         controlPlane.Value.Authorize(_controlPlane);
         _routePath = $"{controlPlane.Value.ApiPath}/route";
-        _nodes = NewClient(trust, useProxy: false);
+        _nodes = connector.CreateClient(options);
         _nodes.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.SecretForNodes);
     }
 
@@ -84,8 +88,7 @@ internal sealed class RouteClient : IDisposable
     /// <exception cref="OperationCanceledException">The request timed out.</exception>
     public async Task<UsersView?> UsersAsync(RouteEntry node, string? clusterId, long since, TimeSpan wait, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(wait + CallTimeout);
+        using var limit = new Deadline(wait + CallTimeout, _time, ct);
         return await GetAsync<UsersView>(node, clusterId, $"metadata/users?{Above(since, wait)}", limit.Token);
     }
 
@@ -122,8 +125,7 @@ internal sealed class RouteClient : IDisposable
     /// <summary>Asks a witness to ping a silent node. One that does not respond, or is of an earlier release, gives no result.</summary>
     public async Task<ProbeResult> ProbeAsync(RouteEntry witness, RouteEntry silent, TimeSpan timeout, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(PingWitness.MaxTimeout + CallTimeout);
+        using var limit = new Deadline(PingWitness.MaxTimeout + CallTimeout, _time, ct);
         var query = string.Create(
             CultureInfo.InvariantCulture,
             $"probe?node={silent.NodeId}&incarnation={silent.Incarnation}&timeoutMs={(long)timeout.TotalMilliseconds}");
@@ -147,23 +149,10 @@ internal sealed class RouteClient : IDisposable
         _nodes.Dispose();
     }
 
-    private static HttpClient NewClient(TlsTrust trust, bool useProxy) => new(new ConnectFaults(new SocketsHttpHandler
-    {
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        ConnectTimeout = CallTimeout,
-        AllowAutoRedirect = useProxy,
-        UseCookies = false,
-        UseProxy = useProxy,
-        SslOptions = trust.ClientOptions(),
-    }))
-    {
-        Timeout = Timeout.InfiniteTimeSpan,
-    };
-
     private static string Above(long since, TimeSpan wait) =>
         string.Create(CultureInfo.InvariantCulture, $"since={since}&waitMs={(long)wait.TotalMilliseconds}");
 
-    private static async Task<RouteView?> AskAsync(
+    private async Task<RouteView?> AskAsync(
         HttpClient http,
         Uri address,
         string who,
@@ -171,8 +160,7 @@ internal sealed class RouteClient : IDisposable
         Func<HttpResponseMessage, CancellationToken, ValueTask<string?>> strangerAsync,
         CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(wait + CallTimeout);
+        using var limit = new Deadline(wait + CallTimeout, _time, ct);
         try
         {
             using var answer = await http.GetAsync(address, HttpCompletionOption.ResponseHeadersRead, limit.Token);

@@ -12,8 +12,14 @@ namespace Baton.Gateway.Routing;
 /// route stays: nodes serve on, and so does the gateway.
 /// </summary>
 internal sealed partial class RouteFollower(
-    RouteClient client, RouteTable routes, RouteDemand demand, ProducerPools producers, GatewayMetrics metrics, TimeProvider time,
-        ILogger<RouteFollower> log) : BackgroundService
+    RouteClient client,
+    RouteTable routes,
+    RouteDemand demand,
+    ProducerPools producers,
+    GatewayMetrics metrics,
+    TimeProvider time,
+    Random random,
+    ILogger<RouteFollower> log) : BackgroundService
 {
     private const int PollsAtOnce = 2;
     private const int LooksAtOnce = 3;
@@ -42,7 +48,7 @@ internal sealed partial class RouteFollower(
     // Gateways begin at different nodes, and so do those that ask here: a node that hangs keeps one of them only.
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var first = Random.Shared.Next(ushort.MaxValue, int.MaxValue / 2);
+        var first = random.Next(ushort.MaxValue, int.MaxValue / 2);
         var polls = Enumerable.Range(0, PollsAtOnce).Select(i => AskOnAsync(first + i, looks: false, i, stoppingToken));
         var looks = Enumerable.Range(0, LooksAtOnce).Select(i => AskOnAsync(first + PollsAtOnce + i, looks: true, i, stoppingToken));
         return Task.WhenAll(polls.Concat(looks));
@@ -83,7 +89,7 @@ internal sealed partial class RouteFollower(
             }
 
             (misses, isAway) = (0, true);
-            await PauseAsync(Backoff.Delay(retries++, Random.Shared), ct);
+            await PauseAsync(Backoff.Delay(retries++, random), ct);
         }
     }
 

@@ -5,7 +5,7 @@ namespace Baton.Gateway.Routing;
 /// <summary>
 /// The last route that was heard. Looking a channel up takes no lock; who waits for a change of one channel is told of that alone, and where nobody waits there is nothing to tell. A route of a lower version is never taken.
 /// </summary>
-internal sealed class RouteTable(TimeProvider time)
+internal sealed class RouteTable(TimeProvider time, Random random)
 {
     private readonly Lock _taking = new();
     private volatile Known _known = new(-1, null, new Dictionary<string, Destination>(StringComparer.Ordinal), []);
@@ -93,7 +93,8 @@ internal sealed class RouteTable(TimeProvider time)
         return new Known(route.Version, route.ClusterId, channels, nodes);
     }
 
-    private Destination Same(Destination? before, RouteEntry? leader) => before is not null && before.Leader == leader ? before : new Destination(leader, time);
+    private Destination Same(Destination? before, RouteEntry? leader) =>
+        before is not null && before.Leader == leader ? before : new Destination(leader, time, random);
 
     private sealed record Known(long Version, string? ClusterId, IReadOnlyDictionary<string, Destination> Channels, Destination[] Nodes)
     {

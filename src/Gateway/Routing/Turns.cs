@@ -7,7 +7,7 @@ namespace Baton.Gateway.Routing;
 /// all go. So a thousand requests that wait for one leader knock five times a second, and not five thousand times.
 /// </summary>
 /// <remarks>All fields change under the lock, but for <see cref="_closed"/>, which is also looked at without it: a request that is a moment late with it makes one attempt more.</remarks>
-internal sealed class Turns(TimeProvider time)
+internal sealed class Turns(TimeProvider time, Random random)
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 10, MaxMs: 200);
 
@@ -86,7 +86,7 @@ internal sealed class Turns(TimeProvider time)
         }
 
         _timer ??= _time.CreateTimer(static turns => ((Turns)turns!).Next(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        _isArmed = _timer.Change(Backoff.Delay(_retries++, Random.Shared), Timeout.InfiniteTimeSpan);
+        _isArmed = _timer.Change(Backoff.Delay(_retries++, random), Timeout.InfiniteTimeSpan);
     }
 
     private void Next()

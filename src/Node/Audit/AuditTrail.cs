@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Retries;
+using Baton.Core.Time;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 
@@ -11,7 +12,7 @@ namespace Baton.Node.Audit;
 /// Records who changed a topic, a user or an ACL: in the log before the response, and on the timeline behind it. The node writes the
 /// table itself, so the control plane sleeps on. Entries that wait are lost if the process is killed.
 /// </summary>
-internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, ILogger<AuditTrail> log) : BackgroundService
+internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Random random, ILogger<AuditTrail> log) : BackgroundService
 {
     /// <summary>Entries that are written without a pause. After them one is written in each <see cref="Interval"/>.</summary>
     private const int Burst = 20;
@@ -48,10 +49,10 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, IL
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        using var flushing = new CancellationTokenSource();
+        using var flushing = new Deadline(Timeout.InfiniteTimeSpan, time, CancellationToken.None);
         await using var stop = stoppingToken.Register(() =>
         {
-            flushing.CancelAfter(StopTimeout);
+            flushing.Restart(StopTimeout);
             _added.Writer.TryComplete();
         });
         var (tokens, refilledAt) = ((double)Burst, time.GetTimestamp());
@@ -85,7 +86,7 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, IL
             }
             catch (ControlPlaneException) when (attempt < Attempts && !stopping.IsCancellationRequested)
             {
-                await PauseAsync(Backoff.Delay(attempt - 1, Random.Shared), stopping);
+                await PauseAsync(Backoff.Delay(attempt - 1, random), stopping);
             }
             catch (Exception e) when (e is ControlPlaneException || ct.IsCancellationRequested)
             {

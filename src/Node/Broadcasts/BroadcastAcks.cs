@@ -37,6 +37,7 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
     private readonly ControlPlaneClient _controlPlane;
     private readonly AckTurns _turns;
     private readonly TimeProvider _time;
+    private readonly Random _random;
     private readonly ILogger _log;
     private readonly Channel<PendingAck> _queue = Channel.CreateUnbounded<PendingAck>();
     private readonly SortedDictionary<long, PendingAck> _pending = [];
@@ -44,9 +45,9 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _senders;
 
-    public BroadcastAcks(string channel, ControlPlaneClient controlPlane, AckTurns turns, TimeProvider time, ILogger log)
+    public BroadcastAcks(string channel, ControlPlaneClient controlPlane, AckTurns turns, TimeProvider time, Random random, ILogger log)
     {
-        (_channel, _controlPlane, _turns, _time, _log) = (channel, controlPlane, turns, time, log);
+        (_channel, _controlPlane, _turns, _time, _random, _log) = (channel, controlPlane, turns, time, random, log);
         _senders = Task.WhenAll(Enumerable.Range(0, Senders).Select(_ => Task.Run(SendAsync)));
     }
 
@@ -172,6 +173,7 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
         var pipeline = RetryPipeline.Create(
             Backoff,
             _time,
+            _random,
             attempt => attempt.Outcome.Exception is ControlPlaneException,
             retry =>
             {

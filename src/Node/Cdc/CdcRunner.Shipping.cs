@@ -37,7 +37,7 @@ internal sealed partial class CdcRunner
                 case { Outcome: TargetOutcome.Retry or TargetOutcome.Refused } answer:
                     SetBack(attempt);
                     retries = attempt.Progressed ? 0 : retries;
-                    var pause = _around.Backoff.Delay(retries++, Random.Shared);
+                    var pause = _around.Backoff.Delay(retries++, _around.Random);
                     var longest = TimeSpan.FromMilliseconds(_around.Settings.RetryMaxDelayMs);
                     await Task.Delay(answer.After is { } after && after > pause ? (after < longest ? after : longest) : pause, _around.Time, ct);
                     break;

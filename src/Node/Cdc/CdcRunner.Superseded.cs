@@ -37,7 +37,7 @@ internal sealed partial class CdcRunner
                 if (_around.Time.GetUtcNow() >= askAt)
                 {
                     askAt = _around.Time.GetUtcNow()
-                        + (await survey.AskAgainAsync(ct) ? BetweenLooks : AskBackoff.Delay(asks++, Random.Shared));
+                        + (await survey.AskAgainAsync(ct) ? BetweenLooks : AskBackoff.Delay(asks++, _around.Random));
                 }
 
                 var found = await survey.LookAsync(ct);
@@ -54,7 +54,7 @@ internal sealed partial class CdcRunner
             catch (Exception e) when (!ct.IsCancellationRequested)
             {
                 LogUnreadable(_around.Log, e, _source.Channel, _task.TargetCluster);
-                await Task.Delay(_around.Backoff.Delay(failures++, Random.Shared), _around.Time, ct);
+                await Task.Delay(_around.Backoff.Delay(failures++, _around.Random), _around.Time, ct);
             }
         }
     }

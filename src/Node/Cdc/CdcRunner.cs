@@ -51,7 +51,8 @@ internal sealed partial class CdcRunner : IAsyncDisposable
     private CdcRunner(CdcTaskView task, CdcSource source, CdcSurroundings around)
     {
         (_task, _source, _around) = (task, source, around);
-        _target = new TargetClient(around.Http, task, source.ClusterId, TimeSpan.FromMilliseconds(around.Settings.RequestTimeoutMs));
+        _target = new TargetClient(
+            around.Http, task, source.ClusterId, TimeSpan.FromMilliseconds(around.Settings.RequestTimeoutMs), around.Time);
         _terms = new DeliveryTerms(source.ClusterId, task.TargetCluster, task.ConfigLsn);
         _movedAt = around.Time.GetTimestamp();
         _work = Task.Run(() => RunAsync(_stop.Token));
@@ -160,6 +161,7 @@ internal sealed partial class CdcRunner : IAsyncDisposable
         var pipeline = RetryPipeline.Create(
             _around.Backoff,
             _around.Time,
+            _around.Random,
             attempt => attempt.Outcome.Exception
                 is ControlPlaneException { Status: not (HttpStatusCode.Conflict or HttpStatusCode.NotFound) },
             retry => LogReportFailed(_around.Log, _source.Channel, _task.TargetCluster, retry.Outcome.Exception!.Message));

@@ -14,6 +14,7 @@ namespace Baton.Node.Cdc;
 /// <param name="Options">Their settings.</param>
 /// <param name="Metrics">The numbers.</param>
 /// <param name="Time">The clock.</param>
+/// <param name="Random">The jitter of retries.</param>
 /// <param name="Log">The log of all of them.</param>
 internal sealed record CdcSurroundings(
     TargetHttp Http,
@@ -23,6 +24,7 @@ internal sealed record CdcSurroundings(
     IOptions<CdcSettings> Options,
     NodeMetrics Metrics,
     TimeProvider Time,
+    Random Random,
     ILogger<CdcRunner> Log)
 {
     /// <summary>Their settings.</summary>

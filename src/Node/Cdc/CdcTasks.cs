@@ -36,7 +36,7 @@ internal sealed partial class CdcTasks(HeardStanding heard, ChannelTable channel
             {
                 // Without this loop no task of a later configuration is heard of; and the node has other things to do than to end with it.
                 LogBroken(log, e);
-                await Task.Delay(around.Backoff.Delay(0, Random.Shared), around.Time, stoppingToken)
+                await Task.Delay(around.Backoff.Delay(0, around.Random), around.Time, stoppingToken)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -74,7 +74,7 @@ internal sealed partial class CdcTasks(HeardStanding heard, ChannelTable channel
                 LogFailed(log, e.Message);
             }
 
-            await Task.Delay(around.Backoff.Delay(retries, Random.Shared), around.Time, ct);
+            await Task.Delay(around.Backoff.Delay(retries, around.Random), around.Time, ct);
         }
     }
 

@@ -3,32 +3,21 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
-using Baton.Edge.Tls;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Cdc;
 
 /// <summary>HTTP to other clusters. No proxy, no cookies, and no redirects: a token goes to the address that the configuration gives, and to the nodes that are named there.</summary>
-internal sealed class TargetHttp(IOptions<CdcSettings> settings, TlsTrust trust) : IDisposable
+internal sealed class TargetHttp(IOptions<CdcSettings> settings, Connector connector) : IDisposable
 {
     /// <summary>Bytes of an answer; the routes of a thousand channels take a tenth of it.</summary>
     private const int MaxAnswerBytes = 4 * 1024 * 1024;
 
     /// <summary>The client. Every call has a limit of its own.</summary>
-    public HttpClient Client { get; } = new(new ConnectFaults(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseProxy = false,
-        UseCookies = false,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.RequestTimeoutMs),
-        SslOptions = trust.ClientOptions(),
-    }))
-    {
-        Timeout = Timeout.InfiniteTimeSpan,
-        MaxResponseContentBufferSize = MaxAnswerBytes,
-    };
+    public HttpClient Client { get; } = connector.CreateClient(
+        new ConnectionOptions { ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.RequestTimeoutMs) }, MaxAnswerBytes);
 
     public void Dispose() => Client.Dispose();
 }
@@ -38,7 +27,8 @@ internal sealed class TargetHttp(IOptions<CdcSettings> settings, TlsTrust trust)
 /// <param name="task">What is sent, to whom.</param>
 /// <param name="clusterId">This cluster.</param>
 /// <param name="timeout">What one call may take.</param>
-internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clusterId, TimeSpan timeout)
+/// <param name="time">The clock of the timeout.</param>
+internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clusterId, TimeSpan timeout, TimeProvider time)
 {
     /// <summary>How often one request follows a hint to another node before the route is asked again.</summary>
     private const int MaxHops = 2;
@@ -146,8 +136,7 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
 
     private async Task<TargetAnswer?> CallAsync(HttpMethod method, Uri address, byte[]? body, Func<HttpResponseMessage, CancellationToken, Task<TargetAnswer?>> read, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(timeout);
+        using var limit = new Deadline(timeout, time, ct);
         using var request = new HttpRequestMessage(method, address);
         try
         {

@@ -33,6 +33,7 @@ internal sealed partial class ChannelOpener(
     IOptions<NodeSettings> node,
     IOptions<ClusterSettings> cluster,
     TimeProvider time,
+    Random random,
     ILogger<LedChannel> log)
 {
     private readonly ChannelSurroundings _around = new(
@@ -78,7 +79,7 @@ internal sealed partial class ChannelOpener(
         var writer = await ClaimAsync(channel, term, replay, withdrawn);
         var machine = recovery.Machine;
         recovery.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
-        var acks = new BroadcastAcks(channel, controlPlane, ackTurns, time, log);
+        var acks = new BroadcastAcks(channel, controlPlane, ackTurns, time, random, log);
         var metadata = recovery.Metadata is { } state ? new LedMetadata(state, metadataCopy) : null;
         var led = new LedChannel(recovery, writer, store, acks, _around, metadata);
 

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Time;
 using Baton.Node.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
@@ -8,7 +9,7 @@ namespace Baton.Node.Channels;
 
 /// <summary>Reads back what this node's successors would need. Where that is damaged, it writes it again from memory.</summary>
 internal sealed partial class MemoryRescue(
-    NodeJournal journal, ChannelTable channels, WalStore store, IOptions<NodeSettings> node, ILogger<MemoryRescue> log)
+    NodeJournal journal, ChannelTable channels, WalStore store, IOptions<NodeSettings> node, TimeProvider time, ILogger<MemoryRescue> log)
 {
     /// <summary>Returns the blobs that were damaged.</summary>
     /// <exception cref="WalFaultedException">The storage did not respond.</exception>
@@ -18,8 +19,7 @@ internal sealed partial class MemoryRescue(
     /// <summary>Runs for half of <c>Node:DrainTimeoutMs</c> at most. No failure keeps the node from stopping.</summary>
     public async Task BeforeStopAsync(CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(node.Value.DrainTimeoutMs / 2);
+        using var limit = new Deadline(TimeSpan.FromMilliseconds(node.Value.DrainTimeoutMs / 2), time, ct);
         try
         {
             await RunAsync(limit.Token).WaitAsync(limit.Token);

@@ -3,6 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Drill;
 using Baton.Node.Leadership;
@@ -127,7 +128,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         var standing = StandingAsync(ct);
         Exception? unread = null;
         Task reading = ReadAsync(isNews: false, ct);
-        await reading.WaitAsync(SlowCall, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await reading.WaitAsync(SlowCall, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // A large state, or the reads of others before it, must not make this node look silent.
         var isWritten = !reading.IsCompleted;
@@ -167,7 +168,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     {
         using var attempts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var writing = WriteAsync();
-        await writing.WaitAsync(SlowCall, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await writing.WaitAsync(SlowCall, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!writing.IsCompleted && !ct.IsCancellationRequested)
         {
             LogResending(_log, (long)SlowCall.TotalMilliseconds);
@@ -230,8 +231,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
 
     private async Task<T> CountedAsync<T>(string name, Func<CancellationToken, Task<T>> callAsync, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(_timeout);
+        using var limit = new Deadline(_timeout, _time, ct);
         try
         {
             var answer = await callAsync(limit.Token);

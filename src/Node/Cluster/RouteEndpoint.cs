@@ -30,7 +30,7 @@ internal static class RouteEndpoint
         routes.MapGet("/route", ReadAsync).Takes(Caller.Client).TakesQuery("since", "waitMs", "look");
 
     private static async Task<IResult> ReadAsync(
-        HttpContext context, ClusterTables cluster, WaitingReaders readers, Drain drain, TimeProvider time)
+        HttpContext context, ClusterTables cluster, WaitingReaders readers, Drain drain, TimeProvider time, Random random)
     {
         var query = context.Request.Query;
         var since = QueryNumber.Read(query, "since", otherwise: -1, 0, long.MaxValue);
@@ -38,7 +38,7 @@ internal static class RouteEndpoint
         var look = QueryFlag.Read(query, "look");
         using var place = wait > TimeSpan.Zero ? readers.Enter() : null;
         return await drain.AnswerAsync(context, async ct =>
-            await WaitAsync(cluster, since, wait, look, time, ct) is { } state
+            await WaitAsync(cluster, since, wait, look, time, random, ct) is { } state
                 ? Results.Json(Routes.Of(state), BatonJson.Options)
                 : Results.StatusCode(StatusCodes.Status304NotModified));
     }
@@ -47,7 +47,7 @@ internal static class RouteEndpoint
         new(ApiErrorCode.Unavailable, $"the cluster's state cannot be read now: {reason}") { RetryAfterSeconds = 1 };
 
     private static async Task<ClusterState?> WaitAsync(
-        ClusterTables cluster, long since, TimeSpan wait, bool look, TimeProvider time, CancellationToken ct)
+        ClusterTables cluster, long since, TimeSpan wait, bool look, TimeProvider time, Random random, CancellationToken ct)
     {
         var (began, polls, isTold) = (time.GetTimestamp(), 0, false);
         string? unread = null;
@@ -80,7 +80,7 @@ internal static class RouteEndpoint
                 return unread is null ? null : throw Unread(unread);
             }
 
-            var pause = looking && Backoff.Delay(polls++, Random.Shared) is var next && next < left ? next : left;
+            var pause = looking && Backoff.Delay(polls++, random) is var next && next < left ? next : left;
             await changed.WaitAsync(pause, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();
             isTold = changed.IsCompleted;

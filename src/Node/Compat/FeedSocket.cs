@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using System.Text;
+using Baton.Core.Time;
 using Baton.Node.Replicas;
 using static System.Buffers.Binary.BinaryPrimitives;
 
@@ -56,7 +57,7 @@ internal sealed class FeedSocket(WebSocket socket, int maxBodyBytes, FollowSetti
     public async Task<string> RunAsync(Action<SocketFrame> receive, CancellationToken ct)
     {
         var (interval, header) = (TimeSpan.FromMilliseconds(settings.FeedIdleMs), new byte[HeaderBytes]);
-        using var silence = new CancellationTokenSource(Timeout.InfiniteTimeSpan, time);
+        using var silence = new Deadline(Timeout.InfiniteTimeSpan, time, CancellationToken.None);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct, silence.Token);
         await using var idle = time.CreateTimer(state => _ = SendAsync(new SocketFrame(SocketFrameKind.Idle)), null, interval, interval);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary, ownsWebSocket: false);
@@ -64,7 +65,7 @@ internal sealed class FeedSocket(WebSocket socket, int maxBodyBytes, FollowSetti
         {
             while (true)
             {
-                silence.CancelAfter(settings.SilenceMs);
+                silence.Restart(TimeSpan.FromMilliseconds(settings.SilenceMs));
                 await stream.ReadExactlyAsync(header, stop.Token);
                 var length = ReadUInt32LittleEndian(header.AsSpan(33));
                 var body = length <= maxBodyBytes ? new byte[length] : throw new IOException($"a frame has {length} bytes");

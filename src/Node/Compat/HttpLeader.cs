@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
@@ -59,7 +60,7 @@ internal sealed class HttpLeader(Uri leader, HttpClient http, string? secret, Wa
     // Ends with the reports, when the feed is disposed of. Never fails: the feed gets the cause.
     private async Task RunAsync(FeedSession.Subscription subscription, ReleasedFeed feed, ChannelReader<long> reports)
     {
-        using var stop = new CancellationTokenSource(TimeSpan.FromMilliseconds(settings.SilenceMs), time);
+        using var stop = new Deadline(TimeSpan.FromMilliseconds(settings.SilenceMs), time, CancellationToken.None);
         Task[] loops = [ReadAsync(subscription, feed, stop), ReportAsync(subscription, reports, stop.Token)];
         var cause = (await Task.WhenAny(loops)).Exception?.InnerException;
         feed.OnEnd(new FeedException(cause?.Message ?? "the leader is silent", cause));
@@ -72,13 +73,13 @@ internal sealed class HttpLeader(Uri leader, HttpClient http, string? secret, Wa
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task ReadAsync(FeedSession.Subscription subscription, ReleasedFeed feed, CancellationTokenSource stop)
+    private async Task ReadAsync(FeedSession.Subscription subscription, ReleasedFeed feed, Deadline stop)
     {
         var (_, channel, term, mode, _) = subscription.Request;
         var path = $"{channel}/feed?term={term}&replica={subscription.NodeId}&mode={(mode == ReplicaMode.Async ? "async" : "sync")}";
         using var response = await SendAsync(HttpMethod.Get, path, content: null, stop.Token);
         var stream = await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(stop.Token);
-        for (var header = new byte[FeedFrame.HeaderSizeBytes]; ; stop.CancelAfter(settings.SilenceMs))
+        for (var header = new byte[FeedFrame.HeaderSizeBytes]; ; stop.Restart(TimeSpan.FromMilliseconds(settings.SilenceMs)))
         {
             await stream.ReadExactlyAsync(header, stop.Token);
             var (kind, length) = FeedFrame.ReadHeader(header);

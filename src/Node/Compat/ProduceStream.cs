@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Bodies;
 using Baton.Edge.Compat;
 using Baton.Edge.Links;
@@ -19,18 +20,18 @@ internal static class ProduceStream
     public static void MapProduceStream(this IEndpointRouteBuilder routes) =>
         routes.MapGet(ProduceStreamFrames.Path, ServeAsync).Takes(Caller.Client);
 
-    private static async Task ServeAsync(HttpContext context, BodyBudget budget, Drain drain)
+    private static async Task ServeAsync(HttpContext context, BodyBudget budget, Drain drain, TimeProvider time)
     {
         var stream = await LinkEndpoint.UpgradeAsync(context, ProduceStreamFrames.Protocol);
         var handler = ActivatorUtilities.CreateInstance<ProduceHandler>(context.RequestServices);
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
+        using var stop = new Deadline(IdleTimeout, time, context.RequestAborted, drain.Over);
         using var writing = new SemaphoreSlim(1);
         var inFlight = new Queue<Task>();
         try
         {
             while (true)
             {
-                stop.CancelAfter(IdleTimeout);
+                stop.Restart(IdleTimeout);
                 var (id, request) = await ProduceStreamFrames.ReadAsync(stream, isRequest: true, stop.Token);
                 inFlight.Enqueue(RespondAsync(id, request));
                 while (inFlight.TryPeek(out var oldest) && (oldest.IsCompleted || inFlight.Count >= LinkServer.MaxCalls))

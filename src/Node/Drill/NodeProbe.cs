@@ -1,10 +1,11 @@
 using Baton.Core.Api;
 using Baton.Core.Drill;
 using Baton.Core.Mirror;
+using Baton.Core.Time;
 using Baton.Core.Witness;
+using Baton.Edge.Connections;
 using Baton.Edge.Oidc;
 using Baton.Edge.Queues;
-using Baton.Edge.Tls;
 using Baton.Node.Access;
 using Baton.Node.Answers;
 using Baton.Node.Mirror;
@@ -15,7 +16,7 @@ namespace Baton.Node.Drill;
 
 /// <summary>A node's part of the region drill: it tries what it needs only when the clusters change roles.</summary>
 internal sealed class NodeProbe(
-    TlsTrust trust, TokenAuthenticator tokens, FailureMessages messages, IOptions<NodeSettings> self, TimeProvider time)
+    Connector connector, TokenAuthenticator tokens, FailureMessages messages, IOptions<NodeSettings> self, TimeProvider time)
 {
     /// <summary>Less than the control plane waits for a node.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
@@ -44,8 +45,7 @@ internal sealed class NodeProbe(
     // A report only makes the control plane ask this node, so one without a cause changes nothing.
     private async Task<string?> ReportAsync(CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(Timeout);
+        using var limit = new Deadline(Timeout, time, ct);
         try
         {
             await Task.WhenAll(
@@ -66,9 +66,8 @@ internal sealed class NodeProbe(
     // With a client of its own, so that it goes the whole way of a node that has just started: the control plane, then each node.
     private async Task<PeerException?> CallPeerAsync(MirrorPeer peer, CancellationToken ct)
     {
-        using var client = new PeerClusters(time, trust);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(Timeout);
+        using var client = new PeerClusters(time, connector);
+        using var limit = new Deadline(Timeout, time, ct);
         try
         {
             var route = await client.RouteAsync(peer, look: true, limit.Token);

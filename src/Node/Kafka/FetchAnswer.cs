@@ -19,6 +19,7 @@ internal sealed class FetchAnswer(object json, IReadOnlyList<ReadOnlyMemory<byte
         httpContext.Response.ContentLength = length.Length + head.Length + pieces.Sum(p => (long)p.Length);
         var ct = httpContext.RequestAborted;
         await httpContext.Response.StartAsync(ct);
-        await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], ct);
+        var time = httpContext.RequestServices.GetRequiredService<TimeProvider>();
+        await httpContext.Response.BodyWriter.WritePiecesAsync([length, head, .. pieces], time, ct);
     }
 }

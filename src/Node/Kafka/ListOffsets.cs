@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
 
@@ -9,7 +10,9 @@ namespace Baton.Node.Kafka;
 /// <param name="ledOf">The channel, where it is led here at that term or a later one.</param>
 /// <param name="topics">Checks each channel's topic.</param>
 /// <param name="slowReads">Keeps slow lookups for the retry.</param>
-internal sealed class ListOffsets(OffsetsRequest request, Func<string, long, LedChannel?> ledOf, TopicGuard topics, SlowReads slowReads)
+/// <param name="time">The clock of the timeout.</param>
+internal sealed class ListOffsets(
+    OffsetsRequest request, Func<string, long, LedChannel?> ledOf, TopicGuard topics, SlowReads slowReads, TimeProvider time)
 {
     private const long Latest = -1;
     private const long HighestTime = -3;
@@ -17,8 +20,7 @@ internal sealed class ListOffsets(OffsetsRequest request, Func<string, long, Led
 
     public async Task<OffsetsAnswer> RunAsync(CancellationToken ct)
     {
-        using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        giveUp.CancelAfter(slowReads.TimeoutFor(request.Channels![0].Term));
+        using var giveUp = new Deadline(slowReads.TimeoutFor(request.Channels![0].Term), time, ct);
         var found = new FoundOffset[request.Channels.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ct };
         await Parallel.ForAsync(0, found.Length, options, async (i, _) => found[i] = await FindAsync(request.Channels[i], giveUp.Token));

@@ -17,7 +17,7 @@ internal static class OffsetsEndpoint
         routes.MapPost("/channels/offsets", OffsetsAsync).Takes(Caller.Client);
 
     private static async Task<IResult> OffsetsAsync(
-        HttpContext context, ChannelTable channels, TopicGuard topics, SlowReads slowReads, Drain drain)
+        HttpContext context, ChannelTable channels, TopicGuard topics, SlowReads slowReads, TimeProvider time, Drain drain)
     {
         var body = await RequestBody.ReadAsync(context.Request);
         var request = JsonBody.Parse<OffsetsRequest>(body.Span);
@@ -26,7 +26,7 @@ internal static class OffsetsEndpoint
 
         var topicIds = TopicIdHeader.Read(context.Request, request.Channels!.Count);
         request = request with { Channels = [.. request.Channels.Zip(topicIds, (channel, id) => channel with { TopicId = id })] };
-        var lookup = new ListOffsets(request, channels.Find, topics, slowReads);
+        var lookup = new ListOffsets(request, channels.Find, topics, slowReads, time);
         return await drain.AnswerAsync(context, async ct => Results.Json(await lookup.RunAsync(ct), BatonJson.Options));
     }
 

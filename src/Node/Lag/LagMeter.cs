@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Baton.Core.Api;
 using Baton.Core.Lag;
+using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 
@@ -28,8 +29,7 @@ internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeP
 
     public async Task<LagResponse> MeasureAsync(LagRequest request, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(ResponseTimeout);
+        using var limit = new Deadline(ResponseTimeout, time, ct);
         var all = await Task.WhenAll(request.Channels.Select(async c => (c.Key, Lags: await TryAsync(c.Key, c.Value, limit.Token))));
         return new LagResponse(all.Where(c => c.Lags is not null).ToDictionary(c => c.Key, c => c.Lags!, StringComparer.Ordinal));
     }
@@ -58,8 +58,7 @@ internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeP
         await _reads.WaitAsync(CancellationToken.None);
         try
         {
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(drain.Over);
-            limit.CancelAfter(ReadTimeout);
+            using var limit = new Deadline(ReadTimeout, time, drain.Over);
             return await partition.Tail.MeasureAsync(positions, time, limit.Token);
         }
         catch (Exception e)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Edge.Settings;
 using Baton.Node.Settings;
@@ -24,11 +25,18 @@ internal sealed class ControlPlaneClient
     private readonly string _nodePath;
     private readonly AuthenticationHeaderValue _clusterSecret;
     private readonly NodeMetrics _metrics;
+    private readonly TimeProvider _time;
     private long _retainDeletedMs = DeletedTopicChannels.DefaultRetainMs;
 
-    public ControlPlaneClient(HttpClient http, IOptions<NodeSettings> node, IOptions<ClusterSettings> cluster, IOptions<ControlPlaneSettings> controlPlane, NodeMetrics metrics)
+    public ControlPlaneClient(
+        HttpClient http,
+        IOptions<NodeSettings> node,
+        IOptions<ClusterSettings> cluster,
+        IOptions<ControlPlaneSettings> controlPlane,
+        NodeMetrics metrics,
+        TimeProvider time)
     {
-        (_http, _metrics) = (http, metrics);
+        (_http, _metrics, _time) = (http, metrics, time);
         _clusterSecret = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret);
         _http.BaseAddress = controlPlane.Value.Url!.AsFolder();
         _http.Timeout = Timeout.InfiniteTimeSpan;
@@ -58,7 +66,7 @@ internal sealed class ControlPlaneClient
     /// <summary>Says that a record of a broadcast is durable. Repeating it changes nothing.</summary>
     public async Task AckBroadcastAsync(long broadcastId, BroadcastAckRequest request, CancellationToken ct)
     {
-        using var limit = Limit(_timeout, ct);
+        using var limit = new Deadline(_timeout, _time, ct);
         using var answer = await CountedAsync("ack", SendAsync(HttpMethod.Post, $"api/broadcasts/{broadcastId}/acks", request, limit.Token, ct));
     }
 
@@ -84,7 +92,7 @@ internal sealed class ControlPlaneClient
     /// <summary>Says what the leader of a source channel learnt. Repeating it changes nothing.</summary>
     public async Task ReportCdcAsync(string channel, string targetCluster, CdcReport report, CancellationToken ct)
     {
-        using var limit = Limit(_timeout, ct);
+        using var limit = new Deadline(_timeout, _time, ct);
         using var answer = await CountedAsync("cdc-report", SendAsync(HttpMethod.Post, $"{CdcPath}/{channel}/{targetCluster}/report", report, limit.Token, ct));
     }
 
@@ -98,7 +106,7 @@ internal sealed class ControlPlaneClient
     /// <summary>Reports that another cluster was promoted in this one's place. Repeating it changes nothing.</summary>
     public async Task ReportSupersessionAsync(Core.Mirror.SupersessionReport report, CancellationToken ct)
     {
-        using var limit = Limit(_timeout, ct);
+        using var limit = new Deadline(_timeout, _time, ct);
         using var response = await CountedAsync("supersession", SendAsync(HttpMethod.Post, "api/supersession", report, limit.Token, ct));
     }
 
@@ -119,17 +127,10 @@ internal sealed class ControlPlaneClient
         }
     }
 
-    private static CancellationTokenSource Limit(TimeSpan timeout, CancellationToken ct)
-    {
-        var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(timeout);
-        return limit;
-    }
-
     /// <summary>The answer's body. One that lacks what <paramref name="isWhole"/> asks for is no answer: nothing may be closed, and no loop may end, because of it.</summary>
     private async Task<T> SendAsync<T>(HttpMethod method, string path, object? body, TimeSpan timeout, Func<T, bool> isWhole, CancellationToken ct)
     {
-        using var limit = Limit(timeout, ct);
+        using var limit = new Deadline(timeout, _time, ct);
         using var answer = await SendAsync(method, path, body, limit.Token, ct);
         return await ReadAsync(answer, $"{method} {path}", isWhole, ct);
     }

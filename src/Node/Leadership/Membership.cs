@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Retries;
+using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
@@ -48,6 +49,7 @@ internal sealed partial class Membership(
     IHostApplicationLifetime lifetime,
     IOptions<NodeSettings> settings,
     TimeProvider time,
+    Random random,
     ILogger<Membership> log) : BackgroundService, IHostedLifecycleService
 {
     /// <summary>Exit code of a node that has lost everything and cannot join again: whoever started it starts it anew.</summary>
@@ -175,6 +177,7 @@ internal sealed partial class Membership(
         var pipeline = RetryPipeline.Create(
             JoinBackoff,
             time,
+            random,
             _ => true,
             retry => LogJoinFailed(log, settings.Value.Id, retry.Outcome.Exception!.Message, (int)retry.RetryDelay.TotalMilliseconds));
         await pipeline.ExecuteAsync(_ => JoinOnceAsync(), ct);
@@ -223,8 +226,7 @@ internal sealed partial class Membership(
     // Bounded: how long this node has been alone is looked at between two attempts.
     private async Task PrepareStorageAsync(CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(PrepareTimeout);
+        using var limit = new Deadline(PrepareTimeout, time, ct);
         await store.PrepareAsync(limit.Token);
     }
 

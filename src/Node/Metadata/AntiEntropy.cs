@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Channels;
 using Baton.Node.Settings;
@@ -78,8 +79,7 @@ internal sealed partial class AntiEntropy(
 
     private async Task<MetadataStatus?> AskAsync(LeaderHint known, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(CallTimeout);
+        using var limit = new Deadline(CallTimeout, time, ct);
         try
         {
             using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(known.Endpoint.AsFolder(), "metadata/status?hash=true"));

@@ -22,6 +22,7 @@ internal sealed partial class CatalogueKeeper(
     DeletedTopics deletedTopics,
     DeletedChannels deletedChannels,
     TimeProvider time,
+    Random random,
     ILogger<CatalogueKeeper> log) : BackgroundService
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 200, MaxMs: 5_000);
@@ -74,7 +75,7 @@ internal sealed partial class CatalogueKeeper(
             catch (Exception e) when (e is ControlPlaneException or ApiException)
             {
                 LogNotAligned(log, led.Term, e.Message);
-                await Task.Delay(Backoff.Delay(retries++, Random.Shared), time, leading.Token)
+                await Task.Delay(Backoff.Delay(retries++, random), time, leading.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (OperationCanceledException) when (leading.IsCancellationRequested)
@@ -85,7 +86,7 @@ internal sealed partial class CatalogueKeeper(
             {
                 // Without this loop the catalogue would say for ever what was true once.
                 LogBroken(log, e);
-                await Task.Delay(Backoff.Delay(retries++, Random.Shared), time, leading.Token)
+                await Task.Delay(Backoff.Delay(retries++, random), time, leading.Token)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -145,8 +146,7 @@ internal sealed partial class DeletedChannels(
 
     private async Task<HttpStatusCode> SendAsync(NodeView node, ChannelView channel, string action, object body, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(CallTimeout);
+        using var limit = new Deadline(CallTimeout, time, ct);
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(node.Endpoint.AsFolder(), $"channels/{channel.Name}/{action}"));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
         request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options));

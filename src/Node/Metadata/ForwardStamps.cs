@@ -1,10 +1,11 @@
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Producers;
 
 namespace Baton.Node.Metadata;
 
 /// <summary>Producers of this node's own, for what it sends on for clients that gave no stamp: sent again, because nobody knows whether it arrived, it is answered as the first time.</summary>
-internal sealed class ForwardStamps
+internal sealed class ForwardStamps(TimeProvider time)
 {
     /// <summary>Requests without a stamp that are sent on at the same time; more wait for one of them.</summary>
     private const int MaxProducers = 1_024;
@@ -20,8 +21,7 @@ internal sealed class ForwardStamps
             return free;
         }
 
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        end.CancelAfter(limit.Left);
+        using var end = new Deadline(limit.Left, time, aborted);
         try
         {
             return await _pool.TakeAsync(end.Token);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Producers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -141,8 +142,7 @@ internal sealed class ForwardingLoop(
     private async Task<(IResult? Answer, LeaderHint? Named, string Reason)> SendAsync(
         ForwardTarget target, ForwardedRequest request, LeaderHint to, string? stamp, TimeLimit limit, CancellationToken aborted)
     {
-        using var attempt = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        attempt.CancelAfter(limit.Left < target.AttemptTimeout ? limit.Left : target.AttemptTimeout);
+        using var attempt = new Deadline(limit.Left < target.AttemptTimeout ? limit.Left : target.AttemptTimeout, time, aborted);
         var superseded = EndWhenSupersededAsync(target, to, attempt);
         target.Sending?.Invoke();
         try

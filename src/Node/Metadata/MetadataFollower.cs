@@ -40,6 +40,7 @@ internal sealed partial class MetadataFollower(
     IOptions<ClusterSettings> cluster,
     IOptions<FollowSettings> follow,
     TimeProvider time,
+    Random random,
     ILogger<MetadataFollower> log) : BackgroundService
 {
     /// <summary>How often the log is looked at while no leader pushes.</summary>
@@ -268,7 +269,7 @@ internal sealed partial class MetadataFollower(
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private TimeSpan Backoff(int retry) =>
-        new ExponentialBackoff(follow.Value.RetryDelayMs, follow.Value.RetryMaxDelayMs).Delay(retry, Random.Shared);
+        new ExponentialBackoff(follow.Value.RetryDelayMs, follow.Value.RetryMaxDelayMs).Delay(retry, random);
 
     [LoggerMessage(
         Level = LogLevel.Information,

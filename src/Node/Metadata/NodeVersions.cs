@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
@@ -13,7 +14,8 @@ namespace Baton.Node.Metadata;
 /// Keeps a command out of the metadata log while a node is running that does not know it. Such a node would stop applying the log at that
 /// command. It is recognized by its 404 for a route that came with the same release.
 /// </summary>
-internal sealed class NodeVersions(MetadataCopy copy, PeerAnswers peers, IOptions<ClusterSettings> cluster, IOptions<NodeSettings> self)
+internal sealed class NodeVersions(
+    MetadataCopy copy, PeerAnswers peers, IOptions<ClusterSettings> cluster, IOptions<NodeSettings> self, TimeProvider time)
 {
     private const int ProbesInFlight = 32;
 
@@ -42,8 +44,7 @@ internal sealed class NodeVersions(MetadataCopy copy, PeerAnswers peers, IOption
 
     private async Task<ApiError?> ProbeAsync(MetadataNode node, string feature, string route, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(ProbeTimeout);
+        using var limit = new Deadline(ProbeTimeout, time, ct);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node.Endpoint.AsFolder(), route));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret);
         try

@@ -86,11 +86,11 @@ internal sealed class TopicInitializer(
             ? null
             : "the new metadata leader has not assigned any";
 
-    private static async Task<string?> WithinAsync(Task<string?> round, TimeSpan left, CancellationToken ct)
+    private async Task<string?> WithinAsync(Task<string?> round, TimeSpan left, CancellationToken ct)
     {
         try
         {
-            return await round.WaitAsync(left, ct);
+            return await round.WaitAsync(left, time, ct);
         }
         catch (TimeoutException)
         {

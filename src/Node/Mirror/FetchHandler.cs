@@ -17,7 +17,13 @@ namespace Baton.Node.Mirror;
 /// The primary's side of <see cref="MirrorFetchRequest"/>: takes the acknowledgements, and ships what each partition lacks.
 /// </summary>
 internal sealed class FetchHandler(
-    ChannelTable channels, MetadataCopy copy, MirrorRole role, ShippedStarts starts, IOptions<MirrorSettings> settings, TimeProvider time,
+    ChannelTable channels,
+    MetadataCopy copy,
+    MirrorRole role,
+    ShippedStarts starts,
+    IOptions<MirrorSettings> settings,
+    TimeProvider time,
+    Random random,
     ILogger<FetchHandler> log)
 {
     /// <summary>Partitions that are read side by side.</summary>
@@ -61,7 +67,7 @@ internal sealed class FetchHandler(
 
         // Where not all fit, each has the same chance.
         var moved = Array.FindAll(parts, HasNews);
-        Random.Shared.Shuffle(moved);
+        random.Shuffle(moved);
         long room = settings.Value.FetchBytes;
         var share = (int)Math.Max(room / Math.Max(1, moved.Length), Math.Min(room, LeastShareBytes));
         var shipped = moved.Where(p => p.Outcome == MirrorOutcome.Shipped);

@@ -17,7 +17,14 @@ namespace Baton.Node.Mirror;
 /// A response that comes twice or late no longer follows the log's end, and is dropped.
 /// </summary>
 internal sealed class Fetcher(
-    Uri node, MirrorPeer primary, long version, MirrorRole role, PeerClusters peers, DivergedTopics diverged, TimeProvider time,
+    Uri node,
+    MirrorPeer primary,
+    long version,
+    MirrorRole role,
+    PeerClusters peers,
+    DivergedTopics diverged,
+    TimeProvider time,
+    Random random,
     ILogger log)
     : IAsyncDisposable
 {
@@ -89,7 +96,7 @@ internal sealed class Fetcher(
                 }
 
                 (logged, writing) = (e.Message, writing.IsFaulted ? Task.CompletedTask : writing);
-                await Task.Delay(Backoff.Delay(retries++, Random.Shared), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Backoff.Delay(retries++, random), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception e)
             {

@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Edge.Tls;
+using Baton.Core.Time;
+using Baton.Edge.Connections;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
@@ -12,7 +13,12 @@ namespace Baton.Node.Mirror;
 
 /// <summary>Reads the <see cref="ClusterHistory"/> of this cluster or another, with one call to each of its nodes.</summary>
 internal sealed class HistoryReader(
-    ChannelTable channels, MirrorRole role, MetadataHandler metadata, TlsTrust trust, IOptions<ClusterSettings> cluster, TimeProvider time)
+    ChannelTable channels,
+    MirrorRole role,
+    MetadataHandler metadata,
+    Connector connector,
+    IOptions<ClusterSettings> cluster,
+    TimeProvider time)
 {
     private const int ReadsInFlight = 32;
 
@@ -54,9 +60,8 @@ internal sealed class HistoryReader(
     public async Task<ClusterHistory> OfClusterAsync(ClusterHistoryRequest request, CancellationToken ct)
     {
         // A client of its own: the address is not configured yet, and must not replace the one that mirroring uses.
-        using var client = new PeerClusters(time, trust);
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(ReadTimeout);
+        using var client = new PeerClusters(time, connector);
+        using var limit = new Deadline(ReadTimeout, time, ct);
         var peer = request.Peer ?? new MirrorPeer(role.ClusterId, "", cluster.Value.Secret, null);
         var version = request.Peer is null ? role.Standing?.Version ?? 0 : 0;
         var path = $"mirror/history?version={version}&messages={(request.FindsMessages ? "true" : "false")}";

@@ -37,6 +37,7 @@ internal sealed class MetadataMirror(
     NodeVersions versions,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
+    Random random,
     ILogger<MetadataMirror> log) : BackgroundService
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
@@ -78,7 +79,7 @@ internal sealed class MetadataMirror(
                         e is PeerException or ApiException ? null : e, "Failed to mirror the metadata, retrying: {Reason}", e.Message);
                 }
 
-                (pause, logged) = (Backoff.Delay(retries++, Random.Shared), e.Message);
+                (pause, logged) = (Backoff.Delay(retries++, random), e.Message);
             }
 
             await Waits.ForAnyAsync([changed, led is null ? opened : led.WaitEndAsync()], pause, time, stoppingToken);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
+using Baton.Core.Time;
 using Baton.Core.Witness;
 using Baton.Edge.Connections;
 using Baton.Node.Channels;
@@ -131,8 +132,7 @@ internal sealed class MirrorSurveyor(
 
     private async Task<NodeMirrorStatus?> OfNodeAsync(LeaderHint node, long version, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(NodeTimeout);
+        using var limit = new Deadline(NodeTimeout, time, ct);
         try
         {
             if (node.NodeId == self.Value.Id)
@@ -159,8 +159,7 @@ internal sealed class MirrorSurveyor(
     // Only the primary knows of a partition that has not arrived at all, and of its channels without a topic.
     private async Task<MirrorStatus> WithPrimaryAsync(MirrorStatus status, MirrorPeer primary, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(NodeTimeout + StateWait);
+        using var limit = new Deadline(NodeTimeout + StateWait, time, ct);
         try
         {
             var leader = await peers.MetadataLeaderAsync(primary, limit.Token);

@@ -23,6 +23,7 @@ internal sealed class PartitionMirrors(
     PeerClusters peers,
     DivergedTopics diverged,
     TimeProvider time,
+    Random random,
     ILogger<PartitionMirrors> log) : BackgroundService
 {
     /// <summary>Between two assignments, and between two routes while the last one is wrong.</summary>
@@ -73,7 +74,8 @@ internal sealed class PartitionMirrors(
 
                 var byNode = partitions.ToLookup(p => route?.LeaderOf(p.Topic.Name, p.Partition));
                 await AssignAsync(
-                    fetchers, byNode, node => new Fetcher(node, primary, standing.Version, role, peers, diverged, time, log), state);
+                    fetchers, byNode, node => new Fetcher(
+                node, primary, standing.Version, role, peers, diverged, time, random, log), state);
                 foreach (var partition in byNode[null])
                 {
                     partition.Led.Copy.Failed("it has no leader on the primary");

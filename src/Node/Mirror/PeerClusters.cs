@@ -5,8 +5,8 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
-using Baton.Edge.Tls;
 
 namespace Baton.Node.Mirror;
 
@@ -27,7 +27,7 @@ internal sealed class PeerException(string message, Exception? inner = null) : E
 /// Calls to the nodes of other clusters. Their control plane is asked only when none of the known nodes responds, so it sleeps while
 /// mirroring runs. No proxy and no redirects: a token goes to the configured address and to the nodes that are named there.
 /// </summary>
-internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IPeerRoles, IDisposable
+internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPeerRoles, IDisposable
 {
     /// <summary>What a small call may take.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
@@ -46,19 +46,7 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IPeerRol
     private readonly ConcurrentDictionary<string, KnownNodes> _known = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _respondedAt = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, MirrorPeer> _unauthorized = new(StringComparer.Ordinal);
-    private readonly HttpClient _http = new(new ConnectFaults(new SocketsHttpHandler
-    {
-        AllowAutoRedirect = false,
-        UseProxy = false,
-        UseCookies = false,
-        PooledConnectionLifetime = TimeSpan.FromMinutes(5),
-        ConnectTimeout = ShortTimeout,
-        SslOptions = trust.ClientOptions(),
-    }))
-    {
-        Timeout = Timeout.InfiniteTimeSpan,
-        MaxResponseContentBufferSize = MaxResponseBytes,
-    };
+    private readonly HttpClient _http = connector.CreateClient(new ConnectionOptions { ConnectTimeout = ShortTimeout }, MaxResponseBytes);
 
     /// <summary>How long ago any node of a cluster responded, even with an error; null if none has.</summary>
     public TimeSpan? SilenceOf(string clusterId) => _respondedAt.TryGetValue(clusterId, out var at) ? time.GetElapsedTime(at) : null;
@@ -87,8 +75,7 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IPeerRol
 
     public async Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(timeout);
+        using var limit = new Deadline(timeout, time, ct);
         try
         {
             var leader = await MetadataLeaderAsync(peer, limit.Token);
@@ -179,8 +166,7 @@ internal sealed class PeerClusters(TimeProvider time, TlsTrust trust) : IPeerRol
 
     private async Task<byte[]> SendAsync(MirrorPeer peer, Uri address, bool isNode, object? body, TimeSpan timeout, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(timeout);
+        using var limit = new Deadline(timeout, time, ct);
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
         if (!string.IsNullOrEmpty(peer.Token) && !request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {peer.Token.Trim()}"))
         {

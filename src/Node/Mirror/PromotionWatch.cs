@@ -1,5 +1,6 @@
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Core.Witness;
 using Baton.Node.Cdc;
 using Baton.Node.Channels;
@@ -83,8 +84,7 @@ internal sealed class PromotionWatch(
 
     private async Task<MirrorRoleView?> AskAsync(MirrorPeer peer, ReplicateStanding standing, CancellationToken stopping)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(AskWithin);
+        using var limit = new Deadline(AskWithin, time, stopping);
         try
         {
             return await peers.AskAnyNodeAsync<MirrorRoleView>(peer, "mirror/role", limit.Token);

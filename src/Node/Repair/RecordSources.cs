@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Repair;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
@@ -19,7 +20,7 @@ internal sealed record RecordSource(string Name, bool IsReplica, Func<long, LogE
 
 /// <summary>Finds the places from which a channel's records can be restored.</summary>
 internal sealed class RecordSources(
-    ICluster cluster, PeerAnswers nodes, PeerClusters peers, MirrorRole role, IOptions<ClusterSettings> settings)
+    ICluster cluster, PeerAnswers nodes, PeerClusters peers, MirrorRole role, IOptions<ClusterSettings> settings, TimeProvider time)
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(20);
 
@@ -50,8 +51,7 @@ internal sealed class RecordSources(
             throw new PeerException("it is down");
         }
 
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(ReadTimeout);
+        using var limit = new Deadline(ReadTimeout, time, ct);
         using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(node.Endpoint.AsFolder(), $"replicas/{channel}/records"));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
         request.Content = JsonContent.Create(range, options: BatonJson.Options);

@@ -7,8 +7,8 @@ namespace Baton.Node.Replicas;
 
 /// <summary>One <see cref="FollowerLoop"/> for each leader node that a replica needs, and what all replicas of this node share.</summary>
 internal sealed class FollowerLoops(
-    FeedConnector connector, ReplicaStore store, IOptions<FollowSettings> settings, TimeProvider time, ILogger<Follower> log,
-    Random? jitter = null) : IDisposable
+    FeedConnector connector, ReplicaStore store, IOptions<FollowSettings> settings, TimeProvider time, Random jitter,
+    ILogger<Follower> log) : IDisposable
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Uri, FollowerLoop> _loops = [];
@@ -27,7 +27,7 @@ internal sealed class FollowerLoops(
     public long Messages => Volatile.Read(ref _messages);
 
     public TimeSpan Backoff(int retry) =>
-        new ExponentialBackoff(Settings.RetryDelayMs, Settings.RetryMaxDelayMs).Delay(retry, jitter ?? Random.Shared);
+        new ExponentialBackoff(Settings.RetryDelayMs, Settings.RetryMaxDelayMs).Delay(retry, jitter);
 
     public void CountMessages(int count) => Interlocked.Add(ref _messages, count);
 

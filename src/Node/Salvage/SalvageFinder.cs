@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Core.Transactions;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
@@ -67,8 +68,7 @@ internal sealed class SalvageFinder(
     private async Task<Dictionary<LedChannel, Compared>> CompareAsync(MirrorPeer? other, List<Partition> partitions, CancellationToken ct)
     {
         var common = new Dictionary<LedChannel, Compared>();
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(PeerClusters.ShortTimeout);
+        using var limit = new Deadline(PeerClusters.ShortTimeout, time, ct);
         try
         {
             var route = other is null || partitions.Count == 0 ? null : await peers.RouteAsync(other, look: true, limit.Token);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
@@ -10,7 +11,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Status;
 
 /// <summary>Calls the status routes of other nodes. A failure is a result, because it belongs in the report.</summary>
-internal sealed class StatusCalls(PeerAnswers peers, IOptions<ClusterSettings> cluster)
+internal sealed class StatusCalls(PeerAnswers peers, IOptions<ClusterSettings> cluster, TimeProvider time)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
@@ -19,8 +20,7 @@ internal sealed class StatusCalls(PeerAnswers peers, IOptions<ClusterSettings> c
         string nodeId, Uri endpoint, string path, object? body, CancellationToken ct)
         where T : class
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(Timeout);
+        using var limit = new Deadline(Timeout, time, ct);
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(endpoint.AsFolder(), path));
         request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret);
         request.Content = body is null ? null : JsonContent.Create(body, body.GetType(), options: BatonJson.Options);

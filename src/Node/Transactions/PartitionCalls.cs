@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Core.Transactions;
 using Baton.Edge.Connections;
 using Baton.Edge.Links;
@@ -117,8 +118,7 @@ internal sealed class PartitionCalls(
 
     private async Task<PartitionsResponse> SendAsync(LeaderHint to, PartitionsRequest request, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(AttemptTimeout);
+        using var limit = new Deadline(AttemptTimeout, time, ct);
         using var message = new HttpRequestMessage(HttpMethod.Post, new Uri(to.Endpoint.AsFolder(), Path));
         message.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
         message.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(request, BatonJson.Options));

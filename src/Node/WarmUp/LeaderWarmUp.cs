@@ -1,3 +1,4 @@
+using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
 using Baton.Node.Settings;
@@ -35,8 +36,7 @@ internal sealed partial class LeaderWarmUp(
             while (channels.OwnsAny);
 
             var began = time.GetTimestamp();
-            using var limit = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-            limit.CancelAfter(Timeout);
+            using var limit = new Deadline(Timeout, time, stoppingToken);
             await using var node = new ScratchNode(log);
             await new WarmUpLoad(node, limit.Token).RunAsync();
             LogDone(log, (long)time.GetElapsedTime(began).TotalMilliseconds);

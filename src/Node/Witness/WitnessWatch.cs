@@ -32,6 +32,7 @@ internal sealed class WitnessWatch(
     FailureMessages messages,
     IOptions<NodeSettings> self,
     TimeProvider time,
+    Random random,
     ILogger<WitnessWatch> log) : BackgroundService
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 1_000, MaxMs: 5_000);
@@ -100,7 +101,7 @@ internal sealed class WitnessWatch(
 
             if (need != Need.Nothing && sending.IsCompleted && time.GetElapsedTime(0) >= dueAt)
             {
-                dueAt = time.GetElapsedTime(0) + (need == Need.Waiting ? AwayInterval : Backoff.Delay(reports++, Random.Shared));
+                dueAt = time.GetElapsedTime(0) + (need == Need.Waiting ? AwayInterval : Backoff.Delay(reports++, random));
                 sending = SendAsync(loss, ct);
             }
 

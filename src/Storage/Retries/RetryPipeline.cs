@@ -13,6 +13,7 @@ public static class RetryPipeline
     /// <summary>A pipeline that throws the last failure when it gives up.</summary>
     /// <param name="backoff">The delays between attempts.</param>
     /// <param name="time">The clock of the delays.</param>
+    /// <param name="random">Their jitter.</param>
     /// <param name="shouldRetry">Whether a failed attempt is retried. A cancelled call is not: it throws its cancellation.</param>
     /// <param name="onRetry">Called before each delay, to log and count.</param>
     /// <param name="maxAttempts">Attempts including the first. Without it, only the predicate or cancellation ends the retries.</param>
@@ -20,6 +21,7 @@ public static class RetryPipeline
     public static ResiliencePipeline Create(
         ExponentialBackoff backoff,
         TimeProvider time,
+        Random random,
         Func<RetryPredicateArguments<object>, bool> shouldRetry,
         Action<OnRetryArguments<object>>? onRetry = null,
         int? maxAttempts = null,
@@ -36,7 +38,7 @@ public static class RetryPipeline
             MaxRetryAttempts = (maxAttempts - 1) ?? int.MaxValue,
             ShouldHandle = attempt => ValueTask.FromResult(attempt.Outcome.Exception is not null && shouldRetry(attempt)),
             DelayGenerator = attempt => ValueTask.FromResult<TimeSpan?>(
-                backoff.Delay(attempt.AttemptNumber, Random.Shared) + (extraDelay?.Invoke(attempt) ?? TimeSpan.Zero)),
+                backoff.Delay(attempt.AttemptNumber, random) + (extraDelay?.Invoke(attempt) ?? TimeSpan.Zero)),
             OnRetry = retry =>
             {
                 retry.Context.CancellationToken.ThrowIfCancellationRequested();

@@ -1,5 +1,6 @@
 using Azure;
 using Baton.Core.Status;
+using Baton.Core.Time;
 using Baton.Storage.Cluster;
 using Baton.Storage.Wal;
 
@@ -49,8 +50,7 @@ public sealed class ServiceReader(BatonStorage storage, string clusterId, TimePr
         string service, Func<CancellationToken, Task<T>> callAsync, CancellationToken ct)
         where T : class
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(Timeout);
+        using var limit = new Deadline(Timeout, time, ct);
         for (var attempt = 1; ; attempt++)
         {
             try

@@ -7,7 +7,7 @@ using Polly;
 namespace Baton.Storage.Wal;
 
 /// <summary>Retries storage calls whose outcome is uncertain. Only for calls that are safe to repeat.</summary>
-internal sealed class WalRetry(WalOptions options, TimeProvider time)
+internal sealed class WalRetry(WalOptions options, TimeProvider time, Random? random = null)
 {
     /// <summary>
     /// Attempts before <see cref="WalOptions.GiveUpMs"/> applies. A process that was suspended finds its time over and its connections
@@ -25,6 +25,7 @@ internal sealed class WalRetry(WalOptions options, TimeProvider time)
     private readonly ResiliencePipeline _pipeline = RetryPipeline.Create(
         new ExponentialBackoff(options.RetryDelayMs, options.RetryMaxDelayMs, Jitter),
         time,
+        random ?? Random.Shared,
         attempt => attempt.Outcome.Exception is WalStorageUncertainException
             && ((attempt.AttemptNumber + 1 < LeastAttempts && RetryAfter.Of(attempt.Outcome.Exception) == TimeSpan.Zero)
                 || TimeLeft(attempt.Context, options, time) > TimeSpan.Zero),

@@ -23,12 +23,12 @@ public sealed class WalStore
 
     /// <summary>The logs in <paramref name="storage"/>.</summary>
     /// <exception cref="InvalidOperationException">An option makes no sense.</exception>
-    public WalStore(BatonStorage storage, WalOptions options, TimeProvider time, ILoggerFactory loggers)
-        : this(new AzureWalStorage(storage), options, time, loggers)
+    public WalStore(BatonStorage storage, WalOptions options, TimeProvider time, ILoggerFactory loggers, Random? jitter = null)
+        : this(new AzureWalStorage(storage), options, time, loggers, jitter)
     {
     }
 
-    internal WalStore(IWalStorage storage, WalOptions options, TimeProvider time, ILoggerFactory loggers)
+    internal WalStore(IWalStorage storage, WalOptions options, TimeProvider time, ILoggerFactory loggers, Random? jitter = null)
     {
         ArgumentNullException.ThrowIfNull(options);
         options.Validate();
@@ -38,7 +38,7 @@ public sealed class WalStore
         Cache = new BlockCache(time);
         JournalBytes = new WriteRate(TimeSpan.FromMinutes(1), time);
         JournalWrites = new WriteRate(TimeSpan.FromSeconds(5), time);
-        _retry = new WalRetry(options, time);
+        _retry = new WalRetry(options, time, jitter);
         _fence = new WalFence(storage, _retry, time);
         Directory = new DirectoryClient(storage, _retry);
         _storage = storage = SegmentRouter.ByDirectory(storage, Directory);

@@ -3,6 +3,7 @@ using Azure;
 using Azure.Storage.Blobs;
 using Azure.Storage.Blobs.Models;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Core.Witness;
 
 namespace Baton.Storage.Witness;
@@ -20,8 +21,9 @@ public sealed class WitnessBlob
 
     private readonly BlobClient _blob;
     private readonly string _uri;
+    private readonly TimeProvider _time;
 
-    internal WitnessBlob(BlobClient blob, string uri) => (_blob, _uri) = (blob, uri);
+    internal WitnessBlob(BlobClient blob, string uri, TimeProvider time) => (_blob, _uri, _time) = (blob, uri, time);
 
     /// <summary>The record and its ETag; a null record if the blob does not exist.</summary>
     /// <exception cref="ApiException">Unavailable: it cannot be read. Conflict: it holds something else.</exception>
@@ -98,8 +100,7 @@ public sealed class WitnessBlob
 
     private async Task<T> CallAsync<T>(string done, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(CallTimeout);
+        using var limit = new Deadline(CallTimeout, _time, cancellationToken);
         try
         {
             return await call(limit.Token).ConfigureAwait(false);

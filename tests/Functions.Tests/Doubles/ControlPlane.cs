@@ -7,11 +7,12 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
+using Baton.Edge.Connections;
 using Baton.Edge.Queues;
-using Baton.Edge.Tls;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Compat;
 using Baton.Functions.Hosting;
+using Baton.Functions.Nodes;
 using Baton.Functions.Operations;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tables;
@@ -109,7 +110,7 @@ internal sealed class ControlPlane : IAsyncDisposable
         services.Replace(ServiceDescriptor.Singleton(time));
         services.Replace(ServiceDescriptor.Singleton<IMessageQueues>(new SentMessages()));
         services.Replace(ServiceDescriptor.Singleton(s => new HttpClient(
-            new JoiningNodes(Composition.NodeConnections(s.GetRequiredService<TlsTrust>())))
+            new JoiningNodes(s.GetRequiredService<Connector>().CreateHandler(NodeClient.Connections)))
         {
             Timeout = Timeout.InfiniteTimeSpan,
         }));

@@ -143,9 +143,13 @@ public sealed class AccessTokenTests : IDisposable
     ]).Build();
 
     private static ClusterStateStore States(ControlPlaneTables tables) =>
-        new(tables, ClusterOptions.From(Settings()), NullLogger<ClusterStateStore>.Instance);
+        new(
+        tables,
+        ClusterOptions.From(Settings()),
+        new ConditionalWrite(TimeProvider.System, Random.Shared),
+        NullLogger<ClusterStateStore>.Instance);
 
-    private ControlPlaneTables Tables() => new(Open(), _logs.CreateLogger<ControlPlaneTables>());
+    private ControlPlaneTables Tables() => new(Open(), TimeProvider.System, Random.Shared, _logs.CreateLogger<ControlPlaneTables>());
 
     private BatonStorage Open(bool retryTokenFailures = true) => BatonStorage.Open(
         new StorageOptions { BlobServiceUri = new("https://acct.blob.invalid"), TableServiceUri = new("https://acct.table.invalid") },

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Azure.Messaging.ServiceBus;
+using Baton.Storage;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -61,6 +62,7 @@ public sealed class EverySettingTests
     private static async Task ComposeAsync(IConfiguration settings)
     {
         await using var services = new ServiceCollection().AddCapabilities(settings).BuildServiceProvider();
+        services.GetRequiredService<BatonStorage>();
         services.GetRequiredService<ServiceBusClient>();
     }
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Users;
+using Baton.Edge.Hosting;
 using Baton.Edge.Oidc;
 using Baton.Edge.Tls;
 using Baton.Testing;
@@ -237,6 +238,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
         _issuer.Settings.Concat(settings).ToList().ForEach(s => configuration[s.Key] = s.Value);
         var services = new ServiceCollection().AddLogging().AddSingleton<IConfiguration>(configuration);
         services.AddSingleton<TimeProvider>(_time).AddSingleton(TlsTrust.Public).AddOidc();
+        services.AddMachine();
         _services?.Dispose();
         _services = services.BuildServiceProvider();
     }

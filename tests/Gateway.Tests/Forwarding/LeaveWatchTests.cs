@@ -48,5 +48,6 @@ public sealed class LeaveWatchTests
         return new WeakReference(watch);
     }
 
-    private static Destination At(long term) => new(new RouteEntry(new Uri("http://127.0.0.1:1/"), "node-1", term), TimeProvider.System);
+    private static Destination At(long term) =>
+        new(new RouteEntry(new Uri("http://127.0.0.1:1/"), "node-1", term), TimeProvider.System, Random.Shared);
 }

@@ -5,7 +5,7 @@ namespace Baton.Gateway.Tests.Routing;
 
 public sealed class TurnsTests
 {
-    private readonly Turns _turns = new(TimeProvider.System);
+    private readonly Turns _turns = new(TimeProvider.System, Random.Shared);
 
     [Fact]
     public async Task While_nothing_fails_nobody_waits()
@@ -21,7 +21,7 @@ public sealed class TurnsTests
     public async Task While_it_fails_one_after_the_other_has_its_turn_in_the_order_they_came()
     {
         var timers = new ObservedTime();
-        var turns = new Turns(timers);
+        var turns = new Turns(timers, Random.Shared);
         turns.Close();
         var all = Enumerable.Range(0, 4).Select(_ => turns.WaitAsync(CancellationToken.None).AsTask()).ToArray();
         for (var i = 0; i < all.Length; i++)

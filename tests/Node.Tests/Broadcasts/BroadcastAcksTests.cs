@@ -131,7 +131,8 @@ public sealed class BroadcastAcksTests
             Options.Create(new NodeSettings { Id = "node-1", ControlPlaneTimeoutMs = 60_000 }),
             Options.Create(new ClusterSettings { Id = "a", Secret = "secret-of-the-test" }),
             Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" }),
-            TestMetrics.OfNode());
+            TestMetrics.OfNode(),
+            TimeProvider.System);
 
         public ConcurrentQueue<long> Sent { get; } = new();
 
@@ -145,7 +146,7 @@ public sealed class BroadcastAcksTests
 
         public BroadcastAcks Channel(string name)
         {
-            var acks = new BroadcastAcks(name, _client, _turns, TimeProvider.System, NullLogger.Instance);
+            var acks = new BroadcastAcks(name, _client, _turns, TimeProvider.System, Random.Shared, NullLogger.Instance);
             _channels.Add(acks);
             return acks;
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Edge.Connections;
 using Baton.Edge.Tls;
 using Baton.Node.Cdc;
 using Microsoft.AspNetCore.Builder;
@@ -14,6 +15,8 @@ namespace Baton.Node.Tests.Cdc;
 /// <summary>What a sender makes of what a target answers, and whom it asks next.</summary>
 public sealed class TargetClientTests
 {
+    private static readonly Connector Direct = new(new TcpTransport(), TlsTrust.Public, TimeProvider.System);
+
     private const string Token = "token-that-nobody-may-see";
 
     [Theory]
@@ -126,8 +129,8 @@ public sealed class TargetClientTests
     [InlineData("http://127.0.0.1:1", "a\r\nb", "wrong")]
     public async Task An_address_or_token_that_does_not_do_is_said(string uri, string token, string kind)
     {
-        using var http = new TargetHttp(Options.Create(new CdcSettings()), TlsTrust.Public);
-        var answer = await new TargetClient(http, Cluster.Task(uri) with { Token = token }, "a", TimeSpan.FromSeconds(30))
+        using var http = new TargetHttp(Options.Create(new CdcSettings()), Direct);
+        var answer = await new TargetClient(http, Cluster.Task(uri) with { Token = token }, "a", TimeSpan.FromSeconds(30), TimeProvider.System)
             .ReplicateAsync([], null, CancellationToken.None);
         Assert.Equal(kind, answer.Kind);
         Assert.DoesNotContain(token, answer.Reason, StringComparison.Ordinal);
@@ -140,7 +143,7 @@ public sealed class TargetClientTests
     private sealed class Cluster : IAsyncDisposable
     {
         private readonly WebApplication _app;
-        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), TlsTrust.Public);
+        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), Direct);
         private TargetClient? _client;
 
         private Cluster(WebApplication app) => _app = app;
@@ -176,7 +179,7 @@ public sealed class TargetClientTests
         }
 
         public Task<TargetAnswer> AskAsync() =>
-            (_client ??= new TargetClient(_http, Task(Address.ToString()), "a", TimeSpan.FromSeconds(30)))
+            (_client ??= new TargetClient(_http, Task(Address.ToString()), "a", TimeSpan.FromSeconds(30), TimeProvider.System))
                 .ReplicateAsync([], null, CancellationToken.None);
 
         public async ValueTask DisposeAsync()

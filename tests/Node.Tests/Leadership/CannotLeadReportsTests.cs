@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Edge.Connections;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
@@ -122,7 +123,8 @@ public sealed class CannotLeadReportsTests
         {
             var node = Options.Create(new NodeSettings { Id = "node-1" });
             var controlPlane = Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" });
-            _failures = new FailureMessages(controlPlane, TlsTrust.Public, TimeProvider.System, this);
+            _failures = new FailureMessages(
+            controlPlane, new Connector(new TcpTransport(), TlsTrust.Public, TimeProvider.System), TimeProvider.System, this);
             CannotLead = new CannotLead(_failures, node, NullLogger<CannotLead>.Instance);
         }
 

@@ -121,6 +121,7 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         node.Services.GetRequiredService<ReplicaStore>(),
         Options.Create(new FollowSettings()),
         time ?? TimeProvider.System,
+        Random.Shared,
         log);
 
     /// <summary>Keeps whoever first logs a text in that call.</summary>

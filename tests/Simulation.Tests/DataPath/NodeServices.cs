@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Baton.Edge.Hosting;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
@@ -53,6 +54,7 @@ internal static class NodeServices
 
     private static void AddPorts(IServiceCollection services)
     {
+        services.AddKeyedSingleton(MachineTime.Key, TimeProvider.System);
         services.PerNode<TimeProvider>((_, node) => node.Actor);
         services.PerNode((world, node) => new WalStore(StorageOf(world, node), world.WalOptions, node.Actor, new NodeLog(world, node.Id)));
         services.PerNode((world, node) => new ReplicaStore(node.Real!.Disk, StoreOptions(world), node.Actor, new NodeLog(world, node.Id))

@@ -65,7 +65,7 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
     public long TransactionStep => Volatile.Read(ref _transactionStep);
 
     /// <summary>Signals <see cref="Closing"/> on another thread.</summary>
-    public void Close() => _closing.CancelAfter(TimeSpan.Zero);
+    public void Close() => _ = _closing.CancelAsync();
 
     public long NextTransactionStep() => Interlocked.Increment(ref _transactionStep);
 

@@ -100,7 +100,7 @@ internal sealed partial class KafkaConnections(
             var reason = await client.Login.RevokedAsync(closing);
             LogRefused(log, client.Host, reason);
             await noMoreRequests.CancelAsync();
-            await Task.Delay(RevocationGrace, closing);
+            await Task.Delay(RevocationGrace, time, closing);
             connection.Abort();
         }
         catch (OperationCanceledException) when (closing.IsCancellationRequested)
@@ -217,11 +217,11 @@ internal sealed partial class KafkaConnections(
         }
     }
 
-    private static Task WriteAsync(PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> answer, CancellationToken gone)
+    private Task WriteAsync(PipeWriter output, IReadOnlyList<ReadOnlyMemory<byte>> answer, CancellationToken gone)
     {
         BinaryPrimitives.WriteInt32BigEndian(output.GetSpan(sizeof(int)), answer.Sum(p => p.Length));
         output.Advance(sizeof(int));
-        return output.WritePiecesAsync(answer, gone);
+        return output.WritePiecesAsync(answer, time, gone);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Closing the connection of the Kafka client at {Host}: {Reason}")]

@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using Baton.Core.Api;
 using Baton.Core.Limits;
+using Baton.Core.Time;
 using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
 using Baton.Kafka;
@@ -117,7 +118,7 @@ internal sealed class RequestBuffer : IDisposable
             catch (ApiException e)
             {
                 limits.Report(e.Error, "Kafka listener");
-                await Task.Delay(Pause, ct);
+                await Task.Delay(Pause, budget.Time, ct);
             }
         }
     }
@@ -131,7 +132,7 @@ internal sealed class RequestBuffer : IDisposable
             {
                 if (!input.TryRead(out var read))
                 {
-                    read = await input.ReadAsync((slow ??= Deadline(ct)).Token);
+                    read = await input.ReadAsync((slow ??= StartDeadline(ct)).Token);
                 }
 
                 var part = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, Bytes.Length - filled));
@@ -156,10 +157,6 @@ internal sealed class RequestBuffer : IDisposable
     }
 
     // What is announced takes room from others while it comes.
-    private CancellationTokenSource Deadline(CancellationToken ct)
-    {
-        var slow = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        slow.CancelAfter(BodyLimits.LeastRate.GracePeriod + TimeSpan.FromSeconds(Bytes.Length / BodyLimits.LeastRate.BytesPerSecond));
-        return slow;
-    }
+    private Deadline StartDeadline(CancellationToken ct) =>
+        new(BodyLimits.LeastRate.GracePeriod + TimeSpan.FromSeconds(Bytes.Length / BodyLimits.LeastRate.BytesPerSecond), _budget.Time, ct);
 }

@@ -30,7 +30,8 @@ internal sealed class FetchHandler(
     NodeMonitor monitor,
     AnswerMemory memory,
     Stopping stopping,
-    TimeProvider time)
+    TimeProvider time,
+    Random random)
 {
     private const int MaxWaitMs = 30_000;
 
@@ -136,7 +137,7 @@ internal sealed class FetchHandler(
             _leaders.TryRemove(gone, out _);
         }
 
-        var session = new LeaderSession(new Destination(leader, time), links, routes, attempts, monitor, time);
+        var session = new LeaderSession(new Destination(leader, time, random), links, routes, attempts, monitor, time);
         return _leaders.GetOrAdd(NodeConnections.PeerOf(leader), session);
     }
 }

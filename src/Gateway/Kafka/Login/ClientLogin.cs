@@ -16,7 +16,8 @@ namespace Baton.Gateway.Kafka.Login;
 /// <param name="users">The named users.</param>
 /// <param name="tokens">Validates access tokens.</param>
 /// <param name="session">What the exchanges have proved.</param>
-internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAuthenticator tokens, LoginSession session)
+/// <param name="time">The clock of its delays.</param>
+internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAuthenticator tokens, LoginSession session, TimeProvider time)
 {
     /// <summary>The same for every wrong password, so that it does not show which users exist.</summary>
     private const string Failure =
@@ -116,7 +117,7 @@ internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAu
 
     private async Task<byte[]?> TakeAsync(ReadOnlyMemory<byte> token, CancellationToken ct)
     {
-        var delay = Task.Delay(FailureDelay, ct);
+        var delay = Task.Delay(FailureDelay, time, ct);
         byte[]? response = null;
         try
         {
@@ -199,7 +200,7 @@ internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAu
         }
 
         var reading = users.ReadAsync(ct);
-        await ((Task)reading).WaitAsync(ChallengeWait, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)reading).WaitAsync(ChallengeWait, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _scram = new Challenged(exchange, LoginSecrets.ScramOf(_mechanism!), users.Current, reading);
         var (salt, iterations) = secrets.ChallengeOf(_scram.Directory, exchange.User, _scram.Mechanism);
         return exchange.Challenge(salt, iterations);

@@ -39,7 +39,7 @@ internal sealed class LoginSecrets(
     public ClientLogin NewClient()
     {
         var isAnonymous = settings.Value.TakesAnyone ?? (cluster.Value.AcceptClientSecret && !settings.Value.NeedsLogin);
-        return new(this, users, tokens, new LoginSession(isAnonymous, settings.Value.MaxReauthMs, time));
+        return new(this, users, tokens, new LoginSession(isAnonymous, settings.Value.MaxReauthMs, time), time);
     }
 
     /// <summary>Whether <paramref name="password"/> is the client secret or its alternate, compared in constant time.</summary>

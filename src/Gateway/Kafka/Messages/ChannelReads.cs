@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -95,8 +96,7 @@ internal sealed class ChannelReads(
         var wait = ReadTimeOf(body.Channels!);
         if (!destination.Turns.AreOpen)
         {
-            using var turn = CancellationTokenSource.CreateLinkedTokenSource(ct, destination.Left);
-            turn.CancelAfter(wait > Pause ? wait : Pause);
+            using var turn = new Deadline(wait > Pause ? wait : Pause, time, ct, destination.Left);
             await destination.Turns.WaitAsync(turn.Token);
             if (turn.IsCancellationRequested)
             {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Core.Time;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -62,8 +63,7 @@ internal sealed partial class ClusterWatch(
 
     private async Task<(string? Silent, MirrorHealth? Health)> PollAsync(RouteEntry node, CancellationToken stopping)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        limit.CancelAfter(gateway.Value.AttemptTimeoutMs);
+        using var limit = new Deadline(TimeSpan.FromMilliseconds(gateway.Value.AttemptTimeoutMs), time, stopping);
         try
         {
             return (null, await nodes.GetAsync<MirrorHealth>(node, routes.ClusterId, "mirror/health", limit.Token));

@@ -113,7 +113,7 @@ internal sealed class BatchSender(
         PartitionQueue queue, QueuedBatch batch, KnownPartition partition, RouteEntry to, Destination destination, TimeSpan holdLeft)
     {
         redirects.CheckWrite(queue.Topic, queue.Partition);
-        queue.Open(new Pipeline(links.To(NodeConnections.PeerOf(to)), partition, to, destination, routes, batch.Aborted));
+        queue.Open(new Pipeline(links.To(NodeConnections.PeerOf(to)), partition, to, destination, routes, time, batch.Aborted));
         return await OutcomeAsync(queue, batch, holdLeft);
     }
 

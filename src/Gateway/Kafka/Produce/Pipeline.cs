@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Time;
 using Baton.Edge.Answers;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
@@ -14,17 +15,23 @@ internal sealed class Pipeline : IDisposable
 {
     private readonly ILink _link;
     private readonly KnownPartition _partition;
-    private readonly CancellationTokenSource _over;
+    private readonly Deadline _over;
 
     // Only Dispose cancels it, so that the link has let go of the batches' bytes when that returns.
     private readonly CancellationTokenSource _withdrawn = new();
     private readonly LeaveWatch _watch;
 
     public Pipeline(
-        ILink link, KnownPartition partition, RouteEntry to, Destination destination, RouteTable routes, CancellationToken aborted)
+        ILink link,
+        KnownPartition partition,
+        RouteEntry to,
+        Destination destination,
+        RouteTable routes,
+        TimeProvider time,
+        CancellationToken aborted)
     {
         (_link, _partition, Leader, Destination) = (link, partition, to, destination);
-        _over = CancellationTokenSource.CreateLinkedTokenSource(aborted);
+        _over = new Deadline(Timeout.InfiniteTimeSpan, time, aborted);
         _watch = new LeaveWatch(destination, () => routes.Find(partition.Channel), to.Term, _over);
     }
 
@@ -45,7 +52,7 @@ internal sealed class Pipeline : IDisposable
     public async ValueTask<BatchOutcome> OutcomeAsync(Task<ReadOnlyMemory<byte>> batch, TimeSpan timeout, TimeSpan holdLeft)
     {
         var isCutShort = holdLeft < timeout + BatchSender.Slack;
-        _over.CancelAfter(!isCutShort ? timeout + BatchSender.Slack : holdLeft > TimeSpan.Zero ? holdLeft : TimeSpan.Zero);
+        _over.Restart(!isCutShort ? timeout + BatchSender.Slack : holdLeft > TimeSpan.Zero ? holdLeft : TimeSpan.Zero);
         await ((Task)batch.WaitAsync(_over.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (batch.IsCompleted)
         {

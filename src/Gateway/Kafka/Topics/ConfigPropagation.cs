@@ -1,6 +1,7 @@
 using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Time;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
@@ -12,7 +13,7 @@ namespace Baton.Gateway.Kafka.Topics;
 /// A partition's leader checks batches against its own replica of the metadata, which lags a little. The response to a config change waits
 /// for those leaders, so that the next produce meets the new config.
 /// </summary>
-internal sealed class ConfigPropagation(LeaderCalls leaders, RouteTable routes, ILogger<ConfigPropagation> log)
+internal sealed class ConfigPropagation(LeaderCalls leaders, RouteTable routes, TimeProvider time, ILogger<ConfigPropagation> log)
 {
     /// <summary>The change is committed, so a leader that is slower than this must not make it fail.</summary>
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
@@ -20,8 +21,7 @@ internal sealed class ConfigPropagation(LeaderCalls leaders, RouteTable routes, 
     /// <summary>Waits until the leaders of the changed topics have the change, or <see cref="MaxWait"/> is over.</summary>
     public async Task AwaitLeadersAsync(AlterConfigsResponse response, CancellationToken ct)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        end.CancelAfter(MaxWait);
+        using var end = new Deadline(MaxWait, time, ct);
         try
         {
             var (channels, lsn) = (new List<string>(), 0L);

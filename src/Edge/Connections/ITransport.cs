@@ -1,0 +1,12 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Baton.Edge.Connections;
+
+/// <summary>Opens the byte streams under a program's outgoing HTTP connections, links and WebSockets.</summary>
+public interface ITransport
+{
+    /// <summary>Connects. It has no timeout of its own.</summary>
+    /// <exception cref="SocketException">The connection was refused, or the host is unknown or unreachable.</exception>
+    ValueTask<Stream> ConnectAsync(DnsEndPoint endpoint, CancellationToken cancellationToken);
+}

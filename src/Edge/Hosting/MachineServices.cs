@@ -1,0 +1,22 @@
+using Baton.Edge.Connections;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Baton.Edge.Hosting;
+
+/// <summary>What a program takes from its machine: the clock, randomness and the network.</summary>
+public static class MachineServices
+{
+    /// <summary>Registers the real ones. Another registration, earlier or later, replaces each.</summary>
+    public static void AddMachine(this IServiceCollection services)
+    {
+        services.TryAddKeyedSingleton<TimeProvider>(MachineTime.Key, TimeProvider.System);
+        services.TryAddSingleton(Random.Shared);
+        services.TryAddSingleton<ITransport, TcpTransport>();
+        services.TryAddSingleton<Connector>();
+    }
+
+    /// <summary>The clock of <see cref="MachineTime"/>.</summary>
+    public static TimeProvider GetMachineTime(this IServiceProvider services) =>
+        services.GetRequiredKeyedService<TimeProvider>(MachineTime.Key);
+}
