@@ -1,0 +1,18 @@
+namespace Baton.Testing;
+
+/// <summary>Hands a client's requests to a <see cref="ModelAccount"/>, without a socket.</summary>
+internal sealed class ModelAccountHandler(ModelAccount account) : HttpMessageHandler
+{
+    protected override HttpResponseMessage Send(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        using var body = new MemoryStream();
+        request.Content?.CopyTo(body, null, cancellationToken);
+        return account.Serve(request, body.GetBuffer().AsMemory(0, (int)body.Length));
+    }
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        return account.Serve(request, request.Content is null ? [] : await request.Content.ReadAsByteArrayAsync(cancellationToken));
+    }
+}
