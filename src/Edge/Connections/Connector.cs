@@ -16,6 +16,7 @@ public sealed class Connector(ITransport transport, TlsTrust trust, TimeProvider
     public HttpMessageHandler CreateHandler(ConnectionOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
+#pragma warning disable RS0030 // This is the one place.
         var handler = new SocketsHttpHandler
         {
             ConnectCallback = (context, ct) => ConnectAsync(context, options, ct),
@@ -29,6 +30,7 @@ public sealed class Connector(ITransport transport, TlsTrust trust, TimeProvider
             UseCookies = false,
             MaxResponseDrainSize = options.MaxDrainBytes,
         };
+#pragma warning restore RS0030
         if (options.Forwards)
         {
             // As Kestrel reads them. Otherwise a header that is not ASCII fails here on every retry, and the node cannot say what is wrong.

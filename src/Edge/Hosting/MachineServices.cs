@@ -10,8 +10,10 @@ public static class MachineServices
     /// <summary>Registers the real ones. Another registration, earlier or later, replaces each.</summary>
     public static void AddMachine(this IServiceCollection services)
     {
+#pragma warning disable RS0030 // This is where they are injected.
         services.TryAddKeyedSingleton<TimeProvider>(MachineTime.Key, TimeProvider.System);
         services.TryAddSingleton(Random.Shared);
+#pragma warning restore RS0030
         services.TryAddSingleton<ITransport, TcpTransport>();
         services.TryAddSingleton<Connector>();
     }

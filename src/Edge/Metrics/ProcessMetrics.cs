@@ -15,7 +15,9 @@ public static class ProcessMetrics
 
         // By the machine's own clock, right or wrong, because the start time comes from it.
         metrics.Gauge("process_uptime_seconds", "How long the process has been running.",
+#pragma warning disable RS0030 // The start time is the operating system's.
             () => Math.Max(0, (TimeProvider.System.GetUtcNow() - Started()).TotalSeconds));
+#pragma warning restore RS0030
         Total("process_cpu_seconds_total", "Processor time used.", () => Environment.CpuUsage.TotalTime.TotalSeconds);
         metrics.Gauge("process_resident_memory_bytes", "Working set.", () => Environment.WorkingSet);
         metrics.Gauge("process_threads", "Threads of the process.", () => Read(p => p.Threads.Count));

@@ -16,6 +16,11 @@ public static class FailoverTrace
 
     private static readonly ActivitySource Spans = new(Source);
 
+    /// <summary>The time by the clock of spans.</summary>
+#pragma warning disable RS0030 // Activity reads the system's clock.
+    public static DateTimeOffset Now => DateTimeOffset.UtcNow;
+#pragma warning restore RS0030
+
     /// <summary>The span that this code runs in; null where it is none of a failover.</summary>
     public static Activity? Current => Activity.Current is { } now && now.Source == Spans ? now : null;
 

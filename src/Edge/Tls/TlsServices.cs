@@ -80,5 +80,5 @@ public static class TlsServices
         }
     }
 
-    private static TimeProvider Time(IServiceProvider services) => services.GetService<TimeProvider>() ?? TimeProvider.System;
+    private static TimeProvider Time(IServiceProvider services) => services.GetRequiredService<TimeProvider>();
 }

@@ -131,7 +131,9 @@ public sealed class TlsTrust : IDisposable
     private AuthenticationException Rejection(string host, string problem)
     {
         // Callers retry many times a second, and some have nobody to tell why.
+#pragma warning disable RS0030 // It only limits a log line, also in the CLI, which has no services.
         var (now, next) = (Environment.TickCount64, Volatile.Read(ref _nextLogAtMs));
+#pragma warning restore RS0030
         if (now >= next && Interlocked.CompareExchange(ref _nextLogAtMs, now + LogIntervalMs, next) == next)
         {
             _log.LogWarning("Closed a connection without sending a request: the certificate of {Host} {Problem}", host, problem);
@@ -154,7 +156,9 @@ public sealed class TlsTrust : IDisposable
         var isPrivate = privateChain.Build(leaf);
         if (!isPrivate && errors.HasFlag(SslPolicyErrors.RemoteCertificateChainErrors))
         {
+#pragma warning disable RS0030 // It explains a verdict that the runtime reached by the system's clock.
             return leaf.OutsideValidity(TimeProvider.System.GetUtcNow())
+#pragma warning restore RS0030
                 ?? FaultBelowRoot(privateChain)
                 ?? FaultBelowRoot(publicChain)
                 ?? $"is not from a trusted CA (see {_caSetting})";

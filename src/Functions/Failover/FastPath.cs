@@ -117,7 +117,7 @@ internal sealed class FastPath(
             return;
         }
 
-        var end = DateTimeOffset.UtcNow;
+        var end = FailoverTrace.Now;
         foreach (var (step, took) in new[]
         {
             ("Write", done.WriteMs),

@@ -84,7 +84,8 @@ internal sealed partial class UserCache(
             if ((leader ?? routes.AnyNode(random.Next())) is not { } asked)
             {
                 using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, newer);
-                await Task.Delay(Timeout.InfiniteTimeSpan, either.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Timeout.InfiniteTimeSpan, time, either.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             else if (await PollAsync(asked, leader is null ? FollowerWait : LeaderWait, stoppingToken))
             {

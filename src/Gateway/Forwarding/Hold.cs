@@ -54,7 +54,7 @@ internal sealed class Hold(
     /// <summary>Waits until <paramref name="change"/> is cancelled, or the time is over.</summary>
     /// <exception cref="ApiException">429 where too many are held.</exception>
     public Task UntilAsync(CancellationToken change) =>
-        UntilAsync(end => new ValueTask(Task.Delay(Timeout.InfiniteTimeSpan, end)), change);
+        UntilAsync(end => new ValueTask(Task.Delay(Timeout.InfiniteTimeSpan, time, end)), change);
 
     /// <summary>Waits for what <paramref name="waiting"/> waits for, or as above. Its token is cancelled when it must end.</summary>
     public async Task UntilAsync(Func<CancellationToken, ValueTask> waiting, CancellationToken change)

@@ -154,7 +154,7 @@ internal sealed partial class RouteFollower(
 
         if (before >= 0 && route.Trace is { } failover && failover.Version > before)
         {
-            FailoverTrace.Add("Switch", failover.Traceparent, DateTimeOffset.UtcNow, time.GetElapsedTime(began));
+            FailoverTrace.Add("Switch", failover.Traceparent, FailoverTrace.Now, time.GetElapsedTime(began));
         }
 
         producers.ForgetDeleted();

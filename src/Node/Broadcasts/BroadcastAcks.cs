@@ -162,7 +162,7 @@ internal sealed partial class BroadcastAcks : IChannelObserver, IAsyncDisposable
         catch (Exception) when (ack.Durable.IsFaulted)
         {
             // Not in the log, or nobody can tell: the channel ends with the same error, and its next leader reads the truth.
-            await Task.Delay(Timeout.InfiniteTimeSpan, _stop.Token);
+            await Task.Delay(Timeout.InfiniteTimeSpan, _time, _stop.Token);
         }
 
         if (VChannels.IsControl(ack.Request.VChannel))

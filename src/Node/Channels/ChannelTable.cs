@@ -145,7 +145,9 @@ internal sealed partial class ChannelTable(
         {
             var wasMissing = slot.WasMissing;
             slot.WasMissing = !state.Channels.ContainsKey(channel);
+#pragma warning disable RS0030 // A timeout of zero starts no timer.
             if (wasMissing && slot.WasMissing && orders.TermOf(channel) == 0 && slot.Turn.Wait(0))
+#pragma warning restore RS0030
             {
                 if (slot.Current is null)
                 {

@@ -39,9 +39,9 @@ internal sealed partial class ChannelTelemetry(string channel, long term, Channe
     {
         around.Metrics.Appended(channel, append.Count, around.Time.GetElapsedTime(append.StartedAt));
         if (_opening is not null && Interlocked.Exchange(ref _opening, null) is { } opening
-            && DateTime.UtcNow - opening.StartTimeUtc < FirstAppendWithin)
+            && FailoverTrace.Now.UtcDateTime - opening.StartTimeUtc < FirstAppendWithin)
         {
-            FailoverTrace.Add("FirstAppend", opening.Id, DateTimeOffset.UtcNow, around.Time.GetElapsedTime(append.StartedAt));
+            FailoverTrace.Add("FirstAppend", opening.Id, FailoverTrace.Now, around.Time.GetElapsedTime(append.StartedAt));
         }
     }
 

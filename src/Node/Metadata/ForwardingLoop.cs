@@ -181,9 +181,9 @@ internal sealed class ForwardingLoop(
     }
 
     // A leader that hangs is given up as soon as another is known. Ends with the attempt, and never fails.
-    private static async Task EndWhenSupersededAsync(ForwardTarget target, LeaderHint to, CancellationTokenSource attempt)
+    private async Task EndWhenSupersededAsync(ForwardTarget target, LeaderHint to, CancellationTokenSource attempt)
     {
-        var ended = Task.Delay(Timeout.InfiniteTimeSpan, attempt.Token);
+        var ended = Task.Delay(Timeout.InfiniteTimeSpan, time, attempt.Token);
         while (!attempt.IsCancellationRequested)
         {
             var changed = target.Changed();

@@ -74,8 +74,10 @@ internal sealed class PartitionMirrors(
 
                 var byNode = partitions.ToLookup(p => route?.LeaderOf(p.Topic.Name, p.Partition));
                 await AssignAsync(
-                    fetchers, byNode, node => new Fetcher(
-                node, primary, standing.Version, role, peers, diverged, time, random, log), state);
+                    fetchers,
+                    byNode,
+                    node => new Fetcher(node, primary, standing.Version, role, peers, diverged, time, random, log),
+                    state);
                 foreach (var partition in byNode[null])
                 {
                     partition.Led.Copy.Failed("it has no leader on the primary");

@@ -26,7 +26,9 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
     private static readonly LinkPeer Peer = new(Id, new Uri("http://node.invalid"));
 
     private readonly string _secret = Guid.NewGuid().ToString("N");
+#pragma warning disable RS0030 // The scratch node is apart from the real one's services.
     private readonly LinkClient _link = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5), TimeProvider.System);
+#pragma warning restore RS0030
     private readonly CancellationTokenSource _stop = new();
     private readonly WebApplication _app;
     private readonly Task _linked;

@@ -27,8 +27,10 @@ internal sealed class ScratchStorage : HttpMessageHandler
         {
             ConnectionString = "AccountName=scratch;AccountKey=AAAA;BlobEndpoint=http://blob.invalid;TableEndpoint=http://table.invalid",
         };
+#pragma warning disable RS0030 // The scratch node is apart from the real one's services.
         return BatonStorage.Open(
             options, tables => tables.Transport = transport, blobs => blobs.Transport = transport, hedgeTime: TimeProvider.System);
+#pragma warning restore RS0030
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
