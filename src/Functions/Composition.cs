@@ -1,6 +1,7 @@
 using Azure.Core;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
+using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
 using Baton.Edge.Tls;
 using Baton.Functions.Access;
@@ -72,9 +73,8 @@ internal static class Composition
         services.AddHostedService(s => s.GetRequiredService<ControlPlaneTables>());
         services.AddHostedService<StorageKeepAlive>();
         services.AddSingleton(_ => MessageQueues.Connect(configuration));
-        services.AddSingleton<MessageQueues>();
         services.AddSingleton<IMessageQueues>(s => s.GetRequiredService<MessageQueues>());
-        services.AddHostedService(s => s.GetRequiredService<MessageQueues>());
+        services.AddJobs<MessageQueues>();
         services.AddSingleton<QueueSight>();
         services.AddSingleton<ProbeStore>();
 

@@ -3,6 +3,7 @@ using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Channels;
 using Baton.Edge.Hosting;
+using Baton.Edge.Jobs;
 using Baton.Edge.Limits;
 using Baton.Edge.Links;
 using Baton.Edge.Metrics;
@@ -127,14 +128,12 @@ internal static partial class GatewayApplication
         services.AddOidc();
 
         // Started before the door is opened and stopped after it is closed, so that requests that are finished meanwhile still see the route.
-        services.AddHostedService<RouteFollower>();
-        services.AddSingleton<UserCache>();
-        services.AddHostedService(s => s.GetRequiredService<UserCache>());
+        services.AddJobs<RouteFollower>();
+        services.AddJobs<UserCache>();
         services.AddSingleton(s => ActivatorUtilities.CreateInstance<FailureReports>(
             s, (Action<string>)s.GetRequiredService<GatewayMetrics>().Reported));
-        services.AddHostedService(s => s.GetRequiredService<FailureReports>());
-        services.AddSingleton<NodeMonitor>();
-        services.AddHostedService(s => s.GetRequiredService<NodeMonitor>());
+        services.AddJobs<FailureReports>();
+        services.AddJobs<NodeMonitor>();
     }
 
     private static void TrackLimits(IServiceProvider services)

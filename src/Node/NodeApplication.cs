@@ -6,6 +6,7 @@ using Baton.Edge.Bodies;
 using Baton.Edge.Channels;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
+using Baton.Edge.Jobs;
 using Baton.Edge.Limits;
 using Baton.Edge.Links;
 using Baton.Edge.Metrics;
@@ -77,7 +78,7 @@ internal static class NodeApplication
         LogOutput.Add(builder, $"{NodeSettings.Section}:{nameof(NodeSettings.LogFormat)}");
         AddSettings(builder);
         AddServices(builder.Services);
-        builder.Services.AddHostedService<LeaderWarmUp>();
+        builder.Services.AddJobs<LeaderWarmUp>();
         configure?.Invoke(builder);
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
@@ -248,18 +249,15 @@ internal static class NodeApplication
         services.AddSingleton<EarlyBeat>();
         services.AddSingleton<StateFollower>();
         services.AddSingleton<Drain>();
-        services.AddSingleton<AuditTrail>();
-        services.AddHostedService(s => s.GetRequiredService<AuditTrail>());
-        services.AddSingleton<Membership>();
-        services.AddHostedService(s => s.GetRequiredService<Membership>());
-        services.AddSingleton<FailureReports>();
-        services.AddHostedService(s => s.GetRequiredService<FailureReports>());
+        services.AddJobs<AuditTrail>();
+        services.AddJobs<Membership>();
+        services.AddJobs<FailureReports>();
         services.AddSingleton<PeerMonitor>();
         AddLinks(services);
         AddMetadata(services);
         services.AddSingleton<TargetHttp>();
         services.AddSingleton<CdcSurroundings>();
-        services.AddHostedService<CdcTasks>();
+        services.AddJobs<CdcTasks>();
         AddMirror(services);
     }
 
@@ -305,8 +303,8 @@ internal static class NodeApplication
         services.AddSingleton<FollowerLoops>();
         services.AddSingleton<ReplicaTable>();
         services.AddSingleton<IReplicaReads, ReplicaReads>();
-        services.AddHostedService<UnwantedCopies>();
-        services.AddHostedService<ReplicaUpkeep>();
+        services.AddJobs<UnwantedCopies>();
+        services.AddJobs<ReplicaUpkeep>();
     }
 
     private static void AddMirror(IServiceCollection services)
@@ -328,14 +326,12 @@ internal static class NodeApplication
         services.AddSingleton<SourceGuard>();
         services.AddSingleton<SalvageFinder>();
         services.AddSingleton<CompareHandler>();
-        services.AddHostedService<MetadataMirror>();
-        services.AddHostedService<PartitionMirrors>();
-        services.AddHostedService<PromotionWatch>();
+        services.AddJobs<MetadataMirror>();
+        services.AddJobs<PartitionMirrors>();
+        services.AddJobs<PromotionWatch>();
         services.AddSingleton<SyncProver>();
-        services.AddSingleton<WitnessWatch>();
-        services.AddHostedService(s => s.GetRequiredService<WitnessWatch>());
-        services.AddSingleton<LagWatch>();
-        services.AddHostedService(s => s.GetRequiredService<LagWatch>());
+        services.AddJobs<WitnessWatch>();
+        services.AddJobs<LagWatch>();
     }
 
     private static void AddMetadata(IServiceCollection services)
@@ -346,7 +342,7 @@ internal static class NodeApplication
         services.AddSingleton<PartitionPaths>();
         services.AddSingleton<BatchValidator>();
         services.AddSingleton<CleanupLimits>();
-        services.AddHostedService<LogCleaner>();
+        services.AddJobs<LogCleaner>();
         services.AddSingleton<MetadataMetrics>();
         services.AddSingleton<PeerAnswers>();
         services.AddSingleton<MetadataLeader>();
@@ -356,7 +352,7 @@ internal static class NodeApplication
         services.AddSingleton<DeletedChannels>();
         services.AddSingleton<TopicRestorer>();
         services.AddSingleton<NodeVersions>();
-        services.AddHostedService<UpgradeGate>();
+        services.AddJobs<UpgradeGate>();
         services.AddSingleton<MetadataWriter>();
         services.AddSingleton<SecondaryTopicGuard>();
         services.AddSingleton<MetadataReader>();
@@ -370,11 +366,10 @@ internal static class NodeApplication
         services.AddSingleton<ForwardingLoop>();
         services.AddSingleton<MetadataForwarder>();
         services.AddSingleton<PartitionForwarder>();
-        services.AddSingleton<MetadataFollower>();
-        services.AddHostedService(s => s.GetRequiredService<MetadataFollower>());
-        services.AddHostedService<CatalogueKeeper>();
-        services.AddHostedService<HighWatermarks>();
-        services.AddHostedService<AntiEntropy>();
+        services.AddJobs<MetadataFollower>();
+        services.AddJobs<CatalogueKeeper>();
+        services.AddJobs<HighWatermarks>();
+        services.AddJobs<AntiEntropy>();
         AddCoordinators(services);
     }
 
@@ -382,14 +377,12 @@ internal static class NodeApplication
     {
         services.AddSingleton<IdleEviction>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<IdleEviction>());
-        services.AddSingleton<IdleSweep>();
-        services.AddHostedService(s => s.GetRequiredService<IdleSweep>());
+        services.AddJobs<IdleSweep>();
         services.AddSingleton<GroupSessions>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<GroupSessions>());
         services.AddSingleton<GroupCoordinator>();
         services.AddSingleton<TopicCatalogs>();
-        services.AddSingleton<ModernCoordinator>();
-        services.AddHostedService(s => s.GetRequiredService<ModernCoordinator>());
+        services.AddJobs<ModernCoordinator>();
         services.AddSingleton<ConsumerGroupHandlers>();
         services.AddSingleton<GroupCalls>();
         services.AddSingleton<GroupOffsets>();
@@ -397,8 +390,7 @@ internal static class NodeApplication
         services.AddSingleton<CoordinatorLog>();
         services.AddSingleton<PartitionCalls>();
         services.AddSingleton<ProducerHandlers>();
-        services.AddSingleton<TransactionFinisher>();
-        services.AddHostedService(s => s.GetRequiredService<TransactionFinisher>());
+        services.AddJobs<TransactionFinisher>();
         services.AddSingleton<CommitRelay>();
     }
 

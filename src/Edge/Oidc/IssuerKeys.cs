@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Baton.Core.Retries;
 using Baton.Edge.Connections;
-using Microsoft.Extensions.Hosting;
+using Baton.Edge.Jobs;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using Microsoft.IdentityModel.Tokens;
@@ -19,8 +19,8 @@ namespace Baton.Edge.Oidc;
 /// not retry after a rejection.
 /// </remarks>
 public sealed partial class IssuerKeys(
-    IOptions<OidcSettings> settings, Connector connector, TimeProvider time, Random random, ILogger<IssuerKeys> log)
-    : BackgroundService
+    IOptions<OidcSettings> settings, Connector connector, TimeProvider time, ILogger<IssuerKeys> log)
+    : IJobSource, IDisposable
 {
     private const int MaxDocumentBytes = 1024 * 1024;
 
@@ -36,6 +36,7 @@ public sealed partial class IssuerKeys(
     private volatile SecurityKey[] _keys = [];
     private Task<bool> _fetch = Task.FromResult(false);
     private long? _demandedAt;
+    private volatile string? _failure;
 
     /// <summary>How long a key that the issuer has withdrawn may still be accepted.</summary>
     public static TimeSpan RefreshInterval { get; } = TimeSpan.FromMinutes(15);
@@ -62,27 +63,32 @@ public sealed partial class IssuerKeys(
     }
 
     /// <inheritdoc/>
-    public override void Dispose()
-    {
-        base.Dispose();
-        _http.Dispose();
-    }
+    public void Dispose() => _http.Dispose();
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<Job> Jobs()
     {
-        var failures = 0;
-        while (settings.Value.IsOn)
+        if (settings.Value.IsOn)
         {
-            Task<bool> fetch;
-            lock (_lock)
+            yield return new("issuer-keys", "Check Oidc:Issuer, and that it can be reached. Tokens of new keys are rejected.", RefreshAsync)
             {
-                fetch = _fetch = _fetch.IsCompleted ? Task.Run(FetchAsync, CancellationToken.None) : _fetch;
-            }
+                Interval = RefreshInterval,
+                Backoff = Backoff,
+            };
+        }
+    }
 
-            failures = await fetch.WaitAsync(stoppingToken).ConfigureAwait(false) ? 0 : failures + 1;
-            var delay = failures == 0 ? RefreshInterval : Backoff.Delay(failures - 1, random);
-            await Task.Delay(delay, time, stoppingToken).ConfigureAwait(false);
+    private async Task RefreshAsync(JobRun run)
+    {
+        Task<bool> fetch;
+        lock (_lock)
+        {
+            fetch = _fetch = _fetch.IsCompleted ? Task.Run(FetchAsync, CancellationToken.None) : _fetch;
+        }
+
+        if (!await fetch.WaitAsync(run.Token) && _failure is { } reason)
+        {
+            run.Fail(reason);
         }
     }
 
@@ -96,12 +102,19 @@ public sealed partial class IssuerKeys(
             var set = new JsonWebKeySet(await _http.GetStringAsync(keysUrl, timeout.Token).ConfigureAwait(false));
             SecurityKey[] keys = [.. set.GetSigningKeys().OfType<AsymmetricSecurityKey>()];
             _keys = keys.Length > 0 ? keys : throw new InvalidDataException($"{keysUrl} has no public signing key");
+            _failure = null;
             return true;
         }
         catch (Exception e)
         {
             // Whatever a broken issuer sends must not stop the process.
-            LogFailed(log, url, e is OperationCanceledException ? "no response in time" : e.Message, _keys.Length);
+            var reason = e is OperationCanceledException ? "no response in time" : e.Message;
+            if (reason != _failure)
+            {
+                LogFailed(log, url, reason, _keys.Length);
+            }
+
+            _failure = reason;
             return false;
         }
     }

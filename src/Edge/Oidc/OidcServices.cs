@@ -1,3 +1,4 @@
+using Baton.Edge.Jobs;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
@@ -12,8 +13,7 @@ public static class OidcServices
     {
         services.AddSettings<OidcSettings>(OidcSettings.Section);
         services.AddSingleton<IValidateOptions<OidcSettings>, OidcSettingsCheck>();
-        services.AddSingleton<IssuerKeys>();
-        services.AddHostedService(s => s.GetRequiredService<IssuerKeys>());
+        services.AddJobs<IssuerKeys>();
         services.AddSingleton<TokenAuthenticator>();
     }
 }

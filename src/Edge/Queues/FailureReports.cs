@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Detection;
-using Microsoft.Extensions.Hosting;
+using Baton.Edge.Jobs;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Edge.Queues;
@@ -16,7 +16,7 @@ namespace Baton.Edge.Queues;
 /// <param name="log">The log.</param>
 /// <param name="count">Gets each report's outcome, for a metric.</param>
 public sealed partial class FailureReports(
-    FailureMessages messages, TimeProvider time, ILogger<FailureReports> log, Action<string>? count = null) : BackgroundService
+    FailureMessages messages, TimeProvider time, ILogger<FailureReports> log, Action<string>? count = null) : IJobSource
 {
     private const int MaxQueued = 256;
     private const int MaxAtOnce = 8;
@@ -66,22 +66,22 @@ public sealed partial class FailureReports(
     }
 
     /// <summary>Several at once: one node's report must not wait for that of another.</summary>
-    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(Enumerable.Range(0, MaxAtOnce).Select(_ => SendAllAsync(stoppingToken)));
+    public IEnumerable<Job> Jobs() => Enumerable.Repeat(
+        new Job("failure-reports", "Run `baton doctor`: without the control plane's queue, a failover starts late.", SendNextAsync)
+        {
+            Interval = TimeSpan.Zero,
+            ForgetAfter = TimeSpan.FromSeconds(30),
+        },
+        MaxAtOnce);
 
-    private async Task SendAllAsync(CancellationToken stoppingToken)
+    private async Task SendNextAsync(JobRun run)
     {
-        try
-        {
-            await foreach (var report in _queue.Reader.ReadAllAsync(stoppingToken))
-            {
-                await SendAsync(report, stoppingToken);
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The process ends; so do its reports.
-        }
+        var next = _queue.Reader.ReadAsync(run.Token).AsTask();
+        await run.IdleAsync(next);
+
+        // No backoff: Send limits the retries, and the report of another node must not wait.
+        run.NextAfter = TimeSpan.Zero;
+        await SendAsync(await next, run.Token);
     }
 
     private async Task SendAsync(FailureReport report, CancellationToken ct)
@@ -92,11 +92,11 @@ public sealed partial class FailureReports(
             count?.Invoke("sent");
             LogReported(log, report.NodeId, report.Request.Incarnation, report.Request.Reason);
         }
-        catch (ApiException e)
+        catch (ApiException)
         {
             count?.Invoke("failed");
             _nextAt[(report.NodeId, report.Request.Incarnation, report.Request.ObservedBy)] = After(time.GetTimestamp(), RetryInterval);
-            LogNotReported(log, report.NodeId, e.Message);
+            throw;
         }
     }
 
@@ -121,7 +121,4 @@ public sealed partial class FailureReports(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Reported node {NodeId} (incarnation {Incarnation}) as unreachable: {Reason}")]
     private static partial void LogReported(ILogger log, string nodeId, long? incarnation, string reason);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to report node {NodeId} as unreachable: {Reason}")]
-    private static partial void LogNotReported(ILogger log, string nodeId, string reason);
 }

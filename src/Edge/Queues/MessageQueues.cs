@@ -1,22 +1,24 @@
 using Azure.Identity;
 using Azure.Messaging.ServiceBus;
 using Baton.Core.Api;
+using Baton.Edge.Jobs;
 using Baton.Edge.Settings;
 using Microsoft.Extensions.Configuration;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Edge.Queues;
 
 /// <summary>The queues in Service Bus, where the triggers of the function app take them from.</summary>
 public sealed partial class MessageQueues(
-    ServiceBusClient client, TimeProvider time, ILogger<MessageQueues> logger) : BackgroundService, IMessageQueues
+    ServiceBusClient client, TimeProvider time, ILogger<MessageQueues> logger) : IJobSource, IMessageQueues
 {
     /// <summary>Service Bus closes what was not used for ten minutes, and a failure must not wait until it is open again.</summary>
     private static readonly TimeSpan Renewal = TimeSpan.FromMinutes(5);
 
     private readonly ServiceBusSender _routine = client.CreateSender(QueueNames.Routine);
     private volatile ServiceBusSender _urgent = client.CreateSender(QueueNames.Urgent);
+    private ServiceBusSender? _previous;
+    private bool _isConnected;
 
     /// <summary>Whether <see cref="QueueNames.Connection"/> names anything.</summary>
     public static bool AreGiven(IConfiguration configuration)
@@ -115,30 +117,29 @@ public sealed partial class MessageQueues(
     }
 
     /// <inheritdoc/>
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        ServiceBusSender? last = null;
-        ServiceBusSender? unused = null;
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("queue-connection", $"Check {QueueNames.Connection}, and the permission to send to queue {QueueNames.Urgent}.", RenewAsync)
         {
-            try
-            {
-                // A batch knows how large it may be, which only the queue can say: so the next report waits for no connection. Nor does it
-                // for the runtime, which has made one by then. This one is not sent.
-                using var batch = await _urgent.CreateMessageBatchAsync(stoppingToken);
-                batch.TryAddMessage(new ServiceBusMessage(FailureMessages.Example()));
-                await (unused?.CloseAsync(stoppingToken) ?? Task.CompletedTask);
-            }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogNotReached(logger, e, QueueNames.Urgent);
-            }
+            Interval = Renewal,
+        },
+    ];
 
-            await Task.Delay(Renewal, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-            // Closed a turn later: somebody may be sending by it.
-            (unused, last, _urgent) = (last, _urgent, client.CreateSender(QueueNames.Urgent));
+    private async Task RenewAsync(JobRun run)
+    {
+        if (_isConnected)
+        {
+            // Closed an interval after its replacement: somebody may have been sending by it.
+            var unused = _previous;
+            (_previous, _urgent, _isConnected) = (_urgent, client.CreateSender(QueueNames.Urgent), false);
+            await (unused?.CloseAsync(run.Token) ?? Task.CompletedTask);
         }
+
+        // A batch knows how large it may be, which only the queue can say: so the next report waits for no connection. Nor does it
+        // for the runtime, which has made one by then. This one is not sent.
+        using var batch = await _urgent.CreateMessageBatchAsync(run.Token);
+        batch.TryAddMessage(new ServiceBusMessage(FailureMessages.Example()));
+        _isConnected = true;
     }
 
     // What is wrong may quote the text, which has the key in it.
@@ -146,7 +147,4 @@ public sealed partial class MessageQueues(
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Failed to send a message to queue {Queue}")]
     private static partial void LogNotTaken(ILogger logger, Exception exception, string queue);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to connect to queue {Queue}; will retry")]
-    private static partial void LogNotReached(ILogger logger, Exception exception, string queue);
 }

@@ -1,5 +1,6 @@
 using Azure.Messaging.ServiceBus;
 using Baton.Core.Api;
+using Baton.Edge.Jobs;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -24,9 +25,8 @@ public static class QueueServices
 
         services.AddOptions<Connection>().Configure(c => c.Client = MessageQueues.Connect(configuration)).ValidateOnStart();
         services.AddSingleton(s => s.GetRequiredService<IOptions<Connection>>().Value.Client!);
-        services.AddSingleton<MessageQueues>();
         services.TryAddSingleton<IMessageQueues>(s => s.GetRequiredService<MessageQueues>());
-        services.AddHostedService(s => s.GetRequiredService<MessageQueues>());
+        services.AddJobs<MessageQueues>();
     }
 
     private sealed class Connection

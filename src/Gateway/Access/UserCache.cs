@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Retries;
 using Baton.Core.Users;
+using Baton.Edge.Jobs;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -22,7 +23,7 @@ internal sealed partial class UserCache(
     IOptions<GatewaySettings> settings,
     TimeProvider time,
     Random random,
-    ILogger<UserCache> log) : BackgroundService
+    ILogger<UserCache> log) : IJobSource
 {
     private static readonly TimeSpan LeaderWait = TimeSpan.FromSeconds(20);
 
@@ -74,56 +75,39 @@ internal sealed partial class UserCache(
         return Current;
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        var failures = 0;
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("user-cache", "Check that the gateway reaches the nodes. The last known users and ACLs stay in force meanwhile.", PollAsync)
         {
-            var newer = routes.Superseded;
-            var leader = failures % 2 == 0 && routes.Find(MetadataChannel.Name) is { Leader: not null } led ? led : null;
-            if ((leader ?? routes.AnyNode(random.Next())) is not { } asked)
-            {
-                using var either = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, newer);
-                await Task.Delay(Timeout.InfiniteTimeSpan, time, either.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            else if (await PollAsync(asked, leader is null ? FollowerWait : LeaderWait, stoppingToken))
-            {
-                failures = 0;
-            }
-            else
-            {
-                await Task.Delay(Backoff.Delay(failures++, random), time, stoppingToken)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
+            Interval = TimeSpan.Zero,
+            Backoff = Backoff,
+        },
+    ];
 
-    /// <summary>Whether the next poll may follow at once.</summary>
-    private async Task<bool> PollAsync(Destination asked, TimeSpan wait, CancellationToken ct)
+    private async Task PollAsync(JobRun run)
     {
-        using var end = CancellationTokenSource.CreateLinkedTokenSource(ct, asked.Left);
-        var began = time.GetTimestamp();
+        var newer = routes.Superseded;
+        var leader = run.Retries % 2 == 0 && routes.Find(MetadataChannel.Name) is { Leader: not null } led ? led : null;
+        if ((leader ?? routes.AnyNode(random.Next())) is not { } asked)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(run.Token, newer);
+            await run.IdleAsync(Task.WhenAny(Task.Delay(Timeout.InfiniteTimeSpan, time, either.Token)));
+            return;
+        }
+
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(run.Token, asked.Left);
+        var (began, wait) = (time.GetTimestamp(), leader is null ? FollowerWait : LeaderWait);
         try
         {
-            return Take(await nodes.UsersAsync(asked.Leader!, routes.ClusterId, _view.Lsn, wait, end.Token))
-                || time.GetElapsedTime(began) >= wait / 2;
+            var view = await nodes.UsersAsync(asked.Leader!, routes.ClusterId, _view.Lsn, wait, end.Token);
+            if (!Take(view) && time.GetElapsedTime(began) < wait / 2)
+            {
+                run.BackOff();
+            }
         }
         catch (Exception) when (end.IsCancellationRequested)
         {
-            return true;
-        }
-        catch (Exception e) when (e is RouteException or HttpRequestException or IOException or OperationCanceledException)
-        {
-            // RouteFollower warns of nodes that do not respond.
-            LogFailed(log, e.Message);
-            return false;
-        }
-        catch (Exception e)
-        {
-            // The poll must go on, or removed users would keep their access.
-            LogFault(log, e);
-            return false;
+            // The node has left the route, and the next poll asks another.
         }
     }
 
@@ -171,9 +155,6 @@ internal sealed partial class UserCache(
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Failed to read users and ACLs; the last known ones stay in force: {Reason}")]
     private static partial void LogFailed(ILogger log, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while polling for users and ACLs; will retry")]
-    private static partial void LogFault(ILogger log, Exception exception);
 
     private sealed record View(long Lsn, UserDirectory Directory)
     {

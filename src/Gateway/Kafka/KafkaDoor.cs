@@ -1,5 +1,6 @@
 using System.Net;
 using Baton.Edge.Hosting;
+using Baton.Edge.Jobs;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Gateway.Kafka.Admin;
@@ -33,8 +34,7 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<AdvertisedBroker>();
         builder.Services.AddSingleton<Brokers>();
         builder.Services.AddSingleton<OpenConnections>();
-        builder.Services.AddSingleton<ClusterWatch>();
-        builder.Services.AddHostedService(s => s.GetRequiredService<ClusterWatch>());
+        builder.Services.AddJobs<ClusterWatch>();
         builder.Services.AddSingleton<Redirects>();
         builder.Services.AddSingleton<LoginSecrets>();
         builder.Services.AddSingleton<LeaderCalls>();

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Detection;
 using Baton.Core.Time;
+using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
@@ -17,7 +18,7 @@ namespace Baton.Gateway.Reports;
 /// </summary>
 internal sealed class NodeMonitor(
     RouteTable routes, RouteClient client, FailureReports reports, IOptions<GatewaySettings> settings, TimeProvider time)
-    : BackgroundService
+    : IJobSource
 {
     private const int Witnesses = 2;
 
@@ -31,6 +32,7 @@ internal sealed class NodeMonitor(
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private long? _tickDueFrom;
+    private bool _isBusy;
 
     /// <summary>Whether this gateway is or has just been too slow to trust its own timeouts.</summary>
     private bool IsSlow
@@ -68,23 +70,25 @@ internal sealed class NodeMonitor(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("node-pings", "Restart the gateway: it does not detect nodes that hang, so their failover takes longer.", RunAsync)
+        {
+            Interval = TimeSpan.Zero,
+        },
+    ];
+
+    private async Task RunAsync(JobRun run)
     {
-        try
+        if (!_isBusy)
         {
-            while (await _wake.Reader.ReadAsync(stoppingToken))
-            {
-                while (await TickAsync(stoppingToken))
-                {
-                    // The next tick sees the requests that this signal stands for.
-                    _wake.Reader.TryRead(out _);
-                }
-            }
+            await run.IdleAsync(_wake.Reader.WaitToReadAsync(run.Token).AsTask());
         }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The gateway stops.
-        }
+
+        // This tick sees the requests that the signal stands for. If it throws, another follows.
+        _wake.Reader.TryRead(out _);
+        _isBusy = true;
+        _isBusy = await TickAsync(run.Token);
     }
 
     /// <returns>Whether another tick must follow.</returns>

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Retries;
+using Baton.Edge.Jobs;
 using Baton.Edge.Telemetry;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Status;
@@ -19,7 +20,7 @@ internal sealed partial class RouteFollower(
     GatewayMetrics metrics,
     TimeProvider time,
     Random random,
-    ILogger<RouteFollower> log) : BackgroundService
+    ILogger<RouteFollower> log) : IJobSource
 {
     private const int PollsAtOnce = 2;
     private const int LooksAtOnce = 3;
@@ -46,50 +47,59 @@ internal sealed partial class RouteFollower(
     private static readonly TimeSpan OldestNews = TimeSpan.FromSeconds(2);
 
     // Gateways begin at different nodes, and so do those that ask here: a node that hangs keeps one of them only.
-    protected override Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<Job> Jobs()
     {
         var first = random.Next(ushort.MaxValue, int.MaxValue / 2);
-        var polls = Enumerable.Range(0, PollsAtOnce).Select(i => AskOnAsync(first + i, looks: false, i, stoppingToken));
-        var looks = Enumerable.Range(0, LooksAtOnce).Select(i => AskOnAsync(first + PollsAtOnce + i, looks: true, i, stoppingToken));
-        return Task.WhenAll(polls.Concat(looks));
+        var polls = Enumerable.Range(0, PollsAtOnce).Select(i => JobOf(run => RefreshAsync(first + i, looks: false, i, run)));
+        var looks = Enumerable.Range(0, LooksAtOnce).Select(i => JobOf(run => RefreshAsync(first + PollsAtOnce + i, looks: true, i, run)));
+        return polls.Concat(looks);
+
+        static Job JobOf(Func<JobRun, Task> runAsync) =>
+            new("route", "Check that the gateway reaches the nodes or the control plane. It uses its last route meanwhile.", runAsync)
+            {
+                Interval = TimeSpan.Zero,
+                Backoff = Backoff,
+
+                // Each node that hangs costs a whole long poll.
+                HungAfter = TimeSpan.FromMinutes(10),
+            };
     }
 
-    private async Task AskOnAsync(int first, bool looks, int rank, CancellationToken ct)
+    /// <summary>Asks one node after the other, until one responds.</summary>
+    private async Task RefreshAsync(int first, bool looks, int rank, JobRun run)
     {
         // Past a node that does not answer the first goes the other way round, so as not to join the second.
         var (step, asksControlPlane) = rank == 0 ? (-1, true) : (1, false);
-        var (misses, retries, isAway) = (0, 0, false);
-        while (!ct.IsCancellationRequested)
+        for (var misses = 0; !run.Token.IsCancellationRequested; misses++)
         {
             if (looks && demand.Wanted is { IsCompleted: false } wanted)
             {
-                await wanted.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                await PauseAsync(rank * NextLookAfter, ct);
-                (misses, retries) = (0, 0);
-                continue;
+                await run.IdleAsync(wanted);
+                await PauseAsync(rank * NextLookAfter, run.Token);
+                return;
             }
 
             var node = misses < routes.Nodes ? routes.AnyNode(first + (step * misses)) : null;
-            var failure = node is not null || asksControlPlane ? await AskAsync(node, looks, ct) : "no node responds";
+            var failure = node is not null || asksControlPlane ? await AskAsync(node, looks, run.Token) : "no node responds";
             if (failure is null)
             {
-                (misses, retries, isAway) = (0, 0, false);
-                continue;
+                return;
             }
 
-            if (node is not null)
+            if (node is null)
             {
-                misses++;
-                continue;
-            }
+                // One of the five speaks for all.
+                if (asksControlPlane && !looks)
+                {
+                    run.Fail(failure);
+                }
+                else
+                {
+                    run.BackOff();
+                }
 
-            if (!looks && asksControlPlane && !isAway)
-            {
-                LogAway(log, failure, routes.Version);
+                return;
             }
-
-            (misses, isAway) = (0, true);
-            await PauseAsync(Backoff.Delay(retries++, random), ct);
         }
     }
 
@@ -169,9 +179,4 @@ internal sealed partial class RouteFollower(
 
     [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while polling for the route; will retry")]
     private static partial void LogFault(ILogger log, Exception exception);
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Failed to refresh the route: {Reason}. Requests use version {Version} (-1: none yet) until a retry succeeds")]
-    private static partial void LogAway(ILogger log, string reason, long version);
 }

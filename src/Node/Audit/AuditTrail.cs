@@ -1,8 +1,8 @@
-using System.Threading.Channels;
 using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Retries;
 using Baton.Core.Time;
+using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 
@@ -12,7 +12,7 @@ namespace Baton.Node.Audit;
 /// Records who changed a topic, a user or an ACL: in the log before the response, and on the timeline behind it. The node writes the
 /// table itself, so the control plane sleeps on. Entries that wait are lost if the process is killed.
 /// </summary>
-internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Random random, ILogger<AuditTrail> log) : BackgroundService
+internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, ILogger<AuditTrail> log) : IJobSource
 {
     /// <summary>Entries that are written without a pause. After them one is written in each <see cref="Interval"/>.</summary>
     private const int Burst = 20;
@@ -25,7 +25,12 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Ra
 
     private readonly Lock _gate = new();
     private readonly ChangeBacklog _backlog = new();
-    private readonly Channel<bool> _added = Channel.CreateBounded<bool>(1);
+    private TaskCompletionSource? _added;
+    private double _tokens = Burst;
+    private long _refilledAt = time.GetTimestamp();
+
+    /// <summary>Taken from the backlog, and not written yet.</summary>
+    private (ChangeEntry Entry, int Attempts)? _writing;
 
     /// <summary>Records what durable commands have changed in <paramref name="before"/>.</summary>
     public void Record(MetadataState before, IEnumerable<MetadataCommand> commands, Author author)
@@ -42,63 +47,77 @@ internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, Ra
             foreach (var (index, change) in changes.Index())
             {
                 _backlog.Add(change, author, at.AddTicks(index));
-                _added.Writer.TryWrite(true);
+                _added?.TrySetResult();
             }
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var flushing = new Deadline(Timeout.InfiniteTimeSpan, time, CancellationToken.None);
-        await using var stop = stoppingToken.Register(() =>
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("audit-trail", "Check that nodes may write the table Timeline. The node's log has every change.", RunAsync)
         {
-            flushing.Restart(StopTimeout);
-            _added.Writer.TryComplete();
-        });
-        var (tokens, refilledAt) = ((double)Burst, time.GetTimestamp());
-        await foreach (var _ in _added.Reader.ReadAllAsync(CancellationToken.None))
-        {
-            while (Take() is { } entry)
-            {
-                await WriteAsync(entry, stoppingToken, flushing.Token);
-                (tokens, refilledAt) = (Math.Min(Burst, tokens + (time.GetElapsedTime(refilledAt) / Interval)) - 1, time.GetTimestamp());
-                await PauseAsync(Interval * Math.Max(0, 1 - tokens), stoppingToken);
-            }
-        }
-    }
+            Backoff = Backoff,
+            OnStop = FlushAsync,
+        },
+    ];
 
-    private ChangeEntry? Take()
+    private async Task RunAsync(JobRun run)
     {
+        var added = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            return _backlog.Take($"change-{Guid.NewGuid():N}");
+            _added = added;
         }
+
+        if (Next() is not var (entry, attempts))
+        {
+            run.Progress();
+            await run.IdleAsync(added.Task);
+            run.NextAfter = TimeSpan.Zero;
+            return;
+        }
+
+        _writing = (entry, attempts + 1);
+        try
+        {
+            await cluster.AddToTimelineAsync(entry, run.Token);
+        }
+        catch (Exception e) when (attempts + 1 == Attempts && !run.Token.IsCancellationRequested)
+        {
+            _writing = null;
+            LogNotWritten(log, entry.Summary, e.Message);
+            throw;
+        }
+
+        _writing = null;
+        (_tokens, _refilledAt) = (Math.Min(Burst, _tokens + (time.GetElapsedTime(_refilledAt) / Interval)) - 1, time.GetTimestamp());
+        run.NextAfter = Interval * Math.Max(0, 1 - _tokens);
     }
 
-    private async Task WriteAsync(ChangeEntry entry, CancellationToken stopping, CancellationToken ct)
+    // A node that stops writes what is left without pauses or retries.
+    private async Task FlushAsync()
     {
-        for (var attempt = 1; ; attempt++)
+        using var limit = new Deadline(StopTimeout, time, CancellationToken.None);
+        for (; Next() is var (entry, _); _writing = null)
         {
             try
             {
-                await cluster.AddToTimelineAsync(entry, ct);
-                return;
+                await cluster.AddToTimelineAsync(entry, limit.Token);
             }
-            catch (ControlPlaneException) when (attempt < Attempts && !stopping.IsCancellationRequested)
-            {
-                await PauseAsync(Backoff.Delay(attempt - 1, random), stopping);
-            }
-            catch (Exception e) when (e is ControlPlaneException || ct.IsCancellationRequested)
+            catch (Exception e) when (e is ControlPlaneException || limit.IsCancellationRequested)
             {
                 LogNotWritten(log, entry.Summary, e.Message);
-                return;
             }
         }
     }
 
-    // A node that stops writes what is left without pauses.
-    private async Task PauseAsync(TimeSpan pause, CancellationToken stopping) =>
-        await Task.Delay(pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private (ChangeEntry Entry, int Attempts)? Next()
+    {
+        lock (_gate)
+        {
+            return _writing ?? (_backlog.Take($"change-{Guid.NewGuid():N}") is { } entry ? (entry, 0) : null);
+        }
+    }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Verb} {Resource} {Subject}. By {Principal}. Reason: {Reason}")]
     private static partial void LogChange(ILogger log, string verb, string resource, string subject, string principal, string reason);

@@ -1,4 +1,5 @@
 using Baton.Core.Metadata;
+using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Storage.Wal;
@@ -13,10 +14,11 @@ internal sealed partial class UpgradeGate(
     MetadataCopy copy,
     NodeVersions versions,
     IOptions<WalOptions> options,
-    TimeProvider time,
-    ILogger<UpgradeGate> log) : BackgroundService
+    ILogger<UpgradeGate> log) : IJobSource
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+
+    private string? _logged;
 
     /// <summary>Why an earlier version may still take over; null if none can.</summary>
     public async Task<string?> CheckAsync(CancellationToken ct)
@@ -39,25 +41,32 @@ internal sealed partial class UpgradeGate(
             ?? (ReferenceEquals(listed, copy.State.Nodes) ? null : "The cluster's nodes changed during the check.");
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        string? logged = null;
-        while (store.MayHaveOlderNodes)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("upgrade-gate", "Restart the node: Wal:LowLatency and Wal:MaxSpilledBytes are not in effect.", RunAsync)
         {
-            await Task.Delay(Interval, time, stoppingToken);
-            if (!options.Value.LowLatency && store.Spill is not { UsedBytes: > 0 })
-            {
-                continue;
-            }
+            Interval = Interval,
+            DelaysFirstRun = true,
+        },
+    ];
 
-            if (await CheckAsync(stoppingToken) is not { } reason)
+    private async Task RunAsync(JobRun run)
+    {
+        if (store.MayHaveOlderNodes && (options.Value.LowLatency || store.Spill is { UsedBytes: > 0 }))
+        {
+            if (await CheckAsync(run.Token) is not { } reason)
             {
                 store.MayHaveOlderNodes = false;
             }
-            else if (!string.Equals(reason, logged, StringComparison.Ordinal))
+            else if (!string.Equals(reason, _logged, StringComparison.Ordinal))
             {
-                LogWaiting(log, logged = reason);
+                LogWaiting(log, _logged = reason);
             }
+        }
+
+        if (!store.MayHaveOlderNodes)
+        {
+            run.Finish();
         }
     }
 

@@ -5,6 +5,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.ModernGroups;
 using Baton.Core.Transactions;
+using Baton.Edge.Jobs;
 using Baton.Edge.Limits;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
@@ -30,8 +31,10 @@ internal sealed partial class ModernCoordinator(
     LimitMonitor limits,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
-    ILogger<ModernCoordinator> log) : BackgroundService
+    ILogger<ModernCoordinator> log) : IJobSource
 {
+    private const string ExpiryFix = "Fix the cause, or try `baton move __metadata`. Dead group members keep their partitions meanwhile.";
+
     private static readonly TimeSpan ExpireEvery = TimeSpan.FromMilliseconds(250);
 
     private TimeSpan Now => time.GetElapsedTime(0);
@@ -147,26 +150,14 @@ internal sealed partial class ModernCoordinator(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        string? logged = null;
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("member-expiry", ExpiryFix, run => ExpireAsync(run.Token).WaitAsync(run.Token))
         {
-            await Task.Delay(ExpireEvery, time, stoppingToken);
-            try
-            {
-                await ExpireAsync(stoppingToken).WaitAsync(stoppingToken);
-                logged = null;
-            }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-            {
-                if (e.Message != logged)
-                {
-                    LogExpiryFailed(log, e is ApiException ? null : e, logged = e.Message);
-                }
-            }
-        }
-    }
+            Interval = ExpireEvery,
+            Scope = () => MetadataTerm.Of(channels),
+        },
+    ];
 
     private HeartbeatResult? CheckJoin(LedChannel led, string name, ConsumerGroup? stored)
     {
@@ -263,9 +254,6 @@ internal sealed partial class ModernCoordinator(
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Removed member {Member} from group {Group}: {Reason}")]
     private static partial void LogRemoved(ILogger log, string member, string group, string reason);
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to remove expired group members, retrying: {Reason}")]
-    private static partial void LogExpiryFailed(ILogger log, Exception? exception, string reason);
 }
 
 /// <summary>What one metadata leader has in memory of a group of the consumer protocol. Times are of its monotonic clock.</summary>

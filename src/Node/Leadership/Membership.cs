@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Retries;
 using Baton.Core.Time;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
@@ -50,7 +51,7 @@ internal sealed partial class Membership(
     IOptions<NodeSettings> settings,
     TimeProvider time,
     Random random,
-    ILogger<Membership> log) : BackgroundService, IHostedLifecycleService
+    ILogger<Membership> log) : IJobSource, IDisposable
 {
     /// <summary>Exit code of a node that has lost everything and cannot join again: whoever started it starts it anew.</summary>
     public const int LostExitCode = 3;
@@ -91,74 +92,76 @@ internal sealed partial class Membership(
     /// <summary>What the process ends with.</summary>
     public int ExitCode { get; private set; }
 
-    Task IHostedLifecycleService.StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task IHostedLifecycleService.StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    Task IHostedLifecycleService.StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    /// <summary>Leaves. Runs before the host stops anything, so that this node serves meanwhile.</summary>
-    async Task IHostedLifecycleService.StoppingAsync(CancellationToken cancellationToken)
-    {
-        if (ExecuteTask is not null)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("membership", "Restart the node if it does not rejoin.", StayAsync)
         {
-            // While heartbeats go on: a successor ends this node's writers, and their memory with them.
-            await rescue.BeforeStopAsync(cancellationToken);
-            await _leave.CancelAsync();
-            await _stayed.Task.WaitAsync(cancellationToken);
-            channels.TakeNothingOn();
-            await drain.RunAsync(ExitCode == LostExitCode ? 0 : Incarnation, cancellationToken);
+            Backoff = JoinBackoff,
+
+            // One run lasts as long as the membership. Others notice missing heartbeats, and PendingProblems a join that fails.
+            HungAfter = null,
+            BeforeShutdown = LeaveAsync,
+            OnStop = StopAsync,
+        },
+    ];
+
+    public void Dispose() => _leave.Dispose();
+
+    /// <summary>Runs before the host stops anything, so that this node serves meanwhile.</summary>
+    private async Task LeaveAsync(CancellationToken ct)
+    {
+        // While heartbeats go on: a successor ends this node's writers, and their memory with them.
+        await rescue.BeforeStopAsync(ct);
+        await _leave.CancelAsync();
+        await _stayed.Task.WaitAsync(ct);
+        channels.TakeNothingOn();
+        await drain.RunAsync(ExitCode == LostExitCode ? 0 : Incarnation, ct);
+    }
+
+    private Task StopAsync()
+    {
+        _stayed.TrySetResult();
+
+        // A program that is disposed of without a shutdown has not begun to drain.
+        if (_leave.IsCancellationRequested)
+        {
+            drain.End();
         }
+
+        return CloseAllAsync();
     }
 
-    public override Task StopAsync(CancellationToken cancellationToken)
+    private async Task StayAsync(JobRun run)
     {
-        drain.End();
-        return base.StopAsync(cancellationToken);
-    }
-
-    public override void Dispose()
-    {
-        _leave.Dispose();
-        base.Dispose();
-    }
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var staying = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken, _leave.Token);
+        using var staying = CancellationTokenSource.CreateLinkedTokenSource(run.Token, _leave.Token);
         try
         {
-            await StayAsync(staying.Token);
+            await ListeningAsync(staying.Token);
+            while (true)
+            {
+                await JoinAsync(staying.Token);
+                await ServeAsync(run, staying.Token);
+                await CloseAllAsync();
+            }
         }
         catch (OperationCanceledException) when (staying.IsCancellationRequested)
         {
-            // Told to stop: what is open is served while this node leaves, and closed below.
-        }
-        finally
-        {
+            // Told to stop: what is open is served while this node leaves, and closed when the job stops.
             _stayed.TrySetResult();
         }
-
-        await Task.Delay(Timeout.InfiniteTimeSpan, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await CloseAllAsync();
-    }
-
-    private async Task StayAsync(CancellationToken ct)
-    {
-        await ListeningAsync(ct);
-        while (true)
+        catch
         {
-            await JoinAsync(ct);
-            await ServeAsync(ct);
+            // The next run joins again, and a joining node owns nothing.
             await CloseAllAsync();
+            throw;
         }
     }
 
     /// <summary>Sends heartbeats, follows the state and monitors peers until this node must join again. The loops end together.</summary>
-    private async Task ServeAsync(CancellationToken ct)
+    private async Task ServeAsync(JobRun run, CancellationToken ct)
     {
         using var member = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        Task[] loops = [follower.RunAsync(Incarnation, member.Token), monitor.RunAsync(Watch, member.Token), BeatAsync(member.Token)];
+        Task[] loops = [follower.RunAsync(Incarnation, member.Token), monitor.RunAsync(Watch, member.Token), BeatAsync(run, member.Token)];
         var first = await Task.WhenAny(loops);
         await member.CancelAsync();
         await Task.WhenAll(loops).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -231,7 +234,7 @@ internal sealed partial class Membership(
     }
 
     /// <summary>Beats until this node must join again.</summary>
-    private async Task BeatAsync(CancellationToken ct)
+    private async Task BeatAsync(JobRun run, CancellationToken ct)
     {
         var rejoin = channels.TroubleAsync();
         var answered = true;
@@ -279,6 +282,8 @@ internal sealed partial class Membership(
                     channels.ForgetDeleted(state);
                     replicas.ForgetDeleted(state);
                 }
+
+                run.Progress();
             }
             catch (ControlPlaneException e)
             {

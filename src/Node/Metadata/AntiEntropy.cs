@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Time;
 using Baton.Edge.Connections;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -25,31 +26,21 @@ internal sealed partial class AntiEntropy(
     IOptions<NodeSettings> node,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
-    ILogger<AntiEntropy> log) : BackgroundService
+    ILogger<AntiEntropy> log) : IJobSource
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>How long the copy may take to come to where the leader was when it answered.</summary>
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(5);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(settings.Value.AntiEntropySeconds), time);
-        try
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("metadata-comparison", "Restart the node: nothing checks its metadata against the leader's.", RunAsync)
         {
-            while (await timer.WaitForNextTickAsync(stoppingToken))
-            {
-                if (channels.Find(MetadataChannel.Name) is null && leader.Known is { } known && known.NodeId != node.Value.Id)
-                {
-                    await CompareAsync(known, stoppingToken);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The node stops.
-        }
-    }
+            Interval = TimeSpan.FromSeconds(settings.Value.AntiEntropySeconds),
+            DelaysFirstRun = true,
+        },
+    ];
 
     /// <summary>One comparison. Null where it could not be made: the leader did not answer, or writes so fast that the two were never at one LSN.</summary>
     public async Task<bool?> CompareAsync(LeaderHint known, CancellationToken ct)
@@ -75,6 +66,14 @@ internal sealed partial class AntiEntropy(
         }
 
         return equal;
+    }
+
+    private async Task RunAsync(JobRun run)
+    {
+        if (channels.Find(MetadataChannel.Name) is null && leader.Known is { } known && known.NodeId != node.Value.Id)
+        {
+            await CompareAsync(known, run.Token);
+        }
     }
 
     private async Task<MetadataStatus?> AskAsync(LeaderHint known, CancellationToken ct)

@@ -2,9 +2,9 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Retries;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
 using Baton.Node.Restore;
 
 namespace Baton.Node.Metadata;
@@ -21,81 +21,48 @@ internal sealed partial class CatalogueKeeper(
     TopicInitializer initializer,
     DeletedTopics deletedTopics,
     DeletedChannels deletedChannels,
-    TimeProvider time,
-    Random random,
-    ILogger<CatalogueKeeper> log) : BackgroundService
+    ILogger<CatalogueKeeper> log) : IJobSource
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 200, MaxMs: 5_000);
 
     /// <summary>Between two looks at the state.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (!stoppingToken.IsCancellationRequested)
+    /// <summary>The last term, state and metadata that were found to agree.</summary>
+    private (long Term, long Version, long Lsn) _aligned;
+
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("metadata-sync", "Run `baton doctor`. Topics may lack leaders, and deleted ones keep their channels meanwhile.", RunAsync)
         {
-            var opened = channels.Opened;
-            if (channels.Find(MetadataChannel.Name) is { } led)
-            {
-                await KeepAsync(led, stoppingToken);
-            }
-            else
-            {
-                await opened.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-    }
+            Interval = LookPause,
+            Scope = () => MetadataTerm.Of(channels),
+            Backoff = Backoff,
+        },
+    ];
 
-    private async Task KeepAsync(LedChannel led, CancellationToken ct)
+    private async Task RunAsync(JobRun run)
     {
-        using var leading = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var ended = EndWithAsync(led, leading);
-        var retries = 0;
-        var seen = (Version: 0L, Lsn: -1L);
-        while (!leading.IsCancellationRequested)
+        if (channels.Find(MetadataChannel.Name) is not { } led)
         {
-            try
-            {
-                var topology = await cluster.TopologyAsync(leading.Token);
-                var now = (topology.Version, Lsn: copy.State.LastLsn);
-                if (now != seen)
-                {
-                    seen = await AlignAsync(led, topology, leading.Token) ? now : seen;
-                }
-
-                foreach (var expired in MetadataBatches.Of(deletedTopics.Expired()))
-                {
-                    await led.CommandAsync(expired, producer: null);
-                }
-
-                retries = 0;
-                await Task.Delay(LookPause, time, leading.Token);
-            }
-            catch (Exception e) when (e is ControlPlaneException or ApiException)
-            {
-                LogNotAligned(log, led.Term, e.Message);
-                await Task.Delay(Backoff.Delay(retries++, random), time, leading.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-            catch (OperationCanceledException) when (leading.IsCancellationRequested)
-            {
-                break;
-            }
-            catch (Exception e)
-            {
-                // Without this loop the catalogue would say for ever what was true once.
-                LogBroken(log, e);
-                await Task.Delay(Backoff.Delay(retries++, random), time, leading.Token)
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            return;
         }
 
-        await ended;
+        var topology = await cluster.TopologyAsync(run.Token);
+        var now = (led.Term, topology.Version, copy.State.LastLsn);
+        if (now != _aligned && await AlignAsync(led, topology, run))
+        {
+            _aligned = now;
+        }
+
+        foreach (var expired in MetadataBatches.Of(deletedTopics.Expired()))
+        {
+            await led.CommandAsync(expired, producer: null);
+        }
     }
 
     /// <summary>One look. Answers whether there was nothing to do: only then is it over until something changes.</summary>
-    private async Task<bool> AlignAsync(LedChannel led, TopologyView topology, CancellationToken ct)
+    private async Task<bool> AlignAsync(LedChannel led, TopologyView topology, JobRun run)
     {
         // Behind the back of all else: a control plane that takes long for one topic must not keep the catalogue from following the others.
         var unassigned = copy.State.UnassignedTopics;
@@ -110,9 +77,10 @@ internal sealed partial class CatalogueKeeper(
             await WriteAsync(led, some);
         }
 
-        if (await deletedChannels.RemoveAsync(led, topology, retired, ct) is { } problem)
+        if (await deletedChannels.RemoveAsync(led, topology, retired, run.Token) is { } problem)
         {
-            LogNotRemoved(log, problem);
+            run.Fail($"channels of deleted topics are not removed yet: {problem}");
+            run.NextAfter = LookPause;
             return false;
         }
 
@@ -147,24 +115,6 @@ internal sealed partial class CatalogueKeeper(
 
     private static bool IsRefusal(ApiException e) => e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.NotFound or ApiErrorCode.InvalidArgument;
 
-    private static async Task EndWithAsync(LedChannel led, CancellationTokenSource leading)
-    {
-        Task end = led.WaitEndAsync();
-        await end.WaitAsync(leading.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await leading.CancelAsync();
-    }
-
-    [LoggerMessage(
-        Level = LogLevel.Warning,
-        Message = "Failed to sync the metadata with the cluster state at term {Term}, retrying: {Reason}")]
-    private static partial void LogNotAligned(ILogger log, long term, string reason);
-
-    [LoggerMessage(Level = LogLevel.Information, Message = "Some channels of deleted topics are not removed yet, retrying: {Reason}")]
-    private static partial void LogNotRemoved(ILogger log, string reason);
-
     [LoggerMessage(Level = LogLevel.Warning, Message = "The metadata rejected {Command} while syncing with the cluster state: {Reason}")]
     private static partial void LogRefused(ILogger log, string command, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while syncing the metadata with the cluster state; retrying")]
-    private static partial void LogBroken(ILogger log, Exception exception);
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -8,26 +9,28 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Metadata;
 
 /// <summary>Tells the catalogue, now and then, how far the partitions led here can be read, where that has moved. What is lost is told the next time; what comes late changes nothing, since the catalogue keeps the highest.</summary>
-internal sealed partial class HighWatermarks(
-    ChannelTable channels, MetadataCopy copy, MetadataForwarder forwarder, MetadataWriter writer, IOptions<ClusterSettings> cluster, IOptions<MetadataSettings> settings, TimeProvider time, ILogger<HighWatermarks> log)
-    : BackgroundService
+internal sealed class HighWatermarks(
+    ChannelTable channels,
+    MetadataCopy copy,
+    MetadataForwarder forwarder,
+    MetadataWriter writer,
+    IOptions<ClusterSettings> cluster,
+    IOptions<MetadataSettings> settings) : IJobSource
 {
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("high-watermarks", "Check that the node reaches the metadata leader. Clients are not affected.", RunAsync)
+        {
+            Interval = TimeSpan.FromMilliseconds(settings.Value.HighWatermarkIntervalMs),
+            DelaysFirstRun = true,
+        },
+    ];
+
+    private async Task RunAsync(JobRun run)
     {
-        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(settings.Value.HighWatermarkIntervalMs), time);
-        try
+        foreach (var some in Moved().Chunk(MetadataLimits.MaxCommandsPerRequest))
         {
-            while (await timer.WaitForNextTickAsync(stoppingToken))
-            {
-                foreach (var some in Moved().Chunk(MetadataLimits.MaxCommandsPerRequest))
-                {
-                    await TellAsync(some, stoppingToken);
-                }
-            }
-        }
-        catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-        {
-            // The node stops.
+            await TellAsync(some, run, run.Token);
         }
     }
 
@@ -47,7 +50,7 @@ internal sealed partial class HighWatermarks(
         return moved;
     }
 
-    private async Task TellAsync(MetadataCommand[] commands, CancellationToken ct)
+    private async Task TellAsync(MetadataCommand[] commands, JobRun run, CancellationToken ct)
     {
         try
         {
@@ -55,25 +58,12 @@ internal sealed partial class HighWatermarks(
             var request = new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body);
             if (await forwarder.AnswerAsync(request, async (led, _) => Results.Json(await writer.WriteAsync(led, commands, producer: null, ct), BatonJson.Options), ct) is ForwardedAnswer { Status: not StatusCodes.Status200OK } refused)
             {
-                LogNotTold(log, commands.Length, $"the metadata leader responded {refused.Status}");
+                run.Fail($"the metadata leader responded {refused.Status}");
             }
         }
         catch (ApiException e)
         {
-            LogNotTold(log, commands.Length, e.Message);
-        }
-        catch (Exception e) when (!ct.IsCancellationRequested)
-        {
-            // The next round tells the same and more; without this loop none would.
-            LogBroken(log, e);
+            run.Fail(e.Message);
         }
     }
-
-    [LoggerMessage(
-        Level = LogLevel.Information,
-        Message = "Failed to store the high watermarks of {Count} partitions in the metadata, will retry: {Reason}")]
-    private static partial void LogNotTold(ILogger log, int count, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while storing high watermarks in the metadata; will retry")]
-    private static partial void LogBroken(ILogger log, Exception exception);
 }

@@ -1,6 +1,6 @@
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Transactions;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Groups;
 using Baton.Node.Mirror;
@@ -8,16 +8,16 @@ using Baton.Node.Mirror;
 namespace Baton.Node.Metadata;
 
 /// <summary>Expires idle state on the primary's metadata leader. A secondary gets the deletions from its primary.</summary>
-internal sealed partial class IdleSweep(
+internal sealed class IdleSweep(
     ChannelTable channels,
     MetadataCopy copy,
     MirrorRole role,
     GroupCoordinator groups,
     ModernCoordinator modern,
-    IdleEviction eviction,
-    TimeProvider time,
-    ILogger<IdleSweep> log) : BackgroundService
+    IdleEviction eviction) : IJobSource
 {
+    private const string Fix = "Fix the cause, or try `baton move __metadata`. Idle groups and transactional ids stay meanwhile.";
+
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
     public async Task SweepAsync()
@@ -30,22 +30,12 @@ internal sealed partial class IdleSweep(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("idle-expiry", Fix, run => SweepAsync().WaitAsync(run.Token))
         {
-            await Task.Delay(Interval, time, stoppingToken);
-            try
-            {
-                await SweepAsync().WaitAsync(stoppingToken);
-            }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-            {
-                LogFailed(log, e is ApiException ? null : e, e.Message);
-            }
-        }
-    }
-
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to expire idle groups and transactional ids, retrying: {Reason}")]
-    private static partial void LogFailed(ILogger log, Exception? exception, string reason);
+            Interval = Interval,
+            DelaysFirstRun = true,
+        },
+    ];
 }

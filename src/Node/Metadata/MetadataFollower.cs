@@ -3,6 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Retries;
 using Baton.Core.Wal;
+using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -40,8 +41,7 @@ internal sealed partial class MetadataFollower(
     IOptions<ClusterSettings> cluster,
     IOptions<FollowSettings> follow,
     TimeProvider time,
-    Random random,
-    ILogger<MetadataFollower> log) : BackgroundService
+    ILogger<MetadataFollower> log) : IJobSource
 {
     /// <summary>How often the log is looked at while no leader pushes.</summary>
     private static readonly TimeSpan LookPause = TimeSpan.FromSeconds(1);
@@ -69,76 +69,78 @@ internal sealed partial class MetadataFollower(
         Volatile.Read(ref _differs).TrySetResult();
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await leader.Heard.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        var retries = 0;
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("metadata-follower", "Check that the node is up to date, and reaches the metadata leader and the storage.", RunAsync)
         {
-            // Taken before the look, so that no change falls between the two.
-            var (heard, opened) = (leader.Changed, channels.Opened);
-            LeaderHint? followed = null;
-            try
+            Interval = TimeSpan.Zero,
+            Signals = () => [leader.Changed, channels.Opened],
+            Scope = () => JobScope.After(leader.Heard),
+            Backoff = new ExponentialBackoff(follow.Value.RetryDelayMs, follow.Value.RetryMaxDelayMs),
+        },
+    ];
+
+    private async Task RunAsync(JobRun run)
+    {
+        // Taken before the look, so that no change falls between the two.
+        var (heard, opened) = (leader.Changed, channels.Opened);
+        LeaderHint? followed = null;
+        try
+        {
+            if (!_recovered || _differs.Task.IsCompleted)
             {
-                if (!_recovered || _differs.Task.IsCompleted)
-                {
-                    await RecoverAsync(stoppingToken);
-                }
-
-                if (channels.Find(MetadataChannel.Name) is { } led)
-                {
-                    await led.WaitEndAsync().WaitAsync(stoppingToken);
-                    continue;
-                }
-
-                if (leader.Known is { } known && !string.Equals(known.NodeId, node.Value.Id, StringComparison.Ordinal))
-                {
-                    followed = known;
-                    await FollowAsync(known, () => retries = 0, stoppingToken);
-                }
-
-                // Nobody pushes: what a leader that this node does not know of has written is seen in the log.
-                await Task.WhenAny(heard, opened, Task.Delay(LookPause, time, stoppingToken));
-                if (!heard.IsCompleted && channels.Find(MetadataChannel.Name) is null)
-                {
-                    await ReadAsync(stoppingToken);
-                }
+                await RecoverAsync(run.Token);
             }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
+
+            if (channels.Find(MetadataChannel.Name) is { } led)
             {
+                run.Progress();
+                await run.IdleAsync(led.WaitEndAsync());
                 return;
             }
-            catch (UnknownMetadataCommandException e)
-            {
-                // Left out, it would make this node's answers wrong for good. Only another version of this program helps.
-                Volatile.Write(ref _problem, e.Message);
-                LogStopped(log, copy.State.LastLsn, e.Message);
-                return;
-            }
-            catch (WalTrimmedException e)
-            {
-                LogTrimmed(log, copy.State.LastLsn, e.Message);
-                _recovered = false;
-            }
-            catch (Exception e) when (e is FeedException or WalFaultedException or WalDamagedException)
-            {
-                Volatile.Write(ref _problem, e is FeedException ? null : "its log cannot be read at the moment");
-                LogBroken(log, copy.State.LastLsn, e.Message);
-                if (e is FeedException && followed is { } silent)
-                {
-                    monitor.CallFailed(MetadataChannel.Name, silent, e);
-                    leader.Missed(silent);
-                }
 
-                await Task.WhenAny(heard, opened, Task.Delay(Backoff(retries++), time, stoppingToken));
-            }
-            catch (Exception e)
+            if (leader.Known is { } known && !string.Equals(known.NodeId, node.Value.Id, StringComparison.Ordinal))
             {
-                // Without this loop the copy stands still for good, and nobody would know.
-                Volatile.Write(ref _problem, "an unexpected error; the node's log has the details");
-                LogUnexpected(log, e);
-                await Task.Delay(Backoff(retries++), time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                followed = known;
+                await FollowAsync(known, run.Progress, run.Token);
             }
+
+            // Nobody pushes: what a leader that this node does not know of has written is seen in the log.
+            await Task.WhenAny(heard, opened, Task.Delay(LookPause, time, run.Token));
+            if (!heard.IsCompleted && channels.Find(MetadataChannel.Name) is null)
+            {
+                await ReadAsync(run.Token);
+            }
+        }
+        catch (UnknownMetadataCommandException e)
+        {
+            // Left out, it would make this node's answers wrong for good. Only another version of this program helps.
+            Volatile.Write(ref _problem, e.Message);
+            run.Fail($"after LSN {copy.State.LastLsn}: {e.Message}");
+            run.Finish();
+        }
+        catch (WalTrimmedException e)
+        {
+            LogTrimmed(log, copy.State.LastLsn, e.Message);
+            _recovered = false;
+        }
+        catch (FeedException e)
+        {
+            Volatile.Write(ref _problem, null);
+            if (followed is { } silent)
+            {
+                monitor.CallFailed(MetadataChannel.Name, silent, e);
+                leader.Missed(silent);
+            }
+
+            throw;
+        }
+        catch (Exception e) when (!run.Token.IsCancellationRequested)
+        {
+            var isStorage = e is WalFaultedException or WalDamagedException;
+            Volatile.Write(
+                ref _problem, isStorage ? "its log cannot be read at the moment" : "an unexpected error; the node's log has the details");
+            throw;
         }
     }
 
@@ -268,9 +270,6 @@ internal sealed partial class MetadataFollower(
 
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    private TimeSpan Backoff(int retry) =>
-        new ExponentialBackoff(follow.Value.RetryDelayMs, follow.Value.RetryMaxDelayMs).Delay(retry, random);
-
     [LoggerMessage(
         Level = LogLevel.Information,
         Message = "Loaded the metadata through LSN {Lsn}, from the newest snapshot and {Records} later records, in {ElapsedMs} ms")]
@@ -281,17 +280,8 @@ internal sealed partial class MetadataFollower(
         Message = "Following the metadata of node {NodeId} (term {Term}, last LSN {LeaderLsn}) from LSN {Lsn}")]
     private static partial void LogFollowing(ILogger log, string nodeId, long term, long leaderLsn, long lsn);
 
-    [LoggerMessage(Level = LogLevel.Information, Message = "Metadata replication was interrupted at LSN {Lsn}, retrying: {Reason}")]
-    private static partial void LogBroken(ILogger log, long lsn, string reason);
-
     [LoggerMessage(
         Level = LogLevel.Information,
         Message = "The metadata log after LSN {Lsn} was trimmed; loading a snapshot instead: {Reason}")]
     private static partial void LogTrimmed(ILogger log, long lsn, string reason);
-
-    [LoggerMessage(Level = LogLevel.Critical, Message = "Metadata replication has stopped at LSN {Lsn} on this node: {Reason}")]
-    private static partial void LogStopped(ILogger log, long lsn, string reason);
-
-    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error in metadata replication; retrying")]
-    private static partial void LogUnexpected(ILogger log, Exception exception);
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Settings;
@@ -16,11 +17,11 @@ internal sealed class LagWatch(
     PeerClusters peers,
     WitnessWatch witness,
     IOptions<NodeSettings> settings,
-    TimeProvider time,
-    ILogger<LagWatch> log) : BackgroundService
+    ILogger<LagWatch> log) : IJobSource
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
+    private readonly LagDetector _detector = new();
     private volatile SecondaryLag? _lag;
 
     /// <summary>The health as of the last sample.</summary>
@@ -33,17 +34,20 @@ internal sealed class LagWatch(
         MayBeReplaced = witness.MayBeReplaced,
     };
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var detector = new LagDetector();
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("mirror-lag", "Restart the node: readers may stay at this secondary although it is behind.", SampleAsync)
         {
-            var changed = role.Changed;
-            var primary = role.Mirror is { IsRedacted: false } mirror ? mirror.Peer(mirror.Source) : null;
-            _lag = detector.Sample(primary is null ? [] : Marks()) ? detector.Judge(await ServesAsync(primary!, stoppingToken)) : null;
-            await Waits.ForAnyAsync([changed], primary is null ? Timeout.InfiniteTimeSpan : Every, time, stoppingToken);
-        }
+            Interval = Every,
+            Signals = () => [role.Changed],
+        },
+    ];
+
+    private async Task SampleAsync(JobRun run)
+    {
+        var primary = role.Mirror is { IsRedacted: false } mirror ? mirror.Peer(mirror.Source) : null;
+        _lag = _detector.Sample(primary is null ? [] : Marks()) ? _detector.Judge(await ServesAsync(primary!, run.Token)) : null;
+        run.NextAfter = primary is null ? Timeout.InfiniteTimeSpan : Every;
     }
 
     // By assignment, so that a channel that does not open counts too.

@@ -6,6 +6,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Retries;
+using Baton.Edge.Jobs;
 using Baton.Node.Audit;
 using Baton.Node.Channels;
 using Baton.Node.Groups;
@@ -37,8 +38,7 @@ internal sealed class MetadataMirror(
     NodeVersions versions,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
-    Random random,
-    ILogger<MetadataMirror> log) : BackgroundService
+    ILogger<MetadataMirror> log) : IJobSource
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 50, MaxMs: 500);
 
@@ -51,41 +51,50 @@ internal sealed class MetadataMirror(
 
     private static readonly TimeSpan SweepEvery = TimeSpan.FromMinutes(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        var (retries, logged) = (0, "");
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("metadata-mirroring", "Fix the cause, or try another metadata leader with `baton move __metadata`.", RunAsync)
         {
-            var (changed, opened, led) = (role.Changed, channels.Opened, channels.Find(MetadataChannel.Name));
-            var pause = SweepEvery;
-            try
-            {
-                if (led is not null && role.Standing is { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
-                {
-                    await DropOldAsync(led);
-                    await (mirror.Source is null
-                        ? LeadAsync(led, standing)
-                        : FollowAsync(led, standing, changed, Succeeded, stoppingToken));
-                    pause = (mirror.Source is null ? await syncKeeper.StepAsync(led, mirror, stoppingToken) : null) ?? pause;
-                }
-            }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-            {
-                led!.Copy.Failed(e is PeerException or ApiException ? e.Message : "an unexpected error; the node's log has the details");
-                if (e.Message != logged)
-                {
-                    log.LogWarning(
-                        e is PeerException or ApiException ? null : e, "Failed to mirror the metadata, retrying: {Reason}", e.Message);
-                }
+            Interval = SweepEvery,
+            Signals = () => [role.Changed],
+            Scope = () => MetadataTerm.Of(channels),
+            Backoff = Backoff,
+        },
+    ];
 
-                (pause, logged) = (Backoff.Delay(retries++, random), e.Message);
-            }
-
-            await Waits.ForAnyAsync([changed, led is null ? opened : led.WaitEndAsync()], pause, time, stoppingToken);
+    private async Task RunAsync(JobRun run)
+    {
+        var changed = role.Changed;
+        if (channels.Find(MetadataChannel.Name) is not { } led
+            || role.Standing is not { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
+        {
+            return;
         }
 
-        void Succeeded() => (retries, logged) = (0, "");
+        try
+        {
+            await DropOldAsync(led);
+            if (mirror.Source is null)
+            {
+                await LeadAsync(led, standing);
+                run.NextAfter = await syncKeeper.StepAsync(led, mirror, run.Token);
+            }
+            else
+            {
+                await FollowAsync(led, standing, changed, run);
+            }
+        }
+        catch (Exception e) when (!run.Token.IsCancellationRequested)
+        {
+            led.Copy.Failed(e is PeerException or ApiException ? e.Message : "an unexpected error; the node's log has the details");
+            if (e is not PeerException)
+            {
+                throw;
+            }
+
+            // The mirror's status reports a primary that is away.
+            run.BackOff(e.Message);
+        }
     }
 
     private async Task LeadAsync(LedChannel led, ReplicateStanding standing)
@@ -107,13 +116,13 @@ internal sealed class MetadataMirror(
     }
 
     /// <summary>Copies until the configuration changes or the leadership ends.</summary>
-    private async Task FollowAsync(LedChannel led, ReplicateStanding standing, Task changed, Action succeeded, CancellationToken stopping)
+    private async Task FollowAsync(LedChannel led, ReplicateStanding standing, Task changed, JobRun run)
     {
         groups.EndAll();
         led.Secondaries.Forget();
-        using var following = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var copying = CopyAsync(led, standing, succeeded, following.Token);
-        await Task.WhenAny(copying, changed, led.WaitEndAsync());
+        using var following = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
+        var copying = CopyAsync(led, standing, run.Progress, following.Token);
+        await Task.WhenAny(copying, changed);
         var hasFailed = copying.IsCompleted;
         await following.CancelAsync();
 

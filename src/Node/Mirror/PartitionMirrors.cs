@@ -2,6 +2,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Metadata;
@@ -24,7 +25,7 @@ internal sealed class PartitionMirrors(
     DivergedTopics diverged,
     TimeProvider time,
     Random random,
-    ILogger<PartitionMirrors> log) : BackgroundService
+    ILogger<PartitionMirrors> log) : IJobSource
 {
     /// <summary>Between two assignments, and between two routes while the last one is wrong.</summary>
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(100);
@@ -34,33 +35,44 @@ internal sealed class PartitionMirrors(
 
     private static readonly TimeSpan MaxMetadataAge = TimeSpan.FromSeconds(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("partition-mirroring", "Restart the node: its partitions fall behind the primary's.", RunAsync)
         {
-            var changed = role.Changed;
-            if (role.Standing is { Mirror: { Source: not null, IsRedacted: false } } standing)
-            {
-                using var following = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
-                var follow = FollowAsync(standing, following.Token);
-                await Task.WhenAny(follow, changed);
-                await following.CancelAsync();
-                await follow;
-            }
-            else
-            {
-                await changed.WaitAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+            Scope = AsSecondary,
+            Backoff = new(Soon.TotalMilliseconds, RouteEvery.TotalMilliseconds),
+        },
+    ];
+
+    private JobScope AsSecondary()
+    {
+        var changed = role.Changed;
+        return new(role.Standing?.Mirror is { Source: not null, IsRedacted: false }, changed);
+    }
+
+    private async Task RunAsync(JobRun run)
+    {
+        if (role.Standing is not { Mirror: { Source: not null, IsRedacted: false } } standing)
+        {
+            return;
+        }
+
+        var fetchers = new Dictionary<Uri, Fetcher>();
+        try
+        {
+            await FollowAsync(standing, fetchers, run);
+        }
+        finally
+        {
+            await Task.WhenAll(fetchers.Values.Select(f => f.DisposeAsync().AsTask()));
         }
     }
 
-    private async Task FollowAsync(ReplicateStanding standing, CancellationToken ct)
+    private async Task FollowAsync(ReplicateStanding standing, Dictionary<Uri, Fetcher> fetchers, JobRun run)
     {
         var primary = standing.Mirror!.Peer(standing.Mirror.Source)!;
-        var fetchers = new Dictionary<Uri, Fetcher>();
         var (route, routeAt, isWrong) = ((MirrorRoute?)null, 0L, false);
-        while (!ct.IsCancellationRequested)
+        while (true)
         {
             var state = copy.State.Mirror;
             var partitions = state?.Source == primary.ClusterId && !HasMissedTopic() ? Partitions() : [];
@@ -69,7 +81,7 @@ internal sealed class PartitionMirrors(
             {
                 if (partitions.Count > 0 && (route is null || isWrong || time.GetElapsedTime(routeAt) >= RouteEvery))
                 {
-                    (route, routeAt) = (await peers.RouteAsync(primary, isWrong, ct), time.GetTimestamp());
+                    (route, routeAt) = (await peers.RouteAsync(primary, isWrong, run.Token), time.GetTimestamp());
                 }
 
                 var byNode = partitions.ToLookup(p => route?.LeaderOf(p.Topic.Name, p.Partition));
@@ -90,15 +102,10 @@ internal sealed class PartitionMirrors(
                 partitions.ForEach(p => p.Led.Copy.Failed(e.Message));
                 pause = RouteEvery;
             }
-            catch (OperationCanceledException) when (ct.IsCancellationRequested)
-            {
-                break;
-            }
 
-            await Task.Delay(pause, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            run.Progress();
+            await Task.Delay(pause, time, run.Token);
         }
-
-        await Task.WhenAll(fetchers.Values.Select(f => f.DisposeAsync().AsTask()));
     }
 
     // A fetch acknowledges records by the topic's origin, which a retired copy shares with the copy that replaced it. A topic's id is the

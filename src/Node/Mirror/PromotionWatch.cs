@@ -2,6 +2,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Witness;
+using Baton.Edge.Jobs;
 using Baton.Node.Cdc;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
@@ -22,7 +23,7 @@ internal sealed class PromotionWatch(
     CdcSurroundings cdc,
     ControlPlaneClient controlPlane,
     TimeProvider time,
-    ILogger<PromotionWatch> log) : BackgroundService
+    ILogger<PromotionWatch> log) : IJobSource
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
@@ -34,22 +35,25 @@ internal sealed class PromotionWatch(
 
     private (long Version, string? Successor) _reconnected;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("promotion-check", "Run `baton doctor`: the control plane must record that another cluster was promoted.", RunAsync)
         {
-            var changed = role.Changed;
-            if (role.Standing is { Mirror: not { IsRedacted: true } } standing)
-            {
-                await CheckAsync(standing, stoppingToken);
-                await ReconnectSendersAsync(standing);
-                await ReportAsync(standing, stoppingToken);
-            }
+            Interval = Every,
+            Signals = () => [role.Changed],
+        },
+    ];
 
-            await Waits.ForAnyAsync(
-                [changed], role.Mirror is { Candidates.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan, time, stoppingToken);
+    private async Task RunAsync(JobRun run)
+    {
+        if (role.Standing is { Mirror: not { IsRedacted: true } } standing)
+        {
+            await CheckAsync(standing, run.Token);
+            await ReconnectSendersAsync(standing);
+            await ReportAsync(standing, run.Token);
         }
+
+        run.NextAfter = role.Mirror is { Candidates.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan;
     }
 
     private async Task CheckAsync(ReplicateStanding standing, CancellationToken stopping)
@@ -100,18 +104,9 @@ internal sealed class PromotionWatch(
     // Without a broadcast id the cluster is older than 0.5.0, and only the senders' reports record its promotion.
     private async Task ReportAsync(ReplicateStanding standing, CancellationToken stopping)
     {
-        if (role.PromotionUnder(standing) is not { PromotionBroadcastId: { } broadcastId, ClusterId: var successor })
-        {
-            return;
-        }
-
-        try
+        if (role.PromotionUnder(standing) is { PromotionBroadcastId: { } broadcastId, ClusterId: var successor })
         {
             await controlPlane.ReportSupersessionAsync(new SupersessionReport(standing.Version, successor, broadcastId), stopping);
-        }
-        catch (ControlPlaneException e)
-        {
-            log.LogWarning("Failed to report that cluster {Successor} was promoted, retrying: {Reason}", successor, e.Message);
         }
     }
 

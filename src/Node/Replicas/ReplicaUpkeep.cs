@@ -1,56 +1,34 @@
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
 
 /// <summary>Maintains the replica store at startup and every second, and closes it when all its users have stopped.</summary>
-internal sealed partial class ReplicaUpkeep(ReplicaStore store, ChannelTable channels, TimeProvider time, ILogger<ReplicaUpkeep> log)
-    : BackgroundService, IHostedLifecycleService
+internal sealed class ReplicaUpkeep(ReplicaStore store, ChannelTable channels) : IJobSource
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private const string Fix = "Check the disk of 'Replicas:Folder', or replace the node. Reads go to the storage account meanwhile.";
 
-    public Task StartingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-    public Task StoppedAsync(CancellationToken cancellationToken) => store.CloseAsync();
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        var isFailing = false;
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("replica-disk", Fix, MaintainAsync)
         {
-            try
-            {
-                // No feed tells the replica of a channel that this node now leads.
-                foreach (var led in channels.Held())
-                {
-                    store.Find(led.Name)?.EraseBelow(led.History.ErasedBelowLsn);
-                }
+            Interval = TimeSpan.FromSeconds(1),
 
-                await store.MaintainAsync(stoppingToken);
-                isFailing = false;
-            }
-            catch (IOException e)
-            {
-                if (!isFailing)
-                {
-                    LogFailed(log, e);
-                }
+            // No failover makes a disk fail.
+            Grace = TimeSpan.FromSeconds(3),
+            AfterShutdown = store.CloseAsync,
+        },
+    ];
 
-                isFailing = true;
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                break;
-            }
-
-            await Task.Delay(Interval, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    private async Task MaintainAsync(JobRun run)
+    {
+        // No feed tells the replica of a channel that this node now leads.
+        foreach (var led in channels.Held())
+        {
+            store.Find(led.Name)?.EraseBelow(led.History.ErasedBelowLsn);
         }
-    }
 
-    [LoggerMessage(Level = LogLevel.Error, Message = "Failed to maintain the files of the replicas; retrying every second")]
-    private static partial void LogFailed(ILogger log, Exception exception);
+        await store.MaintainAsync(run.Token);
+    }
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Settings;
@@ -29,37 +30,38 @@ internal sealed partial class UnwantedCopies(
     IOptions<ReplicaLogOptions> options,
     TimeProvider time,
     ILogger<UnwantedCopies> log)
-    : BackgroundService
+    : IJobSource
 {
     private readonly TimeSpan _keep = TimeSpan.FromMilliseconds(options.Value.KeepUnwantedMs);
     private Dictionary<string, long> _unwantedSince = new(StringComparer.Ordinal);
     private long _version;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("replica-deletion", "Check that the node can read the table ClusterState. Unassigned replicas stay on its disk.", RunAsync)
         {
-            await Task.Delay(_keep / 2, time, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            try
-            {
-                await LookAsync(stoppingToken);
-            }
-            catch (ControlPlaneException e)
-            {
-                _unwantedSince.Clear();
-                LogNotAsked(log, e.Message);
-            }
-            catch (OperationCanceledException) when (stoppingToken.IsCancellationRequested)
-            {
-                break;
-            }
-        }
-    }
+            Interval = _keep / 2,
+            DelaysFirstRun = true,
+        },
+    ];
 
     /// <summary>Whether the cluster's state wants this node to keep a copy, or leaves it open.</summary>
     internal static bool IsWanted(TopologyView topology, string nodeId, string channel) =>
         topology.Channels.FirstOrDefault(c => c.Name == channel) is { } known
             && (known.Leader is null || known.Leader == nodeId || known.Replicas.Any(r => r.NodeId == nodeId));
+
+    private async Task RunAsync(JobRun run)
+    {
+        try
+        {
+            await LookAsync(run.Token);
+        }
+        catch (ControlPlaneException)
+        {
+            _unwantedSince.Clear();
+            throw;
+        }
+    }
 
     private async Task LookAsync(CancellationToken ct)
     {
@@ -91,9 +93,4 @@ internal sealed partial class UnwantedCopies(
     [LoggerMessage(
         Level = LogLevel.Information, Message = "Deleted the replica of channel {Channel}: it is no longer assigned to this node")]
     private static partial void LogDropped(ILogger log, string channel);
-
-    [LoggerMessage(
-        Level = LogLevel.Debug,
-        Message = "Failed to check whether idle replicas are still assigned to this node, will retry: {Reason}")]
-    private static partial void LogNotAsked(ILogger log, string reason);
 }

@@ -3,6 +3,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
 using Baton.Core.Transactions;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
 using Baton.Node.Settings;
@@ -21,7 +22,7 @@ internal sealed partial class LogCleaner(
     IOptions<NodeSettings> node,
     IOptions<WalOptions> wal,
     TimeProvider time,
-    ILogger<LogCleaner> log) : BackgroundService
+    ILogger<LogCleaner> log) : IJobSource
 {
     /// <summary>Intervals that a partition is left alone after a failure.</summary>
     private const int BackoffIntervals = 6;
@@ -36,27 +37,33 @@ internal sealed partial class LogCleaner(
         ? new(TimeSpan.FromMilliseconds(node.Value.MaxCleanupDelayMs))
         : null;
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        var running = new Dictionary<LedChannel, Task>();
-        using var timer = new PeriodicTimer(_interval, time);
-        await using var stop = stoppingToken.Register(timer.Dispose);
-        while (await timer.WaitForNextTickAsync(CancellationToken.None))
+    private Dictionary<LedChannel, Task> _running = [];
+
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("cleanup-schedule", "Restart the node: none of its partitions is expired or compacted.", ScheduleAsync)
         {
-            running = running.Where(r => !r.Value.IsCompleted).ToDictionary();
-            var sinceTxnId = TransactionRecovery.SinceTxnId(metadata.State);
-            var idle = channels.Held().Where(led => !running.ContainsKey(led) && CurrentPolicy(led.Name) is not null).ToList();
-            var granted = _budget?.Grant(
-                idle.Where(led => led.Cleanup.Waiting is not null).ToDictionary(led => led, led => led.Cleanup.Waiting!),
-                _interval,
-                idle.Sum(led => led.Cleanup.TakeAppendedBytes()));
-            foreach (var led in idle)
-            {
-                running[led] = CleanAsync(led, sinceTxnId, isGranted: granted?.Contains(led) ?? true, stoppingToken);
-            }
+            Interval = _interval,
+            DelaysFirstRun = true,
+            OnStop = () => Task.WhenAll(_running.Values),
+        },
+    ];
+
+    private Task ScheduleAsync(JobRun run)
+    {
+        _running = _running.Where(r => !r.Value.IsCompleted).ToDictionary();
+        var sinceTxnId = TransactionRecovery.SinceTxnId(metadata.State);
+        var idle = channels.Held().Where(led => !_running.ContainsKey(led) && CurrentPolicy(led.Name) is not null).ToList();
+        var granted = _budget?.Grant(
+            idle.Where(led => led.Cleanup.Waiting is not null).ToDictionary(led => led, led => led.Cleanup.Waiting!),
+            _interval,
+            idle.Sum(led => led.Cleanup.TakeAppendedBytes()));
+        foreach (var led in idle)
+        {
+            _running[led] = CleanAsync(led, sinceTxnId, isGranted: granted?.Contains(led) ?? true, run.Token);
         }
 
-        await Task.WhenAll(running.Values);
+        return Task.CompletedTask;
     }
 
     private TopicPolicy? CurrentPolicy(string channel) =>

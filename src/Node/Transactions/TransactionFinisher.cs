@@ -1,7 +1,10 @@
+using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Status;
 using Baton.Core.Transactions;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
@@ -20,7 +23,7 @@ internal sealed partial class TransactionFinisher(
     PartitionCalls partitions,
     MirrorRole role,
     TimeProvider time,
-    ILogger<TransactionFinisher> log) : BackgroundService
+    ILogger<TransactionFinisher> log) : IJobSource
 {
     private static readonly TimeSpan SweepEvery = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RecoveryBackoff = TimeSpan.FromMilliseconds(100);
@@ -30,6 +33,9 @@ internal sealed partial class TransactionFinisher(
 
     private readonly Lock _gate = new();
     private readonly Dictionary<(LedChannel Led, long TxnId), Task> _finishing = [];
+
+    /// <summary>Why the last attempt at a transaction failed. The sweep drops those that are no longer due.</summary>
+    private readonly ConcurrentDictionary<long, string> _failures = new();
 
     /// <summary>Writes a decided transaction's markers, or aborts one that has timed out. It never fails; the sweep tries again.</summary>
     public Task FinishAsync(LedChannel led, long txnId)
@@ -46,7 +52,7 @@ internal sealed partial class TransactionFinisher(
 
         async Task RunAsync()
         {
-            await GuardAsync(led, $"finish transaction {txnId}", () => MarkAndCompleteAsync(led, txnId));
+            await TryFinishAsync(led, txnId);
             lock (_gate)
             {
                 _finishing.Remove((led, txnId));
@@ -67,32 +73,49 @@ internal sealed partial class TransactionFinisher(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("transaction-completion", "Check the leaders of the transaction's partitions. Committed reads wait for it.", RunAsync)
         {
-            var (opened, led) = (channels.Opened, channels.Find(MetadataChannel.Name));
-            if (led is null)
+            Interval = TimeSpan.Zero,
+            Scope = () => MetadataTerm.Of(channels),
+        },
+    ];
+
+    private async Task RunAsync(JobRun run)
+    {
+        if (channels.Find(MetadataChannel.Name) is not { } led)
+        {
+            return;
+        }
+
+        if (NeedsRecovery(copy.State))
+        {
+            run.NextAfter = RecoveryBackoff;
+            await RecoverAsync(led, run.Token);
+            run.NextAfter = NeedsRecovery(copy.State) ? RecoveryBackoff : TimeSpan.Zero;
+            return;
+        }
+
+        HashSet<long> due = copy.State is { Transactions.LastId: > 0 } state && role.CheckGroups() is null
+            ? [.. state.Transactions.ById.Values.Where(IsDue).Select(t => t.TxnId)]
+            : [];
+        foreach (var txnId in due)
+        {
+            _ = FinishAsync(led, txnId);
+        }
+
+        await copy.WaitAsync(NeedsRecovery, SweepEvery, run.Token);
+        run.NextAfter = TimeSpan.Zero;
+        foreach (var (txnId, reason) in _failures)
+        {
+            if (due.Contains(txnId))
             {
-                await opened.WaitAsync(stoppingToken);
-            }
-            else if (NeedsRecovery(copy.State))
-            {
-                await GuardAsync(led, "check the transactions of the promotion", () => RecoverAsync(led, stoppingToken));
-                await Task.Delay(NeedsRecovery(copy.State) ? RecoveryBackoff : TimeSpan.Zero, time, stoppingToken);
+                run.Fail($"transaction {txnId}: {reason}");
             }
             else
             {
-                if (copy.State is { Transactions.LastId: > 0 } state && role.CheckGroups() is null)
-                {
-                    foreach (var due in state.Transactions.ById.Values.Where(IsDue))
-                    {
-                        _ = FinishAsync(led, due.TxnId);
-                    }
-                }
-
-                await copy.WaitAsync(NeedsRecovery, SweepEvery, stoppingToken);
+                _failures.TryRemove(txnId, out _);
             }
         }
     }
@@ -157,17 +180,23 @@ internal sealed partial class TransactionFinisher(
         }
     }
 
-    private async Task GuardAsync(LedChannel led, string what, Func<Task> workAsync)
+    private async Task TryFinishAsync(LedChannel led, long txnId)
     {
         try
         {
-            await workAsync();
+            await MarkAndCompleteAsync(led, txnId);
+            _failures.TryRemove(txnId, out _);
         }
         catch (Exception e)
         {
             // The next leader, or the next sweep, begins again from the metadata.
             var isExpected = led.Ended || e is OperationCanceledException || role.CheckGroups() is not null;
-            LogFailed(log, isExpected ? LogLevel.Debug : LogLevel.Warning, e is ApiException ? null : e, what, e.Message);
+            var level = isExpected || _failures.ContainsKey(txnId) ? LogLevel.Debug : LogLevel.Warning;
+            LogFailed(log, level, e is ApiException ? null : e, txnId, e.Message);
+            if (!isExpected)
+            {
+                _failures[txnId] = JobHealth.ReasonOf(e);
+            }
         }
     }
 
@@ -179,6 +208,6 @@ internal sealed partial class TransactionFinisher(
         Message = "The promotion may have torn transaction {TxnId} of {TransactionalId} (producer {ProducerId}): {Reason}")]
     private static partial void LogTorn(ILogger log, long txnId, string transactionalId, long producerId, string reason);
 
-    [LoggerMessage(Message = "Failed to {What}, retrying: {Reason}")]
-    private static partial void LogFailed(ILogger log, LogLevel level, Exception? exception, string what, string reason);
+    [LoggerMessage(Message = "Failed to finish transaction {TxnId}, retrying: {Reason}")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception? exception, long txnId, string reason);
 }

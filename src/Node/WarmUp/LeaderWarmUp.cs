@@ -1,4 +1,5 @@
 using Baton.Core.Time;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Metadata;
 using Baton.Node.Settings;
@@ -12,45 +13,51 @@ namespace Baton.Node.WarmUp;
 /// </summary>
 internal sealed partial class LeaderWarmUp(
     MetadataLeader metadata, ChannelTable channels, IOptions<NodeSettings> settings, TimeProvider time, ILogger<LeaderWarmUp> log)
-    : BackgroundService
+    : IJobSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<Job> Jobs()
     {
-        if (!settings.Value.RehearseOpening)
+        if (settings.Value.RehearseOpening)
+        {
+            yield return new("warm-up", "Restart the node, or turn Node:RehearseOpening off.", RunAsync)
+            {
+                Interval = PollInterval,
+                DelaysFirstRun = true,
+                Scope = () => JobScope.After(metadata.Heard),
+            };
+        }
+    }
+
+    private async Task RunAsync(JobRun run)
+    {
+        // The warm-up can keep the thread pool busy for long enough that a leader misses a gateway's ping.
+        if (channels.OwnsAny)
         {
             return;
         }
 
+        run.Finish();
         try
         {
-            await metadata.Heard.WaitAsync(stoppingToken);
-
-            // The warm-up can keep the thread pool busy for long enough that a leader misses a gateway's ping.
-            do
-            {
-                await Task.Delay(PollInterval, time, stoppingToken);
-            }
-            while (channels.OwnsAny);
-
             var began = time.GetTimestamp();
-            using var limit = new Deadline(Timeout, time, stoppingToken);
+            using var limit = new Deadline(Timeout, time, run.Token);
             await using var node = new ScratchNode(log);
             await new WarmUpLoad(node, limit.Token).RunAsync();
             LogDone(log, (long)time.GetElapsedTime(began).TotalMilliseconds);
         }
-        catch (Exception e)
+        catch (Exception e) when (!run.Token.IsCancellationRequested)
         {
-            // An exception that left this method would stop the node.
-            LogFailed(log, stoppingToken.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning, e);
+            // No problem for status: the node serves as well without it, and an operator can do nothing.
+            LogFailed(log, e);
         }
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Warmed up for a failover in {ElapsedMs} ms")]
     private static partial void LogDone(ILogger log, long elapsedMs);
 
-    [LoggerMessage(Message = "The warm-up did not finish, so this node's first takeover may be slower")]
-    private static partial void LogFailed(ILogger log, LogLevel level, Exception exception);
+    [LoggerMessage(Level = LogLevel.Warning, Message = "The warm-up did not finish, so this node's first takeover may be slower")]
+    private static partial void LogFailed(ILogger log, Exception exception);
 }

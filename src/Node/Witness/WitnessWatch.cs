@@ -1,9 +1,11 @@
+using System.Runtime.ExceptionServices;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Retries;
 using Baton.Core.Witness;
+using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
 using Baton.Node.Channels;
 using Baton.Node.Mirror;
@@ -33,7 +35,7 @@ internal sealed class WitnessWatch(
     IOptions<NodeSettings> self,
     TimeProvider time,
     Random random,
-    ILogger<WitnessWatch> log) : BackgroundService
+    ILogger<WitnessWatch> log) : IJobSource
 {
     private static readonly ExponentialBackoff Backoff = new(FirstMs: 1_000, MaxMs: 5_000);
 
@@ -44,6 +46,7 @@ internal sealed class WitnessWatch(
     private static readonly TimeSpan HealthyWithin = TimeSpan.FromSeconds(2.5);
 
     private volatile Observation _seen = new(null, null, default, default);
+    private Watch? _watch;
 
     private enum Need
     {
@@ -66,49 +69,50 @@ internal sealed class WitnessWatch(
         return new PeerReport(standing.Version, loss, role.Metadata.BestMode() == PromotionMode.Lossless) { Since = seen.Since };
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        while (!stoppingToken.IsCancellationRequested)
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("witness-reports", "Run `baton doctor`: without the control plane's queues, the witness is not asked to act.", SampleAsync)
         {
-            var changed = role.Changed;
-            await (RoleOf(role.Standing) is { } watched
-                ? WatchAsync(watched, stoppingToken)
-                : Waits.ForAnyAsync([changed], Timeout.InfiniteTimeSpan, time, stoppingToken));
-        }
-    }
+            Signals = () => [role.Changed],
+        },
+    ];
 
     // Silence that was observed in one role says nothing in the next.
     private static string? RoleOf(ReplicateStanding? standing) =>
         standing?.Mirror is { Witness: not null, IsRedacted: false } mirror ? $"{mirror.Source}/{mirror.PrimarySince}" : null;
 
-    private async Task WatchAsync(string watched, CancellationToken ct)
+    private Task SampleAsync(JobRun run)
     {
-        var (silence, stall, timeouts, sampledAt) = (new PeerSilence(), new PeerSilence(), new TimeoutStreak(), time.GetTimestamp());
-        var (reported, reports, dueAt, sending) = ((Need.Nothing, 0L), 0, TimeSpan.Zero, Task.CompletedTask);
-        while (role.Standing is { } standing && RoleOf(standing) == watched)
+        if (role.Standing is not { } standing || RoleOf(standing) is not { } watched)
         {
-            var elapsed = time.GetElapsedTime(sampledAt);
-            sampledAt = time.GetTimestamp();
-            var (need, loss) = standing.Mirror!.Source is { } primary
-                ? SamplePrimary(standing.Mirror, primary, silence, stall, elapsed)
-                : SampleSecondary(standing, silence, stall, timeouts, elapsed);
-            _seen = new(watched, loss, _seen.Loss is null ? time.GetUtcNow() : _seen.Since, silence.Observed);
-            if (reported != (need, standing.Version))
-            {
-                (reported, reports, dueAt) = ((need, standing.Version), 0, TimeSpan.Zero);
-            }
-
-            if (need != Need.Nothing && sending.IsCompleted && time.GetElapsedTime(0) >= dueAt)
-            {
-                dueAt = time.GetElapsedTime(0) + (need == Need.Waiting ? AwayInterval : Backoff.Delay(reports++, random));
-                sending = SendAsync(loss, ct);
-            }
-
-            await Task.Delay(PeerSilence.Interval, time, ct);
+            _watch = null;
+            return Task.CompletedTask;
         }
 
-        await sending;
+        var watch = _watch = _watch?.Role == watched ? _watch : new Watch(watched, time.GetTimestamp());
+        var elapsed = time.GetElapsedTime(watch.SampledAt);
+        (watch.SampledAt, run.NextAfter) = (time.GetTimestamp(), PeerSilence.Interval);
+        var (need, loss) = standing.Mirror!.Source is { } primary
+            ? SamplePrimary(standing.Mirror, primary, watch.Silence, watch.Stall, elapsed)
+            : SampleSecondary(standing, watch.Silence, watch.Stall, watch.Timeouts, elapsed);
+        _seen = new(watched, loss, _seen.Loss is null ? time.GetUtcNow() : _seen.Since, watch.Silence.Observed);
+        if (watch.Reported != (need, standing.Version))
+        {
+            (watch.Reported, watch.Reports, watch.DueAt) = ((need, standing.Version), 0, TimeSpan.Zero);
+        }
+
+        if (need == Need.Nothing)
+        {
+            watch.Failure = null;
+        }
+        else if (watch.Sending.IsCompleted && time.GetElapsedTime(0) >= watch.DueAt)
+        {
+            watch.DueAt = time.GetElapsedTime(0) + (need == Need.Waiting ? AwayInterval : Backoff.Delay(watch.Reports++, random));
+            watch.Sending = SendAsync(watch, loss, run.Token);
+        }
+
+        watch.Failure?.Throw();
+        return Task.CompletedTask;
     }
 
     private (Need, string?) SamplePrimary(MirrorStanding mirror, string primary, PeerSilence silence, PeerSilence stall, TimeSpan elapsed)
@@ -161,21 +165,48 @@ internal sealed class WitnessWatch(
         .Where(c => MetadataChannel.Is(c.Name) || role.PlaceOf(c.Name).Kind == ChannelKind.Mirrored || c.Cdc.Progress().Count > 0)
         .Select(c => c.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max();
 
-    private async Task SendAsync(string? loss, CancellationToken ct)
+    // Beside the samples, which must not wait for the queue.
+    private async Task SendAsync(Watch watch, string? loss, CancellationToken ct)
     {
         try
         {
             await messages.SendAsync(new WitnessReport(self.Value.Id, IsRoutine: loss is null), ct);
+            watch.Failure = null;
             if (loss is not null)
             {
                 log.LogWarning("Reported to the control plane that {Loss}", loss);
             }
         }
-        catch (ApiException e)
+        catch (Exception e)
         {
-            log.LogWarning("Failed to send a report for the witness, retrying: {Reason}", e.Message);
+            watch.Failure = ExceptionDispatchInfo.Capture(e);
         }
     }
 
     private sealed record Observation(string? Role, string? Loss, DateTimeOffset Since, TimeSpan Silence);
+
+    /// <summary>What was observed and reported in one role.</summary>
+    private sealed class Watch(string role, long beganAt)
+    {
+        public string Role => role;
+
+        public PeerSilence Silence { get; } = new();
+
+        public PeerSilence Stall { get; } = new();
+
+        public TimeoutStreak Timeouts { get; } = new();
+
+        public long SampledAt { get; set; } = beganAt;
+
+        public (Need Need, long Version) Reported { get; set; }
+
+        public int Reports { get; set; }
+
+        public TimeSpan DueAt { get; set; }
+
+        public Task Sending { get; set; } = Task.CompletedTask;
+
+        /// <summary>Of the last report.</summary>
+        public ExceptionDispatchInfo? Failure { get; set; }
+    }
 }

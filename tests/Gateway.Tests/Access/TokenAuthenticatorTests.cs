@@ -9,6 +9,7 @@ using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Tests.Access;
@@ -199,7 +200,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
     public async Task An_issuer_that_is_down_at_startup_is_retried_without_a_caller()
     {
         _issuer.Fault = () => Results.StatusCode(503);
-        await Keys.StartAsync(default);
+        await _services!.GetRequiredService<IHostedService>().StartAsync(default);
         await FailsAsync(_issuer.Token("app"), "signing key is unknown", ApiErrorCode.Unavailable);
 
         _issuer.Fault = null;
@@ -245,7 +246,7 @@ public sealed class TokenAuthenticatorTests : IAsyncLifetime
 
     private async Task StartAsync()
     {
-        await Keys.StartAsync(default);
+        await _services!.GetRequiredService<IHostedService>().StartAsync(default);
         while (await _time.NextWaitAsync() != IssuerKeys.RefreshInterval)
         {
             // The fetch's timeout comes first.

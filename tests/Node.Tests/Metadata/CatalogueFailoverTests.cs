@@ -136,7 +136,7 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
         await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("true", 2));
         await scene.EqualAsync();
         var follower = scene.Follower.Services;
-        var entropy = follower.GetServices<Microsoft.Extensions.Hosting.IHostedService>().OfType<AntiEntropy>().Single();
+        var entropy = follower.GetRequiredService<AntiEntropy>();
         var copy = follower.GetRequiredService<MetadataCopy>();
         var leader = follower.GetRequiredService<MetadataLeader>().Known!;
         Assert.True(await entropy.CompareAsync(leader, CancellationToken.None));

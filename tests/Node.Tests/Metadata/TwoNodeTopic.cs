@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Node.Channels;
@@ -64,7 +65,8 @@ internal sealed class TwoNodeTopic(CatalogueScene scene, TwoNodeTopic.Silence si
     public Task<MetadataCommandsResponse> WriteAsync(params MetadataCommand[] commands) => CatalogueScene.WriteAsync(Coordinator, commands);
 
     /// <summary>From now on n2 gets no change of the metadata.</summary>
-    public Task StallMetadataAsync() => Other.Services.GetRequiredService<MetadataFollower>().StopAsync(CancellationToken.None);
+    public Task StallMetadataAsync() =>
+        Other.Services.GetRequiredService<RunningJobs>()["metadata-follower"].StopAsync(CancellationToken.None);
 
     /// <summary>While true, n2 fails every command to open or close a channel.</summary>
     public void IgnoreCommands(bool ignores) => silence.IsOn = ignores;

@@ -4,7 +4,6 @@ using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Baton.Node.Tests.Metadata;
 
@@ -15,7 +14,7 @@ public sealed class UpgradeGateTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1, ("Wal:LowLatency", "true"));
         var services = scene.Leader.Services;
-        var gate = services.GetServices<IHostedService>().OfType<UpgradeGate>().Single();
+        var gate = services.GetRequiredService<UpgradeGate>();
         var store = services.GetRequiredService<WalStore>();
         await scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new EarlierVersion()));
         await scene.KnownByAllAsync();

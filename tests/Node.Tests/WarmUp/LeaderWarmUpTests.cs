@@ -1,10 +1,10 @@
 using Baton.Core.Cluster;
+using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.WarmUp;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Node.Tests.WarmUp;
@@ -39,7 +39,7 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
             fixture, plane, "node-1", builder => builder.Logging.AddProvider(_log), ("Node:RehearseOpening", $"{isSet}"),
             ("Logging:LogLevel:Baton", "Information"));
 
-        await node.Services.GetServices<IHostedService>().OfType<LeaderWarmUp>().Single().ExecuteTask!;
+        await (isSet ? node.Services.GetRequiredService<RunningJobs>()["warm-up"].Completion : Task.CompletedTask);
 
         Assert.Equal(isSet ? ["Warmed up"] : [], _log.Of<LeaderWarmUp>().Select(line => line[.."Warmed up".Length]));
         Assert.DoesNotContain("scratch", await node.Control.GetStringAsync("metrics"), StringComparison.Ordinal);
@@ -54,7 +54,7 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.LeadingAsync(
             fixture, plane, NodeFixture.NewChannel(), settings: [("Node:RehearseOpening", "true"), ("Node:HeartbeatIntervalMs", "500")]);
-        var warmUp = node.Services.GetServices<IHostedService>().OfType<LeaderWarmUp>().Single().ExecuteTask!;
+        var warmUp = node.Services.GetRequiredService<RunningJobs>()["warm-up"].Completion;
 
         await Eventually.HoldsAsync(() => plane.Beats.Count >= 10, "the node has led for longer than a warm-up takes");
         Assert.False(warmUp.IsCompleted);

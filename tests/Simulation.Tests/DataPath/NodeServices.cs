@@ -37,7 +37,7 @@ internal static class NodeServices
 
     private static ServiceProvider Build()
     {
-        var (product, services) = (new ServiceCollection(), new ServiceCollection().AddScoped<Scope>().AddScoped<ReplicaUpkeep>());
+        var (product, services) = (new ServiceCollection(), new ServiceCollection().AddScoped<Scope>());
         NodeApplication.AddServices(product);
         foreach (var service in product.Where(s => !s.IsKeyedService))
         {

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
+using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
 using Baton.Node.Leadership;
@@ -12,6 +13,7 @@ using Baton.Simulation.Tests.Replicas;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Simulation.Tests.DataPath;
 
@@ -55,8 +57,7 @@ internal sealed class RealNode(World world, SimNode node)
         Get<MetadataCopy>().Publish(node.Metadata);
         Get<MirrorRole>().Checked(version: 0, promoted: null);
         world.Scheduler.Start(WatchOpeningsAsync());
-        world.Scheduler.Start(Get<ReplicaUpkeep>().StartAsync(CancellationToken.None));
-        world.Scheduler.Start(Get<ReplicaUpkeep>().ExecuteTask!);
+        world.Scheduler.Start(MaintainReplicasAsync());
         world.Scheduler.Start(world.Scheduler.Chance(50) ? SpillAsync() : Task.CompletedTask);
     }
 
@@ -123,6 +124,28 @@ internal sealed class RealNode(World world, SimNode node)
             if (world.Scheduler.Chance(20) && SpillDisk.List().Keys.ToList() is [_, ..] files)
             {
                 SpillDisk.Delete(world.Scheduler.Pick(files));
+            }
+        }
+    }
+
+    // The runner would retry after an exception, which must fail the seed.
+    private async Task MaintainReplicasAsync()
+    {
+        var job = Get<ReplicaUpkeep>().Jobs().Single();
+        var bug = new TaskCompletionSource();
+        using var loop = new JobLoop(job with { RunAsync = RunAsync }, node.Actor, world.Scheduler.Random, NullLogger.Instance);
+        loop.Start();
+        await bug.Task;
+
+        async Task RunAsync(JobRun run)
+        {
+            try
+            {
+                await job.RunAsync(run);
+            }
+            catch (Exception e) when (e is not IOException)
+            {
+                bug.TrySetException(e);
             }
         }
     }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Time;
+using Baton.Edge.Jobs;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -28,7 +29,7 @@ internal sealed partial class ClusterWatch(
     IOptions<KafkaSettings> settings,
     IOptions<GatewaySettings> gateway,
     TimeProvider time,
-    ILogger<ClusterWatch> log) : BackgroundService
+    ILogger<ClusterWatch> log) : IJobSource
 {
     private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
@@ -38,6 +39,7 @@ internal sealed partial class ClusterWatch(
     private volatile ClusterHealth _health = new([], []);
     private long _primaryReachedAt = time.GetTimestamp();
     private long? _failingSince;
+    private long? _wellAt;
 
     /// <summary>The last poll's result.</summary>
     public ClusterHealth Health => _health;
@@ -45,20 +47,33 @@ internal sealed partial class ClusterWatch(
     /// <summary>The time since a poll last found no node cut off from the primary.</summary>
     public TimeSpan PrimaryUnreachableFor => time.GetElapsedTime(Volatile.Read(ref _primaryReachedAt));
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public IEnumerable<Job> Jobs()
     {
-        using var timer = new PeriodicTimer(Every, time);
-        long? wellAt = null;
-        while (settings.Value.Port is not null && await timer.WaitForNextTickAsync(stoppingToken))
+        if (settings.Value.Port is not null)
         {
-            if (connections.Count > 0 || wellAt is not { } at || time.GetElapsedTime(at) >= IdleEvery)
+            yield return new("cluster-health", "Restart the gateway: its Kafka clients may not follow a promotion.", RunAsync)
             {
-                var polled = await Task.WhenAll(routes.LiveNodes.Select(n => PollAsync(n.Leader!, stoppingToken)));
-                var responses = polled.Where(p => p.Silent is null).Select(p => p.Health);
-                Apply(new ClusterHealth([.. responses], [.. polled.Select(p => p.Silent).OfType<string>()]));
-                wellAt = _failingSince is null && polled.All(p => p is (null, null or { Lag: null })) ? time.GetTimestamp() : null;
-            }
+                Interval = Every,
+                DelaysFirstRun = true,
+            };
         }
+    }
+
+    private async Task RunAsync(JobRun run)
+    {
+        if (connections.Count == 0 && _wellAt is { } at && time.GetElapsedTime(at) < IdleEvery)
+        {
+            return;
+        }
+
+        var began = time.GetTimestamp();
+        var polled = await Task.WhenAll(routes.LiveNodes.Select(n => PollAsync(n.Leader!, run.Token)));
+        var responses = polled.Where(p => p.Silent is null).Select(p => p.Health);
+        Apply(new ClusterHealth([.. responses], [.. polled.Select(p => p.Silent).OfType<string>()]));
+        _wellAt = _failingSince is null && polled.All(p => p is (null, null or { Lag: null })) ? time.GetTimestamp() : null;
+
+        // From start to start: a node that hangs must not delay the isolation.
+        run.NextAfter = TimeSpan.FromTicks(Math.Max(0, (Every - time.GetElapsedTime(began)).Ticks));
     }
 
     private async Task<(string? Silent, MirrorHealth? Health)> PollAsync(RouteEntry node, CancellationToken stopping)

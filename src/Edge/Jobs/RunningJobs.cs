@@ -1,0 +1,21 @@
+using System.Collections.Concurrent;
+
+namespace Baton.Edge.Jobs;
+
+/// <summary>The jobs that the <see cref="JobRunner"/> has started. Unlike the runner, it does not depend on their owners.</summary>
+public sealed class RunningJobs
+{
+    private readonly ConcurrentQueue<JobLoop> _loops = new();
+
+    /// <summary>In the order of their start.</summary>
+    public IEnumerable<JobLoop> Loops => _loops;
+
+    /// <summary>The one job of this name.</summary>
+    public JobLoop this[string name] => _loops.Single(loop => loop.Job.Name == name);
+
+    internal void Start(JobLoop loop)
+    {
+        _loops.Enqueue(loop);
+        loop.Start();
+    }
+}

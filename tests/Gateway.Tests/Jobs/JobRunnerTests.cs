@@ -1,0 +1,258 @@
+using System.Collections.Concurrent;
+using Baton.Core.Retries;
+using Baton.Edge.Jobs;
+using Baton.Gateway.Tests.Harness;
+using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Gateway.Tests.Jobs;
+
+public sealed class JobRunnerTests : IDisposable
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    private readonly ObservedTime _time = new();
+    private readonly LogLines _log = new();
+    private readonly RunningJobs _running = new();
+    private ILoggerFactory? _loggers;
+    private JobRunner? _runner;
+    private int _runs;
+    private volatile Exception? _failure;
+
+    private string? Problem => _running["test"].Health.Problem;
+
+    private IReadOnlyList<string> Lines => _log.Of<JobRunner>();
+
+    private Job Counting => new("test", "Fix it.", _ =>
+    {
+        Interlocked.Increment(ref _runs);
+        return _failure is { } failure ? throw failure : Task.CompletedTask;
+    });
+
+    public void Dispose()
+    {
+        _runner?.Dispose();
+        _loggers?.Dispose();
+        _log.Dispose();
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public async Task A_job_runs_once_in_each_interval(bool delaysFirstRun, int runsAtStart)
+    {
+        await StartAsync(Counting with { Interval = 7 * Second, DelaysFirstRun = delaysFirstRun });
+
+        Assert.Equal((7 * Second, runsAtStart), (await _time.NextWaitAsync(), _runs));
+        Assert.Equal((7 * Second, runsAtStart + 1), (await PassAsync(7 * Second), _runs));
+    }
+
+    [Fact]
+    public async Task A_signal_that_comes_during_a_run_starts_another()
+    {
+        var signal = new TaskCompletionSource();
+        var job = new Job("test", "Fix it.", _ =>
+        {
+            if (Interlocked.Increment(ref _runs) == 1)
+            {
+                Interlocked.Exchange(ref signal, new TaskCompletionSource()).SetResult();
+            }
+
+            return Task.CompletedTask;
+        });
+
+        await StartAsync(job with { Interval = 60 * Second, Signals = () => [signal.Task] });
+
+        Assert.Equal((60 * Second, 2), (await _time.NextWaitAsync(), _runs));
+    }
+
+    [Fact]
+    public async Task A_failure_is_retried_with_backoff_and_is_a_problem_from_the_end_of_the_grace_until_a_success()
+    {
+        _failure = new IOException("The disk is full.\nRequestId: 1");
+        await StartAsync(Counting with { Interval = 60 * Second, Backoff = new ExponentialBackoff(4_000, 8_000, Jitter: 0) });
+
+        Assert.Equal(4 * Second, await _time.NextWaitAsync());
+        Assert.Equal(8 * Second, await PassAsync(4 * Second));
+        await PassAsync(8 * Second);
+        Assert.Null(Problem);
+        await PassAsync(8 * Second);
+        await PassAsync(8 * Second);
+        Assert.Equal("The disk is full", Problem);
+
+        _failure = null;
+        Assert.Equal((60 * Second, null), (await PassAsync(8 * Second), Problem));
+        Assert.Equal(
+            ["failed, retrying: The disk is full", "is failing: The disk is full. Fix it.", "is no longer failing"],
+            Lines.Select(line => line["Job test ".Length..]));
+    }
+
+    [Fact]
+    public async Task A_bug_is_logged_once_and_does_not_stop_the_job_or_show_its_message()
+    {
+        _failure = new InvalidOperationException("secret");
+        await StartAsync(Counting with { Interval = Second, Grace = TimeSpan.Zero });
+
+        await _time.NextWaitAsync();
+        await PassAsync(Second);
+
+        Assert.Equal((2, "an unexpected InvalidOperationException; the log has the details"), (_runs, Problem));
+        Assert.Single(Lines);
+    }
+
+    [Fact]
+    public async Task A_job_that_backs_off_for_the_fault_of_another_is_no_problem()
+    {
+        var job = new Job("test", "Fix it.", run =>
+        {
+            run.BackOff("the primary is away");
+            return Task.CompletedTask;
+        });
+        await StartAsync(job with { Backoff = new ExponentialBackoff(20_000, 80_000, Jitter: 0) });
+
+        await _time.NextWaitAsync();
+
+        Assert.Equal((40 * Second, null), (await PassAsync(20 * Second), Problem));
+    }
+
+    [Fact]
+    public async Task A_job_that_gives_up_stays_a_problem()
+    {
+        await StartAsync(new Job("test", "Upgrade.", run =>
+        {
+            run.Fail("an unknown command");
+            run.Finish();
+            return Task.CompletedTask;
+        }));
+
+        await _running["test"].Completion;
+
+        Assert.Equal("an unknown command", Problem);
+    }
+
+    [Fact]
+    public async Task A_run_without_progress_is_a_problem_unless_it_waits_for_work()
+    {
+        var (work, done, isIdle) = (new TaskCompletionSource(), new TaskCompletionSource(), new TaskCompletionSource());
+        var isWorking = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await StartAsync(new Job("test", "Fix it.", async run =>
+        {
+            var idle = run.IdleAsync(work.Task);
+            isIdle.SetResult();
+            await idle;
+            isWorking.SetResult();
+            await done.Task;
+        }));
+
+        await isIdle.Task;
+        _time.Advance(TimeSpan.FromHours(1));
+        Assert.Null(Problem);
+        work.SetResult();
+        await isWorking.Task;
+        _time.Advance(120 * Second);
+        Assert.Equal("it has made no progress for over 120 s", Problem);
+        done.SetResult();
+        await Eventually.HoldsAsync(() => Problem is null, "it has succeeded");
+    }
+
+    [Fact]
+    public async Task The_end_of_a_scope_cancels_the_run_and_forgets_its_failures()
+    {
+        var (term, next) = (new TaskCompletionSource(), new TaskCompletionSource());
+        var job = new Job("test", "Fix it.", run => Interlocked.Increment(ref _runs) == 1
+            ? throw new IOException("refused")
+            : Task.Delay(Timeout.InfiniteTimeSpan, run.Token));
+        JobScope Scope() => !term.Task.IsCompleted ? new(IsActive: true, term.Task) : JobScope.After(next.Task);
+        await StartAsync(job with { Scope = Scope, Grace = TimeSpan.Zero });
+
+        _time.Advance(await _time.NextWaitAsync());
+        await Eventually.HoldsAsync(() => _runs == 2, "it is retried");
+        Assert.Equal("refused", Problem);
+        term.SetResult();
+        await Eventually.HoldsAsync(() => Problem is null, "the failure is forgotten");
+        Assert.Equal(2, _runs);
+        next.SetResult();
+        await Eventually.HoldsAsync(() => _runs == 3, "it runs in the next scope");
+    }
+
+    [Fact]
+    public async Task Jobs_stop_in_reverse_order_although_one_fails_to()
+    {
+        var steps = new ConcurrentQueue<string>();
+        await StartAsync(Stopping("first"), Stopping("second"));
+
+        await _runner!.StoppingAsync(default);
+        await _runner.StopAsync(default);
+        await _runner.StoppedAsync(default);
+
+        Assert.Equal(["before second", "before first", "stop second", "stop first", "after second", "after first"], steps);
+
+        Job Stopping(string name) => Counting with
+        {
+            BeforeShutdown = _ => StepAsync($"before {name}"),
+            OnStop = () => StepAsync($"stop {name}"),
+            AfterShutdown = () => StepAsync($"after {name}"),
+        };
+
+        async Task StepAsync(string step)
+        {
+            await Task.Yield();
+            steps.Enqueue(step);
+            throw new IOException("failed");
+        }
+    }
+
+    [Fact]
+    public async Task A_job_that_ignores_its_token_holds_the_shutdown_only_until_the_timeout()
+    {
+        await StartAsync(new Job("test", "Fix it.", _ =>
+        {
+            Interlocked.Increment(ref _runs);
+            return new TaskCompletionSource().Task;
+        }));
+        await Eventually.HoldsAsync(() => _runs == 1, "it runs");
+        using var timeout = new CancellationTokenSource();
+
+        var stopping = _runner!.StopAsync(timeout.Token);
+        Assert.False(stopping.IsCompleted);
+        await timeout.CancelAsync();
+
+        await stopping.WaitAsync(TimeSpan.FromMinutes(1));
+    }
+
+    [Fact]
+    public async Task A_gateway_has_no_background_work_outside_the_runner_and_follows_the_route_first()
+    {
+        await using var scene = await Scene.StartAsync();
+        var services = scene.Gateway.Services;
+
+        var hosted = services.GetServices<IHostedService>().Select(s => s.GetType())
+            .Where(type => type.Namespace!.StartsWith("Baton.", StringComparison.Ordinal));
+
+        // Two more exist when their settings ask for them, and neither has a loop. StdinWatch blocks a thread in a read that cannot be
+        // cancelled, and HostedMeters gives OpenTelemetry's exporter the host's lifetime.
+        Assert.Equal([typeof(JobRunner)], hosted);
+        Assert.Equal("route", services.GetRequiredService<RunningJobs>().Loops.First().Job.Name);
+    }
+
+    private Task StartAsync(params Job[] jobs)
+    {
+        _loggers = LoggerFactory.Create(logging => logging.AddProvider(_log));
+        _runner = new JobRunner([new TestJobs(jobs)], _running, _time, new Random(1), _loggers.CreateLogger<JobRunner>());
+        return _runner.StartAsync(default);
+    }
+
+    /// <summary>Advances the clock, and returns the wait that follows the next run.</summary>
+    private Task<TimeSpan> PassAsync(TimeSpan time)
+    {
+        _time.Advance(time);
+        return _time.NextWaitAsync();
+    }
+}
+
+internal sealed class TestJobs(Job[] jobs) : IJobSource
+{
+    public IEnumerable<Job> Jobs() => jobs;
+}
