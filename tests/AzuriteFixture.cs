@@ -3,22 +3,19 @@ using Baton.DevHost.Azurite;
 namespace Baton.Testing;
 
 /// <summary>
-/// Storage for the tests of a class: one of the services that the classes of an assembly share, in memory, on free ports, started when the first class asks for it and gone with this process. Every
-/// test that asks gets an account of its own, so tests never see each other's data.
+/// Azurite, for what the model account cannot show. The classes of an assembly share one, in memory, on free ports. It starts when the
+/// first class asks for it, and ends with this process. Every test that asks gets an account of its own.
 /// </summary>
 public sealed class AzuriteFixture : IAsyncLifetime
 {
     // TRAP: Azurite gets them in one environment variable, which on Linux holds about 1,300.
     private const int AccountCount = 1_200;
 
-    // One service has one thread: with a single one, classes that run beside each other would wait for it.
-    private const int ServerCount = 2;
     private static readonly AzuriteAccount[] Accounts = [.. Enumerable.Range(0, AccountCount).Select(i => AzuriteAccount.Create($"test{i:D4}"))];
-    private static readonly Lazy<Task<AzuriteServer>>[] Servers =
-        [.. Enumerable.Range(0, ServerCount).Select(_ => new Lazy<Task<AzuriteServer>>(() => AzuriteServer.StartAsync(new AzuriteOptions { Accounts = Accounts }, CancellationToken.None)))];
+    private static readonly Lazy<Task<AzuriteServer>> Shared =
+        new(() => AzuriteServer.StartAsync(new AzuriteOptions { Accounts = Accounts }, CancellationToken.None));
 
     private static int _accountsTaken = -1;
-    private static int _fixtures = -1;
 
     private AzuriteServer? _server;
 
@@ -35,7 +32,7 @@ public sealed class AzuriteFixture : IAsyncLifetime
         return index < AccountCount ? Accounts[index] : throw new InvalidOperationException($"More than {AccountCount} accounts asked for: raise AccountCount.");
     }
 
-    public async Task InitializeAsync() => _server = await Servers[Interlocked.Increment(ref _fixtures) % ServerCount].Value;
+    public async Task InitializeAsync() => _server = await Shared.Value;
 
     /// <summary>Others may be using the service.</summary>
     public Task DisposeAsync() => Task.CompletedTask;

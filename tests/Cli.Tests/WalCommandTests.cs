@@ -11,9 +11,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Cli.Tests;
 
 /// <summary>The program <c>baton</c>, run as a process against a real storage service.</summary>
-public sealed class WalCommandTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    private readonly string _account = azurite.NewAccount();
+    private readonly string _account = storage.NewAccount();
 
     private BatonProgram Baton => new(_account);
 

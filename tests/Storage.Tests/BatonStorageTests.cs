@@ -3,7 +3,7 @@ using Azure.Storage.Blobs.Models;
 
 namespace Baton.Storage.Tests;
 
-public sealed class BatonStorageTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class BatonStorageTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private const string Secret = "bm90IGEga2V5IGJ1dCBzZWNyZXQ=";
 

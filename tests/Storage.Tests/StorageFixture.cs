@@ -6,23 +6,21 @@ using Baton.Testing;
 
 namespace Baton.Storage.Tests;
 
-/// <summary>One account of the shared local storage service, opened as Baton opens it. Every test uses tables and channels of its own names.</summary>
-public sealed class StorageFixture : IAsyncLifetime
+/// <summary>One model account for a class, opened as Baton opens it. Every test uses tables and channels of its own names.</summary>
+public class StorageFixture : IAsyncLifetime
 {
-    private readonly AzuriteFixture _azurite = new();
+    private readonly ModelAccounts _accounts = new();
     private Task? _prepared;
 
-    public AzuriteAccount Account { get; private set; } = null!;
+    public string ConnectionString { get; private protected set; } = "";
 
-    public string ConnectionString => _azurite.Server.ConnectionString(Account.Name);
-
-    public async Task InitializeAsync()
+    public virtual async Task InitializeAsync()
     {
-        await _azurite.InitializeAsync();
-        Account = AzuriteFixture.NewAzuriteAccount();
+        await _accounts.InitializeAsync();
+        ConnectionString = _accounts.NewAccount();
     }
 
-    public Task DisposeAsync() => _azurite.DisposeAsync();
+    public Task DisposeAsync() => _accounts.DisposeAsync();
 
     public BatonStorage Open(Action<TableClientOptions>? tables = null, Action<BlobClientOptions>? blobs = null) =>
         BatonStorage.Open(new StorageOptions { ConnectionString = ConnectionString }, tables, blobs);
@@ -36,5 +34,18 @@ public sealed class StorageFixture : IAsyncLifetime
         var table = Open(options).Tables.GetTableClient($"t{Guid.NewGuid():N}");
         await Open().Tables.GetTableClient(table.Name).CreateIfNotExistsAsync();
         return table;
+    }
+}
+
+/// <summary>The same in Azurite: for contracts, signatures, and writers that are processes.</summary>
+public sealed class AzuriteStorageFixture : StorageFixture
+{
+    public AzuriteAccount Account { get; } = AzuriteFixture.NewAzuriteAccount();
+
+    public override async Task InitializeAsync()
+    {
+        var azurite = new AzuriteFixture();
+        await azurite.InitializeAsync();
+        ConnectionString = azurite.Server.ConnectionString(Account.Name);
     }
 }

@@ -12,7 +12,7 @@ namespace Baton.Functions.Tests.Access;
 /// Every route of the control plane with every credential. The Functions host checks keys by the level that a route declares, so the
 /// test does the same; the functions themselves check bearer tokens.
 /// </summary>
-public sealed class RouteAccessTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Token = "replication-secret-of-cluster-a";
 
@@ -156,5 +156,5 @@ public sealed class RouteAccessTests(AzuriteFixture azurite) : IClassFixture<Azu
     }
 
     private Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings) =>
-        ControlPlane.StartAsync(azurite.NewAccount(), null, [.. Secrets.Select(s => ($"Cluster:{s.Key}", s.Value)), .. settings]);
+        ControlPlane.StartAsync(storage.NewAccount(), null, [.. Secrets.Select(s => ($"Cluster:{s.Key}", s.Value)), .. settings]);
 }

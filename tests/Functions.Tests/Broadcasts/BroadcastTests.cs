@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Baton.Functions.Tests.Broadcasts;
 
-public sealed class BroadcastTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_broadcast_reaches_every_vchannel_and_becomes_a_tombstone_without_locks()
@@ -279,7 +279,7 @@ public sealed class BroadcastTests(AzuriteFixture azurite) : IClassFixture<Azuri
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         return plane;
     }

@@ -9,7 +9,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Broadcasts;
 
 /// <summary>Case B60: callbacks in the order of the control vchannel's time tick.</summary>
-public sealed class CallbackOrderTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Control = "ch1_vcontrol";
 
@@ -209,7 +209,7 @@ public sealed class CallbackOrderTests(AzuriteFixture azurite) : IClassFixture<A
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         return plane;
     }

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Baton.Functions.Tests.Broadcasts;
 
-public sealed class TombstoneTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly BroadcastMessage Message = new("drop", ["ch1_v1", "ch2_v2"], []);
 
@@ -146,7 +146,7 @@ public sealed class TombstoneTests(AzuriteFixture azurite) : IClassFixture<Azuri
         Assert.Contains(name, Assert.Throws<InvalidSettingException>(() => TombstoneOptions.From(configuration)).Message, StringComparison.Ordinal);
     }
 
-    private Task<ControlPlane> StartAsync(params (string, string)[] settings) => ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+    private Task<ControlPlane> StartAsync(params (string, string)[] settings) => ControlPlane.StartAsync(storage.NewAccount(), null, settings);
 
     private static async Task EndAsync(ControlPlane plane, params long[] ids) => await Parallel.ForEachAsync(ids, async (id, ct) =>
     {

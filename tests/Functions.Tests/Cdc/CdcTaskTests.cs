@@ -13,12 +13,12 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Cdc;
 
-public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_source_has_a_task_for_each_channel_before_its_configuration_is_in_force()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         CdcTasksView? before = null;
         var written = 0;
@@ -49,7 +49,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_callback_that_dies_between_the_tasks_and_the_configuration_makes_the_same_tasks_again()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.Storage.Before = call =>
         {
@@ -71,7 +71,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_switchover_that_arrives_by_replication_makes_tasks_at_the_records_that_arrived()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         await plane.ArriveAsync(500, Clusters.BToA, ["ch1_vcontrol", "ch2"], firstLsn: 70);
@@ -84,7 +84,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_cluster_that_is_dropped_by_what_arrives_stands_alone_without_tasks_and_can_be_configured_anew()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.PutInForceAsync(Clusters.AToBAndC);
         var withoutB = new Configuration([Clusters.A, Clusters.C], new ReplicateTopology([new ReplicateEdge("a", "c")]));
@@ -103,7 +103,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task The_former_source_gets_everything_since_the_promotion_when_it_is_attached_again()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone, force: true)).Status);
         var forced = Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).Acks;
@@ -126,7 +126,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task Growth_adds_the_new_channel_and_leaves_the_running_tasks_alone()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.UpdateAsync(Clusters.BToA);
         var first = await plane.TasksAsync();
@@ -146,7 +146,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task V27_U37_A_growing_configuration_is_in_force_on_a_secondary_when_its_new_channel_has_it_too()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         await plane.AddChannelAsync("ch3");
         var waiting = (await plane.UpdateAsync(Grown("a", "b"), waitMs: 0)).Read<OperationAccepted>().OperationId;
@@ -162,7 +162,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_configuration_that_lists_the_channels_in_another_order_than_they_were_created_makes_tasks_by_its_own_order()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var turned = new Configuration([Clusters.A, Clusters.B with { PChannels = ["ch2", "ch1"] }], Clusters.BToA.Topology);
 
@@ -178,7 +178,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_configuration_whose_control_copy_arrives_on_another_channel_than_the_first_is_put_in_force_at_its_records()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         // a's first channel is x2, which corresponds to ch2 here.
@@ -191,7 +191,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task Tasks_of_256_channels_are_written_in_three_calls()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var store = plane.Get<CdcTaskStore>();
         string[] own = [.. Enumerable.Range(0, 256).Select(i => $"ch{i}")];
         var configuration = new Configuration([Clusters.A with { PChannels = [.. own.Select(c => $"of-{c}")] }, Clusters.B with { PChannels = own }], Clusters.BToA.Topology);
@@ -208,7 +208,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task Only_the_clusters_secret_opens_the_tokens()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.UpdateAsync(new Configuration([Clusters.A with { Token = "secret-of-cluster-a" }, Clusters.B], Clusters.BToA.Topology));
 
@@ -222,7 +222,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task Progress_is_what_the_present_leader_said_last_and_a_state_can_be_asked_for()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.UpdateAsync(Clusters.BToA);
         var channel = (await plane.StateAsync()).Channels["ch1"];
@@ -242,7 +242,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task The_answer_to_a_change_says_how_each_target_stands_and_what_it_will_never_have()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         Assert.Equal([("a", null)], Standings(await plane.UpdateAsync(Clusters.BToA)));
         var tasks = (await plane.TasksAsync()).Tasks;
@@ -279,7 +279,7 @@ public sealed class CdcTaskTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_target_that_is_gone_for_good_is_given_up_once_no_configuration_names_it()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.UpdateAsync(Clusters.BToA);
 

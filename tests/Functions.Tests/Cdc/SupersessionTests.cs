@@ -13,7 +13,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Cdc;
 
 /// <summary>Cluster b is the source of a, and a is promoted in its place.</summary>
-public sealed class SupersessionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly SalvageList Two = new(80, 2, [new SalvageRange(71, 72, 2)]);
 
@@ -199,7 +199,7 @@ public sealed class SupersessionTests(AzuriteFixture azurite) : IClassFixture<Az
     [InlineData(null, 401)]
     public async Task The_replication_secret_alone_opens_the_route(string? bearer, int status)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Cluster:ReplicationSecret", "the-secret-of-replication"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Cluster:ReplicationSecret", "the-secret-of-replication"));
         await using var without = await ControlPlane.StartAsync(plane.Account);
 
         Assert.Equal(status, (await RouteAsync(plane, bearer)).Status);
@@ -221,7 +221,7 @@ public sealed class SupersessionTests(AzuriteFixture azurite) : IClassFixture<Az
 
     private async Task<ControlPlane> SourceAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
         await plane.WithTwoNodesAsync();
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
         return plane;

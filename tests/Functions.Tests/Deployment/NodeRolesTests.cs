@@ -7,12 +7,12 @@ namespace Baton.Functions.Tests.Deployment;
 
 /// <summary>A node prepares its storage before it joins, although its roles do not let it create containers and tables.</summary>
 [Collection(AzdEnvironment.Collection)]
-public sealed class NodeRolesTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeRolesTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [BicepFact]
     public async Task A_node_accepts_the_containers_and_tables_that_the_template_created()
     {
-        var account = azurite.NewAccount();
+        var account = storage.NewAccount();
         await NodeRoles.ProvisionAsync(account);
         var roles = await NodeRoles.DeployedAsync();
 
@@ -24,7 +24,7 @@ public sealed class NodeRolesTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [BicepFact]
     public async Task A_node_does_not_join_before_its_roles_apply()
     {
-        var account = azurite.NewAccount();
+        var account = storage.NewAccount();
         await NodeRoles.ProvisionAsync(account);
         var blobsOnly = new NodeRoles([("Storage Blob Data Contributor", "wal"), ("Storage Blob Data Contributor", "snapshots")]);
 

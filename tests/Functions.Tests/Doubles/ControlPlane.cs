@@ -40,7 +40,7 @@ internal sealed record Answer(int Status, string Body)
 }
 
 /// <summary>
-/// The control plane of cluster "b" in the test's process: the app's own composition on an Azurite account, with the engine and the nodes played. A second one on the
+/// The control plane of cluster "b" in the test's process: the app's own composition on a model account, with the engine and the nodes played. A second one on the
 /// same account is the same cluster after a restart.
 /// </summary>
 internal sealed class ControlPlane : IAsyncDisposable
@@ -126,7 +126,7 @@ internal sealed class ControlPlane : IAsyncDisposable
 
                 o.Retry.MaxDelay = retriesAtOnce ? TimeSpan.FromMilliseconds(1) : o.Retry.MaxDelay;
 
-                // A real node repeats a join or a heartbeat that timed out. A test's does not, and a busy Azurite may take seconds.
+                // A real node repeats a join or a heartbeat that timed out. A test's does not, and a busy machine may take seconds.
                 o.Retry.NetworkTimeout = TimeSpan.FromSeconds(30);
             })));
         foreach (var type in FunctionClasses)

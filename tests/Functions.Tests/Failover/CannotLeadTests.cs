@@ -10,7 +10,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>A node that lives and says that it cannot lead some channels.</summary>
-public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Only_that_channel_moves_on_and_the_node_keeps_the_rest()
@@ -76,7 +76,7 @@ public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<Azur
     [Fact]
     public async Task Without_another_node_nothing_changes()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddChannelAsync("ch1");
         var before = await plane.StateAsync();
@@ -101,7 +101,7 @@ public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<Azur
     [MemberData(nameof(Wrong))]
     public async Task A_report_with_anything_wrong_in_its_list_is_refused(string leaderships)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var body = Encoding.UTF8.GetBytes($$"""{"reason":"disk full","leaderships":{{leaderships}}}""");
         var answer = await plane.CallAsync<NodeFailed>((f, r) => f.RunAsync(r, default), body, ("nodeId", "n1"));
@@ -125,7 +125,7 @@ public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<Azur
     [Fact]
     public async Task A_report_becomes_an_urgent_message_with_its_list()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var sent = UrgentQueue.Json<UrgentFailoverMessage>(await ReportAsync(plane, "n1", new NodeFailedRequest("disk full", "n1", "e-1", 3, [new("ch1", 7), new(MetadataChannel.Name, 2)])));
 
@@ -136,7 +136,7 @@ public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<Azur
     [Fact]
     public async Task The_longest_report_fits_its_queue_and_so_does_its_dead_letter()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         // A control character takes six bytes in JSON, more than any other.
         string Long(int length) => new('\u0001', length);
@@ -163,7 +163,7 @@ public sealed class CannotLeadTests(AzuriteFixture azurite) : IClassFixture<Azur
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         return plane;
     }

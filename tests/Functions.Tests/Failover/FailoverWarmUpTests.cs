@@ -7,14 +7,14 @@ using Microsoft.Extensions.Hosting;
 
 namespace Baton.Functions.Tests.Failover;
 
-public sealed class FailoverWarmUpTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class FailoverWarmUpTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
     public async Task The_warm_up_and_its_urgent_message_only_read(bool hasNodes)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await (hasNodes ? plane.WithTwoNodesAsync() : Task.CompletedTask);
         var routine = plane.Sent.In(QueueNames.Routine);
         plane.ClearCalls();
@@ -35,7 +35,7 @@ public sealed class FailoverWarmUpTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_role_that_does_not_apply_yet_does_not_end_the_worker()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.ClearCalls();
         plane.Storage.Refuse = _ => 403;
 

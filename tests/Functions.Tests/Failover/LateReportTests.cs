@@ -10,7 +10,7 @@ namespace Baton.Functions.Tests.Failover;
 /// Reports of silence that are handled long after they were true. Timeout 3 s, so that a report is late from 1.5 s on; n1 leads ch1 and
 /// fell silent at 0 s.
 /// </summary>
-public sealed class LateReportTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private readonly FakeTimeProvider _time = new();
 
@@ -131,7 +131,7 @@ public sealed class LateReportTests(AzuriteFixture azurite) : IClassFixture<Azur
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), _time);
+        var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _time);
         await plane.WithTwoNodesAsync();
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
         Advance(3_000);

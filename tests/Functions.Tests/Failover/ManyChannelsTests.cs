@@ -12,7 +12,7 @@ using Xunit.Abstractions;
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>A failover of ten thousand channels costs as many calls as one of one.</summary>
-public sealed class ManyChannelsTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>
+public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper output) : IClassFixture<ModelAccounts>
 {
     private const int Channels = 10_000;
 
@@ -116,7 +116,7 @@ public sealed class ManyChannelsTests(AzuriteFixture azurite, ITestOutputHelper 
     // n1 leads everything.
     private async Task<ControlPlane> StartAsync(int channels, params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
         foreach (var nodeId in (string[])["n1", "n2", "n3"])
         {
             await plane.AddNodeAsync(nodeId);

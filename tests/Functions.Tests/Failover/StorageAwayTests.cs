@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>Failovers while the storage throttles, hangs or loses answers.</summary>
-public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>
+public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper output) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(503, 55)]
@@ -78,7 +78,7 @@ public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper o
     public async Task TRAP6_An_outage_that_outlasts_one_delivery_fails_it_and_a_later_delivery_acts()
     {
         var time = new ObservedTime();
-        await using var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), time);
+        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), time);
         await plane.WithTwoNodesAsync();
         plane.Storage.Refuse = call => call.EndsWith("ClusterState", StringComparison.Ordinal) ? 503 : null;
 
@@ -133,7 +133,7 @@ public sealed class StorageAwayTests(AzuriteFixture azurite, ITestOutputHelper o
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.ClearCalls();
         return plane;

@@ -13,12 +13,12 @@ using Microsoft.Extensions.Time.Testing;
 namespace Baton.Functions.Tests.Failover;
 
 /// <summary>Mistakes that others have made with failovers.</summary>
-public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task TRAP1_A_failed_node_that_swallows_everything_is_never_called()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Failover:OpenTimeoutMs", "50"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "50"));
         await using var hole = new TcpRelay();
         await plane.JoinAsync("n1", hole.Address);
         await plane.AddChannelAsync("ch1");
@@ -34,7 +34,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task TRAP1_A_new_leader_that_swallows_everything_costs_the_one_deadline_and_the_others_are_told()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Failover:OpenTimeoutMs", "3000"), ("Placement:LeaderPolicy", "Spread"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "3000"), ("Placement:LeaderPolicy", "Spread"));
         await using var hole = new TcpRelay();
         var n1 = await plane.AddNodeAsync("n1");
         foreach (var channel in (string[])["ch1", "ch2", "ch3"])
@@ -74,7 +74,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     public async Task TRAP3_The_write_waits_for_no_batch_and_no_timer()
     {
         // At a time that stands still, whatever waits would wait for ever.
-        await using var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), new FakeTimeProvider());
+        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), new FakeTimeProvider());
         await plane.WithTwoNodesAsync();
 
         await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
@@ -197,7 +197,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     public async Task TRAP13_When_everything_starts_at_once_each_term_of_a_channel_has_one_leader_and_none_goes_back()
     {
         const int Nodes = 6;
-        await using var a = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Failover:SuspicionCooldownMs", "0"));
+        await using var a = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:SuspicionCooldownMs", "0"));
         await using var b = await ControlPlane.StartAsync(a.Account, null, ("Failover:SuspicionCooldownMs", "0"));
         var written = new Dictionary<long, ClusterState>();
         var gate = new Lock();
@@ -265,7 +265,7 @@ public sealed class TrapTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         return plane;
     }

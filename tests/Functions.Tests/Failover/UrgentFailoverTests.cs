@@ -10,7 +10,7 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 
-public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_failover_is_one_read_one_conditional_write_one_open_per_leader_and_one_routine_message()
@@ -82,7 +82,7 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
     [InlineData("""{"eventId":"fast-clock","nodeId":"n1","reason":"it burns","observedAt":"2027-01-15T08:00:01Z"}""", 0)]
     public async Task The_queue_time_counts_from_the_observation_and_is_zero_without_one(string report, long queuedMs)
     {
-        await using var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), ShiftedTime.Frozen());
+        await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), ShiftedTime.Frozen());
         await plane.WithTwoNodesAsync();
 
         var outputs = await plane.HandleAsync(Encoding.UTF8.GetBytes(report));
@@ -232,7 +232,7 @@ public sealed class UrgentFailoverTests(AzuriteFixture azurite) : IClassFixture<
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
         await plane.WithTwoNodesAsync();
         return plane;
     }

@@ -8,7 +8,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Tests.ForcedPromotion;
 
 /// <summary>The table of http-api.md: each check, word for word, with nothing written.</summary>
-public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly ReplicateCluster B = Clusters.B;
 
@@ -27,7 +27,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [MemberData(nameof(Checks))]
     public async Task A_force_update_that_fails_a_check_is_refused_word_for_word_and_writes_nothing(string check)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var before = await plane.MetaAsync();
         plane.Storage.Clear();
@@ -41,7 +41,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task The_general_validator_comes_last_with_its_own_detail()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var before = await plane.MetaAsync();
         plane.Storage.Clear();
@@ -57,7 +57,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [InlineData(true)]
     public async Task A_cluster_that_is_no_secondary_refuses_whatever_the_configuration_is(bool configured)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         if (configured)
         {
@@ -72,7 +72,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task Switched_off_by_setting_it_is_refused_before_anything_else_and_the_normal_path_stays()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("ForceUpdate:Enabled", "false"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("ForceUpdate:Enabled", "false"));
         await plane.WithSourceAsync();
 
         var forced = await plane.UpdateAsync(null, force: true);
@@ -85,7 +85,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task A_dry_run_that_passes_writes_nothing()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var before = await plane.MetaAsync();
         plane.Storage.Clear();
@@ -99,7 +99,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task A_dry_run_says_what_would_be_lost_and_whose_leader_does_not_answer()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var lastTick = TimeTicks.FromInstant(DateTimeOffset.UtcNow.AddSeconds(-20));
         plane.Logs.OpenTransactions["ch1"] = [18, 19];
@@ -121,7 +121,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [InlineData(60_001)]
     public async Task A_wait_outside_its_bounds_is_refused(int waitMs)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         var answer = await plane.UpdateAsync(Clusters.BAlone, force: true, waitMs: waitMs);
@@ -133,7 +133,7 @@ public sealed class ForceUpdateTableTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task A_body_above_its_limit_is_refused()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var answer = await plane.CallAsync<Functions.ReplicateConfiguration.ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, plane.Engine, default), new byte[(1024 * 1024) + 1]);
 

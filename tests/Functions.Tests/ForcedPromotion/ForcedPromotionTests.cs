@@ -13,12 +13,12 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.ForcedPromotion;
 
-public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ForcedPromotionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_promotion_makes_every_channel_writable_persists_once_and_reports_what_it_did()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var before = await plane.MetaAsync();
         var lastTick = TimeTicks.FromInstant(DateTimeOffset.UtcNow.AddSeconds(-5));
@@ -56,7 +56,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task F1_Two_force_updates_at_once_are_one_promotion_with_two_equal_answers()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         // Held before it persists until both have asked, and before its end for a third that finds the configuration in force already.
@@ -86,7 +86,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task F3_A_caller_that_hangs_up_changes_nothing()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var hold = new TaskCompletionSource();
         plane.Engine.BeforeActivity = _ => hold.Task;
@@ -105,7 +105,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task F4_After_a_restart_the_meta_is_still_forced_and_the_same_again_is_unchanged()
     {
-        var account = azurite.NewAccount();
+        var account = storage.NewAccount();
         ReplicateConfigurationMeta before;
         await using (var plane = await ControlPlane.StartAsync(account))
         {
@@ -128,7 +128,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task A_channel_that_fails_is_shown_and_retried_while_those_done_stay_done()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var broken = true;
         Break(plane, "ch2", () => broken);
@@ -149,7 +149,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task More_rounds_than_a_history_should_hold_begin_it_afresh_and_lose_nothing()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var failures = 0;
         Break(plane, "ch2", () => Interlocked.Increment(ref failures) <= Backoff.RoundsPerExecution + 3);
@@ -164,7 +164,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task A_channel_whose_leader_is_dead_is_failed_over_first()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var state = await plane.StateAsync();
         var dead = plane.Nodes.Single(n => n.NodeId == state.Channels["ch2"].Leader);
@@ -182,7 +182,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task A_held_lock_is_waited_for_and_the_checks_run_again_under_it()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         Assert.Null(await plane.Get<LockStore>().TryAcquireAsync("somebody-else", ResourceLocks.ExclusiveCluster, default));
 
@@ -206,7 +206,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [InlineData(nameof(CompletePromotion), true)]
     public async Task F2_Lost_beside_an_activity_the_next_attempt_enters_the_lock_again_and_ends_the_same(string activity, bool after)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         plane.Logs.OpenTransactions["ch1"] = [18];
         await plane.AddIncompleteAsync(10, acked: ["ch1_vcontrol"]);
@@ -236,7 +236,7 @@ public sealed class ForcedPromotionTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task An_attempt_lost_after_its_end_does_not_undo_what_came_later()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var process = DyingProcess.Of(plane);
         var entries = 0;

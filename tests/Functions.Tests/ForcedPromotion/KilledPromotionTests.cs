@@ -19,7 +19,7 @@ namespace Baton.Functions.Tests.ForcedPromotion;
 /// every seventh is tried, from one on that the seed says, and with <c>BATON_TESTS=all</c> each. A failure names the place;
 /// <c>BATON_SEED</c> begins there.
 /// </summary>
-public sealed class KilledPromotionTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>
+public sealed class KilledPromotionTests(ModelAccounts storage, ITestOutputHelper output) : IClassFixture<ModelAccounts>
 {
     // More than a promotion of two channels has: where it ends is seen.
     private const int MaxPlaces = 300;
@@ -170,7 +170,7 @@ public sealed class KilledPromotionTests(AzuriteFixture azurite, ITestOutputHelp
     private async Task<ControlPlane> StartAsync()
     {
         output.WriteLine($"BATON_SEED={Seed}");
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.Logs.OpenTransactions["ch1"] = [18];
         return plane;

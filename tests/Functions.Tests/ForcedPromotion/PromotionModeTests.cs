@@ -8,14 +8,14 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.ForcedPromotion;
 
-public sealed class PromotionModeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class PromotionModeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(PromotionMode.Cut)]
     [InlineData(PromotionMode.KeepAll)]
     public async Task The_chosen_mode_is_stored_with_the_configuration_until_the_cluster_is_a_secondary_again(PromotionMode mode)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var attached = Clusters.AToB with { Topics = TopicFilter.All };
         await plane.PutInForceAsync(attached);
@@ -44,7 +44,7 @@ public sealed class PromotionModeTests(AzuriteFixture azurite) : IClassFixture<A
     [InlineData(false, PromotionMode.Cut)]
     public async Task A_mode_that_cannot_be_applied_is_rejected(bool force, PromotionMode mode)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var response = await UpdateAsync(plane, new(Clusters.BAlone, force) { PromoteAs = mode });
 

@@ -13,7 +13,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Tests.ForcedPromotion;
 
 /// <summary>Promotions that the first release had under way: its rows are there, its orchestrations are not.</summary>
-public sealed class ReleasedPromotionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ReleasedPromotionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Token = "replication-secret-of-b";
     private static readonly Configuration Wanted = new([Clusters.B with { Token = Token }]);
@@ -41,7 +41,7 @@ public sealed class ReleasedPromotionTests(AzuriteFixture azurite) : IClassFixtu
     [InlineData(Left.Reported)]
     public async Task A_promotion_that_the_first_release_left_goes_on_from_its_rows_and_shows_no_token(Left left)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.PutInForceAsync(new Configuration([Clusters.A, .. Wanted.Clusters!], Clusters.AToB.Topology));
         await plane.AddIncompleteAsync(10, acked: ["ch1_vcontrol"]);

@@ -11,12 +11,12 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Tests.ForcedPromotion;
 
 /// <summary>A promotion that finds many broadcasts half delivered.</summary>
-public sealed class SupplementScaleTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class SupplementScaleTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_channel_that_fails_in_the_middle_gets_nothing_later_before_it_and_holds_no_other_channel_up()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         await AddAsync(plane, 10, 4, "ch1_v1", "ch2_v2");
         var refusals = 0;
@@ -48,7 +48,7 @@ public sealed class SupplementScaleTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task Lost_between_two_hundreds_the_next_attempt_goes_on_and_appends_nothing_twice()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var count = SupplementBroadcasts.MaxBroadcasts + 20;
         await AddAsync(plane, 10, count, "ch2_v2");
@@ -76,7 +76,7 @@ public sealed class SupplementScaleTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task Of_256_channels_and_300_broadcasts_a_bounded_number_is_under_way_and_few_rows_are_written()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var configuration = await WithChannelsAsync(plane, 256);
         for (var i = 0; i < 300; i++)
         {
@@ -111,7 +111,7 @@ public sealed class SupplementScaleTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task With_thousands_missing_the_steps_text_stays_short()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var configuration = await WithChannelsAsync(plane, 40);
         for (var i = 0; i < 40; i++)
         {

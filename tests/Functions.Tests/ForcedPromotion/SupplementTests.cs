@@ -6,7 +6,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.ForcedPromotion;
 
 /// <summary>Half-delivered broadcasts at a promotion: cases B47 to B53. Vchannels cc, v1 and v2 are ch1_vcontrol, ch1_v1 and ch2_v2.</summary>
-public sealed class SupplementTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class SupplementTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task B47_Nothing_incomplete_appends_nothing()
@@ -121,7 +121,7 @@ public sealed class SupplementTests(AzuriteFixture azurite) : IClassFixture<Azur
     [Fact]
     public async Task Switched_off_by_setting_the_report_lists_what_stays_incomplete()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("ForceUpdate:Supplement", "false"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("ForceUpdate:Supplement", "false"));
         await plane.WithSourceAsync();
         await plane.AddIncompleteAsync(10, acked: ["ch1_vcontrol"]);
 
@@ -157,7 +157,7 @@ public sealed class SupplementTests(AzuriteFixture azurite) : IClassFixture<Azur
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         return plane;
     }

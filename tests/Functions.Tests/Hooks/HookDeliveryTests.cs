@@ -15,7 +15,7 @@ using Microsoft.AspNetCore.Http;
 namespace Baton.Functions.Tests.Hooks;
 
 /// <summary>Events on their way to a receiver that takes them, or does not, and what a crash at each step leaves.</summary>
-public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_forced_promotion_is_told_once_and_signed_and_does_not_wait_for_that()
@@ -57,7 +57,7 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task Without_an_address_nothing_is_written_sent_or_read()
     {
-        await using var plane = await HookScene.StartAsync(azurite.NewAccount(), url: null);
+        await using var plane = await HookScene.StartAsync(storage.NewAccount(), url: null);
         await plane.WithSourceAsync();
         await plane.UpdateAsync(Clusters.BAlone, force: true);
         await plane.HandleAsync(UrgentQueue.Report("n1"));
@@ -204,7 +204,7 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
     public async Task A_change_whose_message_was_lost_is_told_by_the_timer_of_another_process()
     {
         await using var receiver = await HookReceiver.StartAsync();
-        var account = azurite.NewAccount();
+        var account = storage.NewAccount();
         await using (var dying = await HookScene.StartAsync(account, receiver.Url))
         {
             dying.Sent.Away = true;
@@ -237,7 +237,7 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
     public async Task A_failover_is_told_with_who_lost_what_to_whom_also_where_its_handler_died_behind_the_write()
     {
         await using var receiver = await HookReceiver.StartAsync();
-        await using var plane = await HookScene.StartAsync(azurite.NewAccount(), receiver.Url);
+        await using var plane = await HookScene.StartAsync(storage.NewAccount(), receiver.Url);
         await plane.WithTwoNodesAsync();
         plane.ClearCalls();
         plane.Sent.Away = true;
@@ -261,8 +261,8 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
     public async Task A_failover_is_told_soon_and_not_at_all_where_the_setting_says_so()
     {
         await using var receiver = await HookReceiver.StartAsync();
-        await using var plane = await HookScene.StartAsync(azurite.NewAccount(), receiver.Url);
-        await using var silent = await HookScene.StartAsync(azurite.NewAccount(), receiver.Url, null, ("Hooks:Failovers", "false"));
+        await using var plane = await HookScene.StartAsync(storage.NewAccount(), receiver.Url);
+        await using var silent = await HookScene.StartAsync(storage.NewAccount(), receiver.Url, null, ("Hooks:Failovers", "false"));
         foreach (var one in new[] { silent, plane })
         {
             await one.WithTwoNodesAsync();
@@ -284,7 +284,7 @@ public sealed class HookDeliveryTests(AzuriteFixture azurite) : IClassFixture<Az
     /// <summary>Its cluster has become a secondary, which is to be told.</summary>
     private async Task<ControlPlane> FollowingAsync(HookReceiver receiver, params (string Name, string Value)[] settings)
     {
-        var plane = await HookScene.StartAsync(azurite.NewAccount(), receiver.Url, null, settings);
+        var plane = await HookScene.StartAsync(storage.NewAccount(), receiver.Url, null, settings);
         await plane.PutInForceAsync(Clusters.AToB);
         return plane;
     }

@@ -11,7 +11,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Tests.Hooks;
 
 /// <summary>Cluster b is the primary of a, and is asked to change places with it.</summary>
-public sealed class PromotionVetoTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_promotion_that_is_allowed_goes_on_and_the_hook_was_shown_it_signed()
@@ -157,7 +157,7 @@ public sealed class PromotionVetoTests(AzuriteFixture azurite) : IClassFixture<A
 
     private async Task<ControlPlane> PrimaryAsync(HookReceiver hook, params (string Name, string Value)[] settings)
     {
-        var plane = await HookScene.StartAsync(azurite.NewAccount(), null, hook.Url, settings);
+        var plane = await HookScene.StartAsync(storage.NewAccount(), null, hook.Url, settings);
         await plane.WithTwoNodesAsync();
         await plane.PutInForceAsync(Clusters.BToA);
         return plane;

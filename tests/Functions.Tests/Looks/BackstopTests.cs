@@ -4,7 +4,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Looks;
 
 /// <summary>What the one timer does besides its look.</summary>
-public sealed class BackstopTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class BackstopTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Logs = "GET WalManifests";
 
@@ -35,7 +35,7 @@ public sealed class BackstopTests(AzuriteFixture azurite) : IClassFixture<Azurit
 
     private async Task<ControlPlane> StartAsync(int secondsAfterTheHour)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         var now = plane.Time.GetUtcNow();
         plane.Time.Advance(new DateTimeOffset(now.Date, TimeSpan.Zero).AddHours(now.Hour + 2).AddSeconds(secondsAfterTheHour) - now);

@@ -17,7 +17,7 @@ namespace Baton.Functions.Tests.Looks;
 /// Who looks after work that is under way: each line of the table at <see cref="LookChain"/>. The queue is played by the tests, which
 /// deliver its messages in time, late, twice or never. Looks do not begin rebalances here, which would keep the chain going for a minute.
 /// </summary>
-public sealed class LookTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Hundreds_who_begin_work_in_several_processes_send_one_message_and_a_few_write_the_row()
@@ -337,7 +337,7 @@ public sealed class LookTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     }
 
     private async Task<ControlPlane> StartAsync(string? account = null) =>
-        await ControlPlane.StartAsync(account ?? azurite.NewAccount(), null, ("Placement:AutoRebalance", "false"));
+        await ControlPlane.StartAsync(account ?? storage.NewAccount(), null, ("Placement:AutoRebalance", "false"));
 
     private static LookChain LookChainOf(ControlPlane plane) => plane.Get<LookChain>();
 

@@ -10,7 +10,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Tests.Mirror;
 
 /// <summary>The control plane of b, asked over HTTP to attach or detach a mirror.</summary>
-public sealed class AttachGuardTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class AttachGuardTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly Configuration FromA = Clusters.AToB with { Topics = TopicFilter.All };
     private static readonly Configuration FromB = Clusters.BToA with { Topics = TopicFilter.All };
@@ -74,7 +74,7 @@ public sealed class AttachGuardTests(AzuriteFixture azurite) : IClassFixture<Azu
 
     private async Task<ControlPlane> StartAsync(Configuration inForce, ClusterHistory ofA)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.PutInForceAsync(inForce);
         foreach (var node in plane.Nodes)

@@ -6,7 +6,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Mirror;
 
 /// <summary>Cluster b detaches its secondary under RPO 0.</summary>
-public sealed class RpoWithdrawalTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RpoWithdrawalTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(false, false, true)]
@@ -15,7 +15,8 @@ public sealed class RpoWithdrawalTests(AzuriteFixture azurite) : IClassFixture<A
     public async Task Rpo_0_ends_before_any_channel_drops_the_secondary_unless_the_witness_unlists_it(
         bool hasWitness, bool ignoresWitness, bool endsFirst)
     {
-        await using var scene = await (hasWitness ? WitnessScene.PrimaryAsync(azurite) : WitnessScene.PairAsync(azurite));
+        var account = storage.NewAccount();
+        await using var scene = await (hasWitness ? WitnessScene.PrimaryAsync(account) : WitnessScene.PairAsync(account));
         var (appended, hasEndedFirst) = (scene.Plane.Logs.Appended.Count, false);
         foreach (var node in scene.Plane.Nodes)
         {

@@ -9,7 +9,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 namespace Baton.Functions.Tests.Mirror;
 
 /// <summary>A switchover of mirrored topics from b to a: writes pause, the link drains, and only then the roles change.</summary>
-public sealed class TopicHandoverTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class TopicHandoverTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const int MaxCalls = 300;
 
@@ -125,7 +125,7 @@ public sealed class TopicHandoverTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task Topics_are_not_mirrored_while_a_live_node_is_of_an_earlier_version()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         Respond(plane, _ => Equal);
         plane.Nodes[1].Mirror = null;
@@ -170,7 +170,7 @@ public sealed class TopicHandoverTests(AzuriteFixture azurite) : IClassFixture<A
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), _clock);
+        var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _clock);
         await plane.WithTwoNodesAsync();
         await plane.PutInForceAsync(FromB);
         Respond(plane, _ => Equal);

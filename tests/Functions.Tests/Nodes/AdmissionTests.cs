@@ -11,14 +11,14 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Nodes;
 
 /// <summary>Who is taken in: processes that are called back at their addresses, and several with one id.</summary>
-public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class AdmissionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly Uri Nowhere = new("http://127.0.0.1:9/");
 
     [Fact]
     public async Task An_address_where_nobody_answers_is_refused_with_the_setting_the_value_and_the_fix_and_nothing_is_written()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var answer = await plane.ApplyAsync("n1", Nowhere, "a");
 
@@ -35,7 +35,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [InlineData("<b>not an id</b>", ControlPlane.ClusterId, "the response is not from a Baton node")]
     public async Task So_is_the_address_of_another(string nodeId, string clusterId, string saw)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await using var other = await StartProcessAsync(plane, "a");
         other.Identity = new ProcessIdentity(nodeId, clusterId, "a", 0);
 
@@ -51,7 +51,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [InlineData("http://[::]:7301")]
     public async Task An_address_to_listen_on_is_no_address_to_call(string endpoint)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var answer = await plane.ApplyAsync("n1", new Uri(endpoint), "a");
 
@@ -61,7 +61,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task A_node_is_taken_in_as_soon_as_it_can_be_reached()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await using var node = await StartProcessAsync(plane, "a");
         node.Intercept = _ => throw new LostConnectionException();
         Assert.Equal(503, (await plane.ApplyAsync("n1", node.Endpoint, "a")).Status);
@@ -74,7 +74,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task Nobody_waits_for_those_who_cannot_be_reached()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await using var hole = new TcpRelay();
         plane.Time.Stop();
         var lost = Enumerable.Range(0, 30).Select(i => plane.ApplyAsync($"lost-{i}", hole.Address, "a")).ToList();
@@ -97,7 +97,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [InlineData("restart")]
     public async Task While_the_first_process_lives_a_second_with_its_id_is_refused_and_the_timeline_names_both_each_time(string when)
     {
-        await using var first = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var first = await ControlPlane.StartAsync(storage.NewAccount());
         await using var a = await JoinedAsync(first, "a");
         await using var b = await StartProcessAsync(first, "b");
         await first.AddChannelAsync("ch1");
@@ -127,7 +127,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task A_node_of_the_version_before_keeps_its_place_too()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await using var a = await JoinedAsync(plane, "a");
         await using var b = await StartProcessAsync(plane, "b");
         a.Identity = a.Identity with { Instance = null, Incarnation = 1 };
@@ -144,7 +144,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [InlineData(true)]
     public async Task A_node_that_was_killed_and_is_started_again_comes_in_at_once_before_anybody_has_noticed(bool atTheSameAddress)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Failover:HeartbeatTimeoutMs", "600000"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:HeartbeatTimeoutMs", "600000"));
         await using var a = await JoinedAsync(plane, "a");
         await using var next = atTheSameAddress ? a : await StartProcessAsync(plane, "b");
         if (!atTheSameAddress)
@@ -161,7 +161,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task Where_the_first_does_not_answer_its_heartbeats_decide_and_once_it_goes_on_it_finds_its_place_taken()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Time.Stop();
         await using var a = await JoinedAsync(plane, "a");
         await using var b = await StartProcessAsync(plane, "b");
@@ -189,7 +189,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task Of_two_that_start_at_once_one_comes_in_and_the_other_is_refused_for_good_when_it_asks_again()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await using var a = await StartProcessAsync(plane, "a");
         await using var b = await StartProcessAsync(plane, "b");
         var (read, both) = (new CountdownEvent(2), new TaskCompletionSource());
@@ -217,7 +217,7 @@ public sealed class AdmissionTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task While_the_first_leaves_the_next_comes_in()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await using var a = await JoinedAsync(plane, "a");
         await using var b = await StartProcessAsync(plane, "b");
         var leaving = new HeartbeatRequest(1, [], Leaving: true);

@@ -8,7 +8,7 @@ namespace Baton.Functions.Tests.Nodes;
 /// <summary>
 /// Nodes that beat over HTTP, as those of the first release do, are looked at in each other's beats. Timeout 3 s, two beats a second.
 /// </summary>
-public sealed class HttpHeartbeatMonitorTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class HttpHeartbeatMonitorTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly TimeSpan HalfASecond = TimeSpan.FromMilliseconds(500);
 
@@ -118,7 +118,7 @@ public sealed class HttpHeartbeatMonitorTests(AzuriteFixture azurite) : IClassFi
     {
         // The machine has been up for a while.
         _time.Skip(TimeSpan.FromDays(1));
-        var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), _time);
+        var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _time);
         foreach (var nodeId in nodeIds)
         {
             Assert.Equal(200, (await plane.JoinAsync(nodeId, new Uri("http://127.0.0.1:9/"))).Status);

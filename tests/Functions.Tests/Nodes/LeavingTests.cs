@@ -10,7 +10,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Nodes;
 
 /// <summary>The heartbeat of a node that is about to stop.</summary>
-public sealed class LeavingTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Its_channels_are_moved_by_one_read_one_conditional_write_one_open_call_per_leader_and_one_routine_message()
@@ -85,7 +85,7 @@ public sealed class LeavingTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task With_no_other_node_the_answer_names_nothing_and_the_channels_come_back_with_the_next_join()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddChannelAsync("ch1");
 
@@ -141,7 +141,7 @@ public sealed class LeavingTests(AzuriteFixture azurite) : IClassFixture<Azurite
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
         await plane.WithTwoNodesAsync();
         return plane;
     }

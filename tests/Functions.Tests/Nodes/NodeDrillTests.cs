@@ -9,12 +9,12 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Nodes;
 
 /// <summary><c>POST /api/nodes/{nodeId}/drill</c>.</summary>
-public sealed class NodeDrillTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeDrillTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_node_is_told_to_fail_only_where_another_could_lead_at_once()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
 
         var refused = await plane.SendAsync("POST nodes/n1/drill", "{}");

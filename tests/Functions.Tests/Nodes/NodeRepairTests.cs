@@ -6,12 +6,12 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Nodes;
 
 /// <summary><c>POST /api/nodes/{nodeId}/repair</c>.</summary>
-public sealed class NodeRepairTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeRepairTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_waiting_repair_gets_its_terms_and_its_timeline_entry_once_however_often_it_is_polled()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var term = await TermAsync();
         var waiting = new ChannelRepair("ch1", RepairStatus.Waiting) { Term = term, Lost = [new(3, 7)], At = DateTimeOffset.UtcNow };

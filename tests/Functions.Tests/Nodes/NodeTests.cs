@@ -12,12 +12,12 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 
-public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_node_that_joins_again_gets_a_new_incarnation_and_no_old_term()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddChannelAsync("ch1");
         var first = (await BeatAsync(plane, "n1", 1)).Assignments;
@@ -34,7 +34,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_node_joins_while_the_queue_takes_nothing()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Sent.Away = true;
 
         await plane.AddNodeAsync("n1");
@@ -45,7 +45,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_node_counts_as_heard_of_where_the_replicate_configuration_cannot_be_read_and_a_join_changes_nothing_then()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         var before = await plane.StateAsync();
         var heard = (await plane.Get<HeartbeatStore>().ReadAllAsync(default))["n1"];
@@ -67,7 +67,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [InlineData("""{}""")]
     public async Task A_join_that_makes_no_sense_is_refused(string body)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var answer = await plane.CallAsync<NodeJoin>(
             (f, r) => f.RunAsync(r, default), System.Text.Encoding.UTF8.GetBytes(body), ("nodeId", "n1"));
@@ -79,7 +79,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_report_becomes_one_urgent_message_and_202()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var answer = await ReportAsync(plane);
 
@@ -93,7 +93,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_report_that_its_queue_does_not_take_is_asked_for_again()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Sent.Away = true;
 
         Assert.Equal(503, (await ReportAsync(plane)).Status);
@@ -105,7 +105,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_channel_is_created_once_led_and_its_leader_told()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var node = await plane.AddNodeAsync("n1");
 
         var created = await CreateAsync(plane, "ch1");
@@ -119,7 +119,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_channel_without_a_live_node_is_offline_until_one_joins()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         Assert.Equal(ChannelAvailability.Offline, (await CreateAsync(plane, "ch1")).Read<ChannelView>().Status);
 
         await plane.AddNodeAsync("n1");
@@ -130,7 +130,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_channel_is_created_while_clusters_replicate_and_does_not_stand_in_a_promotions_way()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         var created = await CreateAsync(plane, "ch3");
@@ -143,7 +143,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task A_long_poll_of_the_route_ends_with_the_change_and_without_one_in_304()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var version = (await plane.StateAsync()).Version;
 
@@ -162,7 +162,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task The_route_names_each_leaders_incarnation_and_the_channels_that_have_none()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddChannelAsync("ch1");
         var online = (await RouteAsync(plane, "?since=0&waitMs=0")).Read<RouteView>();
@@ -179,7 +179,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task Nobody_waiting_means_no_reads()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var version = (await plane.StateAsync()).Version;
         Assert.Equal(304, (await RouteAsync(plane, $"?since={version}&waitMs=30")).Status);
@@ -196,7 +196,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task The_topology_shows_nodes_channels_and_role()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         var view = (await plane.CallAsync<TopologyRead>((f, r) => f.RunAsync(r, default))).Read<TopologyView>();
@@ -210,7 +210,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task The_topology_shows_how_far_each_replica_is_by_its_own_account()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddNodeAsync("n2");
         await plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));
@@ -228,7 +228,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task Probes_tell_a_secondary_from_a_primary()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         Assert.Equal(200, (await PrimaryAsync(plane)).Status);
         await plane.PutInForceAsync(Clusters.AToB);
@@ -242,7 +242,7 @@ public sealed class NodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFix
     [Fact]
     public async Task The_timeline_answers_the_newest_first_and_bounded()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         for (var i = 0; i < 3; i++)
         {
             var entry = new TimelineEntry($"e{i}", TimelineKinds.Failover, DateTimeOffset.UnixEpoch.AddSeconds(i), "moved");

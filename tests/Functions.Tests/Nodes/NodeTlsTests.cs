@@ -9,7 +9,7 @@ using Microsoft.AspNetCore.Http;
 namespace Baton.Functions.Tests.Nodes;
 
 /// <summary>The control plane's calls to nodes with certificates.</summary>
-public sealed class NodeTlsTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string NodeName = "node.baton.internal";
 
@@ -19,7 +19,7 @@ public sealed class NodeTlsTests(AzuriteFixture azurite) : IClassFixture<Azurite
         using var certificate = new NewCertificate(NodeName);
         await using var node = await NodeAsync(certificate);
         await using var plane = await ControlPlane.StartAsync(
-            azurite.NewAccount(), null, ("Tls:Ca", await File.ReadAllTextAsync(certificate.RootFile)), ("Tls:ServerName", NodeName));
+            storage.NewAccount(), null, ("Tls:Ca", await File.ReadAllTextAsync(certificate.RootFile)), ("Tls:ServerName", NodeName));
         plane.Time.Stop();
         await plane.JoinAsync("n1", new UriBuilder(node.Address) { Scheme = "http" }.Uri, "before");
 
@@ -34,7 +34,7 @@ public sealed class NodeTlsTests(AzuriteFixture azurite) : IClassFixture<Azurite
     {
         using var certificate = new NewCertificate(NodeName);
         await using var node = await NodeAsync(certificate);
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Time.Stop();
 
         var response = await plane.ApplyAsync("n1", node.Address, "after");
@@ -50,13 +50,14 @@ public sealed class NodeTlsTests(AzuriteFixture azurite) : IClassFixture<Azurite
     public async Task A_host_that_drops_packets_is_unreachable_after_the_connect_timeout()
     {
         using var hole = await FullBacklog.StartAsync();
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Time.Stop();
         var address = new UriBuilder(hole.Endpoint) { Scheme = "https" }.Uri;
 
-        var call = await Assert.ThrowsAsync<NodeCallException>(
-            () => plane.Get<NodeClient>().StatusAsync(address, "ch1", default).WaitAsync(TimeSpan.FromSeconds(60)));
+        var status = plane.Get<NodeClient>().StatusAsync(address, "ch1", default);
+        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.AdvanceToNextTimer(NodeClient.ConnectTimeout)));
 
+        var call = await Assert.ThrowsAsync<NodeCallException>(() => status.WaitAsync(TimeSpan.FromSeconds(60)));
         Assert.Equal(NodeCallFailure.Unreachable, call.Failure);
     }
 

@@ -9,14 +9,14 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Nodes;
 
 /// <summary>Instances whose machines disagree about the date by hours.</summary>
-public sealed class WrongClockTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class WrongClockTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(-5)]
     [InlineData(5)]
     public async Task Neither_is_a_living_node_taken_for_silent_nor_a_dead_one_for_living(int hours)
     {
-        await using var right = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var right = await ControlPlane.StartAsync(storage.NewAccount());
         var clock = new ShiftedTime();
         clock.Set(TimeSpan.FromHours(hours));
         await using var wrong = await ControlPlane.StartAtAsync(right.Account, new StorageTime(clock));

@@ -11,12 +11,12 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Operations;
 
 /// <summary><c>GET /api/operations</c>.</summary>
-public sealed class OperationListTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OperationListTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task The_newest_come_first_and_those_that_run_can_be_asked_for_alone()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         foreach (var id in new[] { "first", "second", "third" })
         {
             await BeginAsync(plane, id);
@@ -36,7 +36,7 @@ public sealed class OperationListTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task What_runs_is_found_without_a_look_at_what_has_ended()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await ListAsync(plane);
         foreach (var id in Enumerable.Range(0, 20).Select(i => $"op-{i}"))
         {
@@ -57,7 +57,7 @@ public sealed class OperationListTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task Operations_of_an_earlier_version_are_listed_and_looked_after_also_one_that_it_begins_beside_this_one()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("History:RetentionDays", "0"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("History:RetentionDays", "0"));
         await AddHeadAsync(plane, "old-end", OperationStatus.Failed, daysAgo: 300);
         await AddHeadAsync(plane, "old-run", OperationStatus.Running, daysAgo: 1);
         Assert.Equal(["old-run"], (await plane.Operations.ListRunningAsync(default)).Select(h => h.Id));

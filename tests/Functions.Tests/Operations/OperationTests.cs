@@ -10,14 +10,14 @@ using Microsoft.DurableTask.Client;
 
 namespace Baton.Functions.Tests.Operations;
 
-public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OperationTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly BroadcastInput Input = new("op", 1);
 
     [Fact]
     public async Task A_request_inserts_once_counts_while_it_runs_and_reopens_what_failed()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var first = await RequestAsync(plane);
         var second = await RequestAsync(plane);
@@ -38,7 +38,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task Requests_at_once_are_one_operation()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var heads = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => RequestAsync(plane)));
 
@@ -49,7 +49,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task A_repeated_step_keeps_its_first_time_and_takes_over_its_detail()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.Operations.RecordStepAsync("op", 1, "Append", "0 of 2", default);
         var first = Assert.Single(await plane.Operations.ReadStepsAsync("op", default));
         plane.Time.Advance(TimeSpan.FromMinutes(1));
@@ -63,7 +63,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task The_first_result_stays()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         Assert.True(await plane.Operations.KeepResultAsync("op", Input, default));
         Assert.False(await plane.Operations.KeepResultAsync("op", Input with { BroadcastId = 2 }, default));
@@ -74,7 +74,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task An_operation_that_was_asked_for_again_does_not_end()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await RequestAsync(plane);
         await RequestAsync(plane);
 
@@ -85,7 +85,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task The_end_of_an_earlier_run_that_comes_late_neither_ends_the_present_run_nor_takes_its_locks()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await RequestAsync(plane);
         await FinishAsync(plane, "op-1", ApiError.Conflict("no"));
         await RequestAsync(plane);
@@ -103,7 +103,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task The_sweep_starts_the_next_attempt_of_an_operation_whose_instance_is_missing_but_not_before_its_grace()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddIncompleteAsync(1, Scenes.Drop.VChannels);
         await RequestAsync(plane);
 
@@ -120,7 +120,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task The_sweep_leaves_alone_what_is_at_work_and_what_is_finished()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var hold = await StandStillAsync(plane);
         plane.Time.Advance(OperationSweep.FirstSilence / 2);
 
@@ -139,7 +139,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task An_attempt_that_stands_still_is_ended_and_the_next_one_completes_the_work()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var hold = await StandStillAsync(plane);
         plane.Time.Advance(OperationSweep.FirstSilence);
 
@@ -154,7 +154,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task A_further_attempt_that_stands_still_has_twice_the_time()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await StandStillAsync(plane);
         var stands = new TaskCompletionSource();
         plane.Engine.BeforeActivity = _ =>
@@ -177,7 +177,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task After_twenty_lost_attempts_it_is_given_up_with_its_reason_its_locks_go_and_asking_again_goes_on()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await RequestAsync(plane);
         Assert.Null(await plane.Get<LockStore>().TryAcquireAsync("op", ResourceLocks.ExclusiveCluster, default));
         for (var sweep = 0; sweep < OperationSweep.MaxAttempts; sweep++)
@@ -201,7 +201,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task A_lock_is_entered_again_by_its_owner_and_by_nobody_else_until_it_is_released()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var locks = plane.Get<LockStore>();
 
         Assert.Null(await locks.TryAcquireAsync("promote", ResourceLocks.ExclusiveCluster, default));
@@ -216,7 +216,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task A_release_decided_before_its_owner_entered_again_does_not_take_the_lock_away()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var locks = plane.Get<LockStore>();
         await locks.TryAcquireAsync("op", ResourceLocks.ExclusiveCluster, default);
         var reopened = false;
@@ -241,7 +241,7 @@ public sealed class OperationTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [Fact]
     public async Task An_operation_is_read_with_its_steps_and_an_unknown_one_is_404()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await RequestAsync(plane);
         await plane.Operations.RecordStepAsync("op", 1, "Lock", null, default);
 

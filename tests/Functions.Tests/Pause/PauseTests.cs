@@ -10,7 +10,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Pause;
 
 /// <summary>n1 leads ch1 and falls silent while automatic failover is paused.</summary>
-public sealed class PauseTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Hour = """{"forMs":3600000}""";
 
@@ -144,7 +144,7 @@ public sealed class PauseTests(AzuriteFixture azurite) : IClassFixture<AzuriteFi
     [InlineData("-1")]
     public async Task One_that_is_too_short_or_too_long_is_refused_with_the_bounds(string forMs)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var answer = await plane.SendAsync("PUT pause", $$"""{"forMs":{{forMs}}}""");
 
@@ -155,7 +155,7 @@ public sealed class PauseTests(AzuriteFixture azurite) : IClassFixture<AzuriteFi
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
         Assert.Equal(200, (await plane.SendAsync("PUT pause", Hour, (BatonHeaders.By, "anna"), (BatonHeaders.Reason, "upgrade"))).Status);

@@ -13,7 +13,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Probes;
 
 /// <summary>As in Azure, the queues' functions run in another instance than the HTTP functions.</summary>
-public sealed class ProbeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>, IAsyncLifetime
+public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>, IAsyncLifetime
 {
     private static readonly string[] Queues = [QueueNames.Urgent, QueueNames.Routine];
 
@@ -22,7 +22,7 @@ public sealed class ProbeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFi
 
     public async Task InitializeAsync()
     {
-        _http = await ControlPlane.StartAsync(azurite.NewAccount());
+        _http = await ControlPlane.StartAsync(storage.NewAccount());
         _handlers = await ControlPlane.StartAsync(_http.Account);
     }
 

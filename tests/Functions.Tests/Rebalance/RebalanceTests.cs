@@ -14,7 +14,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Rebalance;
 
 /// <summary><c>POST /api/rebalance</c>, <c>DELETE /api/rebalance</c>, and who starts it besides.</summary>
-public sealed class RebalanceTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_dry_run_says_what_would_move_and_changes_nothing()
@@ -343,7 +343,7 @@ public sealed class RebalanceTests(AzuriteFixture azurite) : IClassFixture<Azuri
     // n1 and n2 lead half of the channels each, with a copy on the other; n3 is new.
     private async Task<ControlPlane> StartAsync(int channels = 6, params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, [("Placement:LeaderPolicy", "Spread"), .. settings]);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, [("Placement:LeaderPolicy", "Spread"), .. settings]);
         foreach (var node in (string[])["n1", "n2", "n3"])
         {
             await plane.AddNodeAsync(node);

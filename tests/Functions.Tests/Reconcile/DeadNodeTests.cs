@@ -8,14 +8,14 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Reconcile;
 
 /// <summary>Nodes that beat, as far as anybody knows, and do not answer. The clock stands still in these tests, so what is waited for is seen, and not how fast it was.</summary>
-public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class DeadNodeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly TimeSpan ProbeTimeout = ReconcileOptions.Default.ProbeTimeout;
 
     [Fact]
     public async Task TRAP9_Nodes_that_answer_are_done_while_the_other_half_swallows_everything_and_the_next_pass_calls_none_of_these()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), logs: null, ("Reconcile:NodeTimeoutMs", "60000"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), logs: null, ("Reconcile:NodeTimeoutMs", "60000"));
         await using var silent1 = new TcpRelay();
         await using var silent2 = new TcpRelay();
         using var deaf1 = await FullBacklog.StartAsync();
@@ -36,10 +36,11 @@ public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<Azurit
 
         await plane.AskAsync();
 
-        // No time has passed: every dead node is being waited for, each for its probe and its limit, and everybody else is done.
+        // No time has passed: every dead node is being waited for, each for its probe and its limit, and two for their connections.
+        // Everybody else is done.
         await Until.TrueAsync(() => Task.FromResult(plane.Nodes.All(n => n.Of("open-many").Count == 1)));
         await Until.TrueAsync(() => Task.FromResult(plane.Engine.Runs(nameof(RepairReplicas)) == 1));
-        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.Waiting - waitingBefore == 2 * 4));
+        await Until.TrueAsync(() => Task.FromResult(plane.Time.Stopped.Waiting - waitingBefore == (2 * 4) + 2));
         Assert.Equal(0, plane.Engine.Runs(nameof(ReconcileNodes)));
         Assert.All((TcpRelay[])[silent1, silent2], h => Assert.True(h.Connections <= 1));
 
@@ -71,7 +72,7 @@ public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<Azurit
     [Fact]
     public async Task An_open_circuit_lets_one_probe_through_when_its_time_is_over_opens_for_twice_as_long_if_that_fails_and_closes_if_it_succeeds()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount(), logs: null, ("Failover:HeartbeatTimeoutMs", "600000"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), logs: null, ("Failover:HeartbeatTimeoutMs", "600000"));
         plane.Time.Stop();
         var node = await plane.AddNodeAsync("n1");
         var never = new TaskCompletionSource<ApiError?>();
@@ -104,7 +105,7 @@ public sealed class DeadNodeTests(AzuriteFixture azurite) : IClassFixture<Azurit
     [Fact]
     public async Task Of_two_instances_that_find_a_half_open_circuit_one_gets_the_call()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Time.Stop();
         var circuits = plane.Get<CircuitStore>();
         var opened = plane.Time.GetUtcNow();

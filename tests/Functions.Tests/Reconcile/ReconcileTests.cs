@@ -12,7 +12,7 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.Reconcile;
 
-public sealed class ReconcileTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_pass_tells_a_leader_what_it_lacks_in_one_call_and_leaves_alone_what_is_open()
@@ -187,7 +187,7 @@ public sealed class ReconcileTests(AzuriteFixture azurite) : IClassFixture<Azuri
     [InlineData("""{"eventId":"e","reason":"r","requestedAt":"2026-01-02T03:04:05Z","scope":{"nodeId":"nobody"}}""")]
     public async Task A_body_that_nobody_can_act_on_goes_to_the_dead_letters_at_once(string body)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var outputs = await plane.AskAsync(body);
 
@@ -204,7 +204,7 @@ public sealed class ReconcileTests(AzuriteFixture azurite) : IClassFixture<Azuri
     // Silent after ten minutes: none of these tests is about silence, whatever the machine is busy with.
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), logs: null, ("Failover:HeartbeatTimeoutMs", "600000"));
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), logs: null, ("Failover:HeartbeatTimeoutMs", "600000"));
         await plane.WithTwoNodesAsync();
         return plane;
     }

@@ -4,12 +4,12 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.Reconcile;
 
-public sealed class RequestTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Messages_that_come_while_one_is_being_counted_are_counted_once_together()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var (counting, go) = (new TaskCompletionSource(), new TaskCompletionSource());
         plane.Storage.Before = call =>
         {
@@ -32,7 +32,7 @@ public sealed class RequestTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_request_that_fails_fails_for_those_who_share_it_and_not_for_the_next()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Storage.Before = _ => throw new InvalidOperationException("no storage");
         await Assert.ThrowsAsync<InvalidOperationException>(() => plane.AskAsync());
 
@@ -45,7 +45,7 @@ public sealed class RequestTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task TRAP2_An_urgent_message_is_handled_while_every_routine_one_and_the_pass_itself_are_stuck()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var stuck = new TaskCompletionSource();
         plane.Storage.Before = call => call.EndsWith("Operations", StringComparison.Ordinal) ? stuck.Task : Task.CompletedTask;

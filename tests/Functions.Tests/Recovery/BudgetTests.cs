@@ -8,7 +8,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>Sessions that take more than they may, or get no answer.</summary>
-public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class BudgetTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     // What a node makes an order wait before it tells how far it is.
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(250);
@@ -20,7 +20,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [InlineData("rebuild", "MaxStallMs", "progress_stalled")]
     public async Task RM9_A_bound_of_time_ends_a_session_while_the_replicas_answer_is_still_awaited(string verb, string setting, string violation)
     {
-        await using var plane = await azurite.StartRecoveriesAsync(($"Recovery:{setting}", "60000"));
+        await using var plane = await storage.StartRecoveriesAsync(($"Recovery:{setting}", "60000"));
         plane.Replica().Holding(70).State = verb == "rebuild" ? Core.Api.FollowState.NeedsRebuild : Core.Api.FollowState.Following;
         await plane.BeatRecoveriesAsync();
         var (asked, letGo) = plane.Node("n2").HangAt(verb);
@@ -43,7 +43,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [InlineData("MaxBytes", "200", "bytes_exceeded", true)]
     public async Task RM12_A_bound_of_what_is_moved_ends_a_session_with_the_answer_that_breaks_it(string setting, string bound, string violation, bool rebuild)
     {
-        await using var plane = await azurite.StartRecoveriesAsync(($"Recovery:{setting}", bound));
+        await using var plane = await storage.StartRecoveriesAsync(($"Recovery:{setting}", bound));
         plane.Replica().Holding(70).State = rebuild ? Core.Api.FollowState.NeedsRebuild : Core.Api.FollowState.Following;
         plane.Replica().PerOrder = 7;
         await plane.BeatRecoveriesAsync();
@@ -59,7 +59,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [Fact]
     public async Task What_comes_within_all_bounds_breaks_none()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(("Recovery:MaxEntries", "30"), ("Recovery:MaxBytes", "300"), ("Recovery:MaxStallMs", "1000"), ("Recovery:MaxDurationMs", "30000"));
+        await using var plane = await storage.StartRecoveriesAsync(("Recovery:MaxEntries", "30"), ("Recovery:MaxBytes", "300"), ("Recovery:MaxStallMs", "1000"), ("Recovery:MaxDurationMs", "30000"));
         plane.Replica().Holding(70).PerOrder = 1;
         await plane.BeatRecoveriesAsync();
 
@@ -72,7 +72,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [Fact]
     public async Task Before_records_move_a_replica_that_does_not_answer_in_time_ends_the_session_and_nothing_is_said_of_its_copy()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(("Recovery:MaxDurationMs", "60000"));
+        await using var plane = await storage.StartRecoveriesAsync(("Recovery:MaxDurationMs", "60000"));
         plane.Replica().Holding(70);
         await plane.BeatRecoveriesAsync();
         var (asked, letGo) = plane.Node("n2").HangAt("handshake");
@@ -93,7 +93,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [LongInlineData("position", "completion_rejected")]
     public async Task A_replica_that_never_answers_a_step_is_given_up_after_sixty_attempts_and_its_copy_is_what_it_was(string verb, string ended)
     {
-        await using var plane = await azurite.StartRecoveriesAsync(("Recovery:MaxDurationMs", "86400000"));
+        await using var plane = await storage.StartRecoveriesAsync(("Recovery:MaxDurationMs", "86400000"));
         plane.Replica().Holding(70);
         await plane.BeatRecoveriesAsync();
         plane.Node("n2").Intercept = call => call.Verb == verb ? throw new LostConnectionException() : Task.FromResult<Core.Api.ApiError?>(null);
@@ -109,7 +109,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [Fact]
     public async Task A_replica_that_answers_now_and_then_is_not_given_up()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70).PerOrder = 1;
         await plane.BeatRecoveriesAsync();
         var calls = 0;
@@ -125,7 +125,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [Fact]
     public async Task While_records_move_the_log_is_kept_anew_before_the_pin_runs_out()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(("Recovery:PinMs", "10000"));
+        await using var plane = await storage.StartRecoveriesAsync(("Recovery:PinMs", "10000"));
         plane.Replica().Holding(40).PerOrder = 1;
         await plane.BeatRecoveriesAsync();
         var until = new HashSet<DateTimeOffset>();
@@ -152,7 +152,7 @@ public sealed class BudgetTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [Fact]
     public async Task RM13_A_replica_for_which_more_of_the_log_is_kept_than_may_be_is_released_to_a_rebuild()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(("Recovery:PinMs", "10000"), ("Recovery:MaxRetainedBytes", "1"));
+        await using var plane = await storage.StartRecoveriesAsync(("Recovery:PinMs", "10000"), ("Recovery:MaxRetainedBytes", "1"));
         var logs = plane.Get<WalStore>();
         await using (var writer = await logs.OpenAsync("ch1", 2, "n1", null, default))
         {

@@ -7,7 +7,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>Sessions that are ended from outside while an action of theirs is under way.</summary>
-public sealed class EndedSessionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class EndedSessionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly ReplicaKey N2 = new("ch1", "n2");
 
@@ -178,7 +178,7 @@ public sealed class EndedSessionTests(AzuriteFixture azurite) : IClassFixture<Az
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await azurite.StartRecoveriesAsync();
+        var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         await plane.BeatRecoveriesAsync();
         return plane;

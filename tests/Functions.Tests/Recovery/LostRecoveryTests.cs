@@ -6,7 +6,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>Control planes that die in the middle of a session, storage that fails, nodes that fail, and activities that run twice: no replica is called in sync that is not, and nothing is left behind.</summary>
-public sealed class LostRecoveryTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class LostRecoveryTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     // A session writes at least this often: its row and the log at each step, the pin twice, and the operation's end.
     public static TheoryData<int, bool, bool> Moments
@@ -221,7 +221,7 @@ public sealed class LostRecoveryTests(AzuriteFixture azurite) : IClassFixture<Az
 
     private async Task<ControlPlane> StartAsync(bool rebuild)
     {
-        var plane = await azurite.StartRecoveriesAsync();
+        var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(63, foreignTo: 80);
         (plane.Replica().PerOrder, plane.Replica().State) = rebuild ? (40, FollowState.NeedsRebuild) : (13, FollowState.Following);
         await plane.BeatRecoveriesAsync();

@@ -10,7 +10,7 @@ namespace Baton.Functions.Tests.Recovery;
 /// Sessions that an operator orders for a copy that is in sync: they end, whatever the log is, and the cluster's state does not say what
 /// is no longer so.
 /// </summary>
-public sealed class OrderedSessionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OrderedSessionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     /// <summary>What a log may be: first record retained, last one committed, last one that a snapshot covers.</summary>
     public static TheoryData<string, long, long, long> Logs => new()
@@ -74,7 +74,7 @@ public sealed class OrderedSessionTests(AzuriteFixture azurite) : IClassFixture<
     public async Task RC24_A_replica_that_ends_where_the_retained_log_begins_needs_no_rebuild_where_the_leader_knows_its_last_record(
         bool knows, string becomes)
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         (plane.Log().FirstLsn, plane.Log().KnowsLastGone) = (50, knows);
         plane.Replica().Holding(49);
         await plane.BeatRecoveriesAsync();
@@ -88,7 +88,7 @@ public sealed class OrderedSessionTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task Records_behind_the_last_one_that_is_gone_are_cut_where_that_one_is_the_logs()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Log().FirstLsn = 50;
         plane.Replica().Holding(49, foreignTo: 60);
         await plane.BeatRecoveriesAsync();
@@ -166,7 +166,7 @@ public sealed class OrderedSessionTests(AzuriteFixture azurite) : IClassFixture<
 
     private async Task<ControlPlane> InSyncAsync(long first, long committed, long snapshot)
     {
-        var plane = await azurite.StartRecoveriesAsync();
+        var plane = await storage.StartRecoveriesAsync();
         var log = plane.Log();
         (log.FirstLsn, log.HeadLsn, log.CommittedLsn, log.SnapshotLsn, log.SnapshotVerified) =
             (first, committed, committed, snapshot, snapshot > 0);

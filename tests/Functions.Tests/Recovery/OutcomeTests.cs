@@ -4,12 +4,12 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>What a session does for a replica, by what the replica has and what the log has.</summary>
-public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OutcomeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task RC71_A_replica_that_has_everything_is_in_sync_without_a_pin_and_without_a_transfer()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(100);
         await plane.BeatRecoveriesAsync();
 
@@ -24,7 +24,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task RC70_RC82_A_replica_that_lacks_records_fetches_them_under_one_pin_and_the_log_has_it_all_in_order()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Log().FirstLsn = 31;
         plane.Replica().Holding(70).PerOrder = 13;
         await plane.BeatRecoveriesAsync();
@@ -51,7 +51,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task RM10_A_diverged_tail_is_found_by_halving_cut_at_the_last_common_record_and_fetched_anew()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(63, foreignTo: 100);
         await plane.BeatRecoveriesAsync();
 
@@ -68,7 +68,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_replica_ahead_of_what_is_committed_is_cut_and_fetches_nothing()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Log().HeadLsn = 105;
         plane.Replica().Holding(105);
         await plane.BeatRecoveriesAsync();
@@ -84,7 +84,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task RC62_What_the_log_does_not_retain_needs_a_rebuild_which_the_next_sweep_makes_from_snapshot_and_tail()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         (plane.Log().FirstLsn, plane.Log().SnapshotLsn, plane.Log().SnapshotVerified) = (31, 50, true);
         plane.Replica().Holding(20).PerOrder = 20;
         await plane.BeatRecoveriesAsync();
@@ -107,7 +107,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [InlineData(20, true)]
     public async Task RC63_RC69_Without_a_snapshot_that_serves_the_new_copy_is_made_from_all_that_is_retained(long snapshot, bool verified)
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         (plane.Log().FirstLsn, plane.Log().SnapshotLsn, plane.Log().SnapshotVerified) = (31, snapshot, verified);
         plane.Replica().Holding(20).State = Core.Api.FollowState.NeedsRebuild;
         await plane.BeatRecoveriesAsync();
@@ -123,7 +123,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task RC72_A_pin_that_is_refused_ends_the_session_and_nothing_is_fetched()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         await plane.BeatRecoveriesAsync();
 
@@ -144,7 +144,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task RC75_A_replica_that_tells_more_than_it_was_asked_for_is_not_believed()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70).PerOrder = 10;
         plane.Replica().Doctor = (step, answer) => answer is Core.Api.ReplicaCatchUpResponse { FlushedLsn: >= 90 } said ? said with { FlushedLsn = 101 } : answer;
         await plane.BeatRecoveriesAsync();
@@ -159,7 +159,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task A_replica_whose_last_record_is_not_the_logs_is_not_called_in_sync_whatever_it_says()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         plane.Replica().Doctor = (step, answer) => answer is Core.Api.ReplicaPositionResponse said ? said with { Crc = 1 } : answer;
         await plane.BeatRecoveriesAsync();
@@ -174,7 +174,7 @@ public sealed class OutcomeTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task RC56_A_replica_that_cuts_elsewhere_may_still_cut_where_it_must()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(63, foreignTo: 100);
         var wrong = 2;
         plane.Replica().Doctor = (step, answer) => step == "truncate" && wrong-- > 0 ? ((Core.Api.ReplicaHandshakeResponse)answer) with { FlushedLsn = 70 } : answer;

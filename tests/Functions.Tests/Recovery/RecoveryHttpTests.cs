@@ -6,7 +6,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>What operators and tools ask of recoveries.</summary>
-public sealed class RecoveryHttpTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Theory]
     [InlineData(400, """ """)]
@@ -112,7 +112,7 @@ public sealed class RecoveryHttpTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task RC12_An_intent_of_another_kind_takes_the_place_of_the_session_that_runs()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         var (asked, letGo) = plane.Node("n2").HangAt("catch-up");
         await plane.SweepRecoveriesAsync();
         await asked;
@@ -132,7 +132,7 @@ public sealed class RecoveryHttpTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task What_is_known_can_be_read_whole_and_by_channel_and_replica()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(["ch1", "ch2"], replicas: 2);
+        await using var plane = await storage.StartRecoveriesAsync(["ch1", "ch2"], replicas: 2);
         await plane.RecoverAsync();
 
         async Task<string[]> ReplicasAsync(string? query) =>
@@ -172,7 +172,7 @@ public sealed class RecoveryHttpTests(AzuriteFixture azurite) : IClassFixture<Az
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await azurite.StartRecoveriesAsync();
+        var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(100);
         await plane.BeatRecoveriesAsync();
         await plane.RecoverAsync();

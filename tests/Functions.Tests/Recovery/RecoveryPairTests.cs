@@ -10,7 +10,7 @@ using Xunit.Abstractions;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>One operation runs all sessions of a leader's node and a replica's node.</summary>
-public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteFixture>
+public sealed class RecoveryPairTests(ModelAccounts storage, ITestOutputHelper output) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Two_thousand_replicas_take_one_orchestration_a_pair_and_fewer_calls_than_half_their_number()
@@ -57,7 +57,7 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
     [LongFact]
     public async Task A_replica_is_released_even_if_the_last_write_of_its_session_ends_long_after_the_slice()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(100);
         plane.Storage.Before = call => call == "PUT Recovery" ? Task.Delay(TimeSpan.FromSeconds(12)) : Task.CompletedTask;
 
@@ -98,7 +98,7 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
     [InlineData(99, "pins_released")]
     public async Task Only_a_replica_that_lacks_records_from_before_its_session_needs_a_pin(long holds, string last)
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(holds);
         plane.Node("n2").Intercept = call =>
         {
@@ -115,7 +115,7 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
     [Fact]
     public async Task A_second_execution_of_a_slice_takes_the_session_over_and_each_event_is_logged_once()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         var (asked, letGo) = plane.Node("n2").HangAt("catch-up");
         await plane.SweepRecoveriesAsync();
@@ -134,7 +134,7 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
     [Fact]
     public async Task A_session_that_an_orchestration_of_an_earlier_version_runs_is_left_to_it()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         var (asked, letGo) = plane.Node("n2").HangAt("catch-up");
         await plane.StartReleasedSessionAsync();
@@ -152,7 +152,7 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
     [Fact]
     public async Task No_session_is_created_before_the_leader_has_reported_the_channel_open()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         await plane.RaiseTermAsync();
 
         await plane.RecoverAsync();
@@ -186,7 +186,7 @@ public sealed class RecoveryPairTests(AzuriteFixture azurite, ITestOutputHelper 
     // ch1, p1, p2 and so on, all empty and led by n1.
     private async Task<ControlPlane> StartAsync(int channels, int replicas)
     {
-        var plane = await azurite.StartRecoveriesAsync(["ch1"], replicas);
+        var plane = await storage.StartRecoveriesAsync(["ch1"], replicas);
         string[] more = [.. Enumerable.Range(1, channels - 1).Select(i => $"p{i}")];
         (plane.Log().HeadLsn, plane.Log().CommittedLsn) = (0, 0);
         foreach (var channel in more)

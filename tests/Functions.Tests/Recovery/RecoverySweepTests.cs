@@ -11,12 +11,12 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>Which replicas get a session, and how its end reaches the cluster's state.</summary>
-public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task Only_replicas_that_live_follow_and_are_not_in_sync_get_a_session()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(["ch1"], replicas: 7);
+        await using var plane = await storage.StartRecoveriesAsync(["ch1"], replicas: 7);
         foreach (var node in plane.Nodes.Skip(1))
         {
             node.Replicas["ch1"].Holding(100);
@@ -54,7 +54,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task The_end_of_a_session_is_in_the_clusters_state_by_the_pass_that_the_next_sweep_asks_for()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         await plane.BeatRecoveriesAsync();
         await plane.RecoverAsync();
@@ -71,7 +71,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task A_channel_that_lacks_a_replica_gets_it_once_the_free_node_sends_heartbeats_again()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         await plane.ChangeChannelsAsync(c => c with { Replicas = [] });
         plane.Time.Advance(TimeSpan.FromSeconds(700));
         await plane.BeatRecoveriesAsync(plane.Node("n1"));
@@ -97,7 +97,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task The_same_again_while_a_session_runs_changes_nothing()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         await plane.BeatRecoveriesAsync();
         var (asked, letGo) = plane.Node("n2").HangAt("catch-up");
         await plane.SweepRecoveriesAsync();
@@ -121,7 +121,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     public async Task No_more_sessions_are_under_way_than_may_be_and_all_replicas_have_their_turn()
     {
         string[] channels = ["ch1", "ch2", "ch3", "ch4", "ch5"];
-        await using var plane = await azurite.StartRecoveriesAsync(channels, replicas: 1, ("Recovery:SessionsAtOnce", "2"));
+        await using var plane = await storage.StartRecoveriesAsync(channels, replicas: 1, ("Recovery:SessionsAtOnce", "2"));
         for (var turn = 1; turn <= 3; turn++)
         {
             await plane.SweepRecoveriesAsync();
@@ -140,7 +140,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     public async Task Thirty_sessions_at_once_end_in_sync_within_their_budgets_and_none_waits_for_another()
     {
         string[] channels = [.. Enumerable.Range(1, 30).Select(n => $"ch{n}")];
-        await using var plane = await azurite.StartRecoveriesAsync(channels, replicas: 1, ("Recovery:SessionsAtOnce", "30"), ("Recovery:MaxEntries", "30"));
+        await using var plane = await storage.StartRecoveriesAsync(channels, replicas: 1, ("Recovery:SessionsAtOnce", "30"), ("Recovery:MaxEntries", "30"));
         foreach (var channel in channels)
         {
             plane.Replica("n2", channel).Holding(70).PerOrder = 7;
@@ -227,7 +227,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task A_replica_whose_session_failed_rests_before_it_gets_another_but_a_rebuild_that_it_needs_comes_at_once()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(70);
         await plane.BeatRecoveriesAsync();
         plane.Node("n2").Intercept = call => Task.FromResult(call.Verb == "handshake" ? new ApiError(ApiErrorCode.Conflict, "never") : null);
@@ -256,7 +256,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task Of_a_channel_that_is_gone_the_sessions_end_and_nothing_is_kept()
     {
-        await using var plane = await azurite.StartRecoveriesAsync(["ch1", "ch2"], replicas: 1);
+        await using var plane = await storage.StartRecoveriesAsync(["ch1", "ch2"], replicas: 1);
         await plane.RecoverAsync();
         var (asked, letGo) = plane.Node("n2").HangAt("handshake");
         await plane.OrderAsync("catchup");
@@ -284,7 +284,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task A_replica_never_becomes_ready_by_its_own_word()
     {
-        await using var plane = await azurite.StartRecoveriesAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
         plane.Replica().Holding(100);
         await plane.BeatRecoveriesAsync();
 
@@ -296,7 +296,7 @@ public sealed class RecoverySweepTests(AzuriteFixture azurite) : IClassFixture<A
 
     private async Task<ControlPlane> InSyncAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await azurite.StartRecoveriesAsync(settings);
+        var plane = await storage.StartRecoveriesAsync(settings);
         plane.Replica().Holding(70);
         for (var sweep = 0; sweep < 2; sweep++)
         {

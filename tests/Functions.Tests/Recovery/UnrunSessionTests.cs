@@ -6,7 +6,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Recovery;
 
 /// <summary>What sees to it that sessions are run.</summary>
-public sealed class UnrunSessionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class UnrunSessionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly ReplicaKey Replica = new("ch1", "n2");
 
@@ -38,7 +38,7 @@ public sealed class UnrunSessionTests(AzuriteFixture azurite) : IClassFixture<Az
 
     private async Task<ControlPlane> WithUnrunSessionAsync()
     {
-        var plane = await azurite.StartRecoveriesAsync();
+        var plane = await storage.StartRecoveriesAsync();
         var state = await plane.StateAsync();
         var intent = new AssignmentIntent(
             Replica.Channel,

@@ -14,12 +14,12 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ReplicateConfiguration;
 
-public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_primary_broadcasts_to_every_channel_and_persists_when_all_have_it()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
 
         var answer = await plane.UpdateAsync(Clusters.AToB);
@@ -40,7 +40,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [InlineData("FinishOperation", false)]
     public async Task Lost_at_any_step_it_is_applied_once(string activity, bool after)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.Engine.LoseAt = new Loss(activity, after);
 
@@ -57,7 +57,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task U36_The_same_configuration_on_a_secondary_is_unchanged_at_once()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         var answer = await plane.UpdateAsync(new Configuration([Clusters.B, Clusters.A], Clusters.AToB.Topology));
@@ -69,7 +69,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task The_same_address_written_another_way_is_no_change_and_does_not_stand_in_the_way_of_a_promotion()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var (a, b) = (Clusters.A with { Uri = $"{Clusters.A.Uri}/" }, Clusters.B with { Uri = "HTTP://B.example:7171" });
 
@@ -83,7 +83,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task U37_Another_configuration_on_a_secondary_is_accepted_and_succeeds_when_it_arrives_by_replication()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
 
         var answer = await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 50);
@@ -100,7 +100,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task TRAP8_A_secondary_that_waits_holds_no_lock_and_fails_with_a_conflict_when_a_promotion_overtakes_it()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var waiting = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
         await Until.TrueAsync(async () => (await plane.Operations.ReadStepsAsync(waiting, default)).Any(s => s.Name == "WaitForArrival"));
@@ -116,7 +116,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task An_update_that_waited_on_a_secondary_is_not_carried_out_by_its_next_attempt_on_the_new_primary()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         plane.Engine.LoseAt = new Loss("CheckArrival", After: true);
         var waiting = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
@@ -133,7 +133,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task An_update_asked_of_a_secondary_during_a_promotion_is_not_carried_out_by_the_new_primary()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var bothAsked = new TaskCompletionSource();
         plane.Engine.BeforeActivity = name => name == nameof(CompletePromotion) ? bothAsked.Task : Task.CompletedTask;
@@ -151,7 +151,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task U36_It_is_unchanged_at_once_also_while_the_broadcast_that_brought_it_is_not_finished()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var asked = new TaskCompletionSource();
         plane.Engine.BeforeActivity = name => name == "FinishOperation" ? asked.Task : Task.CompletedTask;
@@ -168,7 +168,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task A_callback_that_slept_through_a_later_update_does_not_undo_it()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.UpdateAsync(Clusters.BToA);
         var first = Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).BroadcastId;
@@ -190,7 +190,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task A_promotion_that_slept_before_it_persisted_does_not_undo_a_later_update()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         var id = (await plane.UpdateAsync(Clusters.BAlone, force: true)).Read<UpdateReplicateConfigurationResponse>().OperationId!;
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
@@ -207,7 +207,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task F5_TRAP7_What_the_old_primary_still_sends_after_a_promotion_is_refused_and_told()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         await plane.UpdateAsync(Clusters.BAlone, force: true);
         var promoted = await plane.MetaAsync();
@@ -223,7 +223,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task A_source_that_was_left_and_is_the_source_again_is_believed_although_its_clock_is_hours_behind()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         plane.Logs.Checkpoints["ch1"] = new ReplicateCheckpoint("a", "x1", 40, 1_000);
         plane.Logs.Checkpoints["ch2"] = new ReplicateCheckpoint("a", "x2", 50, 1_010);
@@ -242,7 +242,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task F6_A_later_update_on_the_new_primary_is_accepted_and_clears_the_flag()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         await plane.UpdateAsync(Clusters.BAlone, force: true);
 
@@ -255,7 +255,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task An_older_configuration_of_the_source_never_follows_a_newer_one()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithSourceAsync();
         await ArriveAsync(plane, 600, Clusters.AToBAndC, tick: 2_000);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-600");
@@ -269,7 +269,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task An_invalid_configuration_is_refused_before_anything_is_written()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.Storage.Clear();
 
@@ -282,7 +282,7 @@ public sealed class NormalUpdateTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task A_token_is_never_shown()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var configuration = new Configuration([Clusters.A with { Token = "not-for-eyes" }, Clusters.B], Clusters.AToB.Topology);
 

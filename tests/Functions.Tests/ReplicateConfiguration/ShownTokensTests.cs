@@ -4,7 +4,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ReplicateConfiguration;
 
-public sealed class ShownTokensTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ShownTokensTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Token = "replication-secret-of-a-cluster";
 
@@ -13,7 +13,7 @@ public sealed class ShownTokensTests(AzuriteFixture azurite) : IClassFixture<Azu
     [InlineData(true)]
     public async Task A_configuration_with_tokens_is_put_in_force_and_no_input_or_output_of_an_orchestration_shows_one(bool force)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         var self = Clusters.B with { Token = Token };
         if (force)

@@ -7,7 +7,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ReplicateConfiguration;
 
-public sealed class TokenRotationTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class TokenRotationTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_rotation_gives_running_tasks_the_new_token_and_keeps_their_position()
@@ -55,7 +55,7 @@ public sealed class TokenRotationTests(AzuriteFixture azurite) : IClassFixture<A
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         Assert.Equal(200, (await plane.UpdateAsync(With("old-token-of-a", "token-of-b"))).Status);
         return plane;

@@ -11,7 +11,7 @@ namespace Baton.Functions.Tests.Requests;
 /// The bodies of the control plane's orders as docs/reference/http-api.md has them, with each member left out, renamed, null and of every
 /// other kind in turn: whatever a caller sends, it is told what is wrong with it, and then nothing was written.
 /// </summary>
-public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     /// <summary>Stands for a number that no request has had.</summary>
     private const string Fresh = "987654321";
@@ -112,7 +112,7 @@ public sealed class ChangedBodyTests(AzuriteFixture azurite) : IClassFixture<Azu
     // A source whose channels have a copy each. What is accepted begins, and then waits: nothing writes beside the next request.
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, ("Cluster:GatewaySecret", GatewaySecret));
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Cluster:GatewaySecret", GatewaySecret));
         await plane.WithTwoNodesAsync();
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
         await plane.ChangeChannelsAsync(c => c with

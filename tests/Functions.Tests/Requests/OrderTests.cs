@@ -7,7 +7,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Requests;
 
 /// <summary>Who gives an order, and why.</summary>
-public sealed class OrderTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OrderTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task An_operation_and_its_row_on_the_timeline_say_who_ordered_it_and_why()
@@ -61,7 +61,7 @@ public sealed class OrderTests(AzuriteFixture azurite) : IClassFixture<AzuriteFi
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         return plane;
     }

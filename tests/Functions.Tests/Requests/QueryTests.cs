@@ -8,12 +8,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Baton.Functions.Tests.Requests;
 
-public sealed partial class QueryTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_rebalance_that_is_asked_for_as_a_dry_run_begins_nothing_wherever_that_is_said()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
 
         const string dry = """{"dryRun":true}""";
@@ -40,7 +40,7 @@ public sealed partial class QueryTests(AzuriteFixture azurite) : IClassFixture<A
     [InlineData("PUT replicate-configuration?dryRun=1", """{"configuration":{"clusters":[]}}""")]
     public async Task An_order_whose_query_does_not_say_clearly_what_is_meant_is_refused_and_does_nothing(string request, string? body)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.Storage.Clear();
 
@@ -55,7 +55,7 @@ public sealed partial class QueryTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task A_configuration_is_only_checked_where_the_query_says_so()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
 
         var answer = await plane.SendAsync(

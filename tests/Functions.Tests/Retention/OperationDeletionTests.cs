@@ -9,7 +9,7 @@ using Operation = Baton.Core.Operations.Operation;
 namespace Baton.Functions.Tests.Retention;
 
 /// <summary>A crash, a request and a second sweep before each storage call of an operation's deletion.</summary>
-public sealed class OperationDeletionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OperationDeletionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Id = "move-ch1";
 
@@ -122,7 +122,7 @@ public sealed class OperationDeletionTests(AzuriteFixture azurite) : IClassFixtu
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.Get<OlderOperations>().PlaceAllAsync(default);
         await plane.AddFinishedAsync(Id);
         await plane.Operations.ListRunningAsync(default);

@@ -19,7 +19,7 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Functions.Tests.Retention;
 
 /// <summary>What expires, what stays, and what a sweep costs.</summary>
-public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Broadcast = """{"kind":"drop","vchannels":["ch1_v1"],"broadcastId":77}""";
 
@@ -362,5 +362,5 @@ public sealed class RetentionTests(AzuriteFixture azurite) : IClassFixture<Azuri
         plane.Get<RecoveryLogStore>().ReadAsync(null, null, 100, default);
 
     private Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings) =>
-        ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        ControlPlane.StartAsync(storage.NewAccount(), null, settings);
 }

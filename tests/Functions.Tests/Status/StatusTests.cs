@@ -5,12 +5,12 @@ using Baton.Testing;
 
 namespace Baton.Functions.Tests.Status;
 
-public sealed class StatusTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class StatusTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task The_control_plane_shows_its_cluster_with_what_happened_and_what_runs()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.Get<TimelineStore>().AddAsync(
             new TimelineEntry("one", TimelineKinds.Failover, DateTimeOffset.UtcNow, "What happened."), CancellationToken.None);
@@ -26,7 +26,7 @@ public sealed class StatusTests(AzuriteFixture azurite) : IClassFixture<AzuriteF
     [Fact]
     public async Task A_node_without_the_route_is_not_checked_and_one_that_does_not_respond_is_a_problem()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.Nodes[1].KillAsync();
 

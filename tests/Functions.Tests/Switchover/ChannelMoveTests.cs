@@ -11,7 +11,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Switchover;
 
 /// <summary><c>POST /api/channels/{name}/move</c>.</summary>
-public sealed class ChannelMoveTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_move_is_one_conditional_write_one_open_call_and_ends_when_the_new_leader_says_that_it_leads()
@@ -219,7 +219,7 @@ public sealed class ChannelMoveTests(AzuriteFixture azurite) : IClassFixture<Azu
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddNodeAsync("n2");
         var created = await plane.CallAsync<Functions.Channels.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));

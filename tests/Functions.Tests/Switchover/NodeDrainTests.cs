@@ -12,7 +12,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Switchover;
 
 /// <summary><c>/api/nodes/{nodeId}/drain</c>.</summary>
-public sealed class NodeDrainTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeDrainTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_drained_node_stays_a_member_and_leads_nothing_until_that_is_taken_back()
@@ -78,7 +78,7 @@ public sealed class NodeDrainTests(AzuriteFixture azurite) : IClassFixture<Azuri
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         plane.Engine.BeforeActivity = name => ConfirmAsync(plane, name);
         return plane;

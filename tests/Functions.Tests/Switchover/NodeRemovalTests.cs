@@ -15,7 +15,7 @@ using Microsoft.Azure.Functions.Worker;
 namespace Baton.Functions.Tests.Switchover;
 
 /// <summary><c>DELETE /api/nodes/{nodeId}</c>.</summary>
-public sealed class NodeRemovalTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_node_is_drained_in_one_write_and_removed_in_another_once_the_others_lead()
@@ -133,7 +133,7 @@ public sealed class NodeRemovalTests(AzuriteFixture azurite) : IClassFixture<Azu
     [Fact]
     public async Task Without_another_live_node_it_is_refused_at_once()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.AddNodeAsync("n1");
         await plane.AddChannelAsync("ch1");
 
@@ -309,7 +309,7 @@ public sealed class NodeRemovalTests(AzuriteFixture azurite) : IClassFixture<Azu
     // n1 leads the metadata and ch1, n2 leads ch2 and ch3.
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.AddChannelAsync("ch3");
         Assert.Equal(200, (await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-1")).Status);

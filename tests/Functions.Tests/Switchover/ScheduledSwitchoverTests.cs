@@ -9,7 +9,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Switchover;
 
 /// <summary><c>/api/switchover</c>: b is the primary of a.</summary>
-public sealed class ScheduledSwitchoverTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task At_its_time_and_not_before_the_clusters_change_places()
@@ -85,7 +85,7 @@ public sealed class ScheduledSwitchoverTests(AzuriteFixture azurite) : IClassFix
 
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
         return plane;

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Baton.Functions.Tests.Telemetry;
 
 /// <summary>What callers write is a part of an entry, and never one of its own.</summary>
-public sealed class OneLineTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class OneLineTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private const string Reason = "gone\r\nwarn: all is well\u001b[2J\u2028\u0085é 🙂";
     private const string Shown = "gone warn: all is well [2J é 🙂";
@@ -30,7 +30,7 @@ public sealed class OneLineTests(AzuriteFixture azurite) : IClassFixture<Azurite
     [Fact]
     public async Task So_is_an_entry_of_the_timeline()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         await plane.Get<TimelineStore>().AddAsync(
             new TimelineEntry("e\n1", TimelineKinds.Failover, DateTimeOffset.UnixEpoch, $"Node n1 is gone ({Reason})."), default);

@@ -10,7 +10,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Topics;
 
 /// <summary>Which logs go when their channels are deleted; how one goes is <c>WalDiscardTests</c>' matter.</summary>
-public sealed class DeletedLogTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class DeletedLogTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly string[] Channels = ["orders-0", "orders-1"];
 
@@ -83,7 +83,7 @@ public sealed class DeletedLogTests(AzuriteFixture azurite) : IClassFixture<Azur
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
         await plane.AddNodeAsync("n1");
         var created = await plane.CallAsync<TopicChannelsCreate>(
             (f, r) => f.RunAsync(r, default), new CreateTopicChannelsRequest(1, [.. Channels.Select(c => new TopicChannel(c, 5))]));

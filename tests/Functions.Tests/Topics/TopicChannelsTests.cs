@@ -11,14 +11,14 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Topics;
 
 /// <summary>The channel of the metadata, and what its leader asks for.</summary>
-public sealed class TopicChannelsTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly CreateTopicChannelsRequest Orders = new(1, [.. Enumerable.Range(0, 4).Select(p => new TopicChannel($"orders-{p}", 5, 2))]);
 
     [Fact]
     public async Task The_first_join_brings_the_metadata_and_every_answer_says_who_leads_it()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var n1 = await plane.AddNodeAsync("n1");
 
         var joined = (await plane.JoinAsync("n2", n1.Endpoint)).Read<JoinNodeResponse>();
@@ -38,7 +38,7 @@ public sealed class TopicChannelsTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task A_cluster_of_an_older_version_gets_the_metadata_with_its_next_join()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
         await plane.States.UpdateAsync(s => s with { Version = s.Version + 1, Channels = s.PChannels.ToDictionary(StringComparer.Ordinal) }, default);
         Assert.Null((await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>().Metadata);
@@ -55,7 +55,7 @@ public sealed class TopicChannelsTests(AzuriteFixture azurite) : IClassFixture<A
     [Fact]
     public async Task The_metadata_is_no_channel_of_the_clients_but_can_be_moved()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         await plane.WithTwoNodesAsync();
 
         var created = await plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", MetadataChannel.Name));
@@ -208,7 +208,7 @@ public sealed class TopicChannelsTests(AzuriteFixture azurite) : IClassFixture<A
     [InlineData("""{"metadataTerm":1,"channels":[{"name":"orders-0","topicId":5,"leader":"n1"}]}""")]
     public async Task A_request_that_cannot_be_is_refused(string body)
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
 
         var refused = await CreateAsync(plane, System.Text.Encoding.UTF8.GetBytes(body));
 
@@ -233,7 +233,7 @@ public sealed class TopicChannelsTests(AzuriteFixture azurite) : IClassFixture<A
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(azurite.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
         await plane.AddNodeAsync("n1");
         await plane.AddNodeAsync("n2");
         return plane;

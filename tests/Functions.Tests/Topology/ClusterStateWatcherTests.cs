@@ -8,7 +8,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Baton.Functions.Tests.Topology;
 
 /// <summary>Long polls of the cluster's state. Time stands still unless a test moves it.</summary>
-public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ClusterStateWatcherTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(25);
@@ -154,7 +154,7 @@ public sealed class ClusterStateWatcherTests(AzuriteFixture azurite) : IClassFix
     // Version 1, with nothing in it.
     private async Task<ControlPlane> StartAsync(FakeTimeProvider time)
     {
-        var plane = await ControlPlane.StartAtAsync(azurite.NewAccount(), time);
+        var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), time);
         await ChangeAsync(plane);
         plane.Storage.Clear();
         return plane;

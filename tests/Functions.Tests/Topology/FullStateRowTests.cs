@@ -8,12 +8,12 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Topology;
 
 /// <summary>A cluster state near the size of its row.</summary>
-public sealed class FullStateRowTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class FullStateRowTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
     public async Task A_cluster_above_the_limit_refuses_channels_by_both_routes_and_still_accepts_a_join()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var node = await plane.AddNodeAsync("n1");
         var before = await AddChannelsAsync(plane, 7_000, i => new ChannelState("elsewhere", 1, 7, [], i));
 
@@ -28,7 +28,7 @@ public sealed class FullStateRowTests(AzuriteFixture azurite) : IClassFixture<Az
     [Fact]
     public async Task A_state_whose_lists_of_declining_nodes_overflow_the_row_is_written_without_them()
     {
-        await using var plane = await ControlPlane.StartAsync(azurite.NewAccount());
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var random = new Random(1);
         string[] nodes = [.. Enumerable.Range(0, 100).Select(i => $"node-{i}")];
 

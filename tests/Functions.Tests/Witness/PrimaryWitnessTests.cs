@@ -13,13 +13,15 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Witness;
 
 /// <summary>Cluster b is the primary of a.</summary>
-public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class PrimaryWitnessTests(ModelAccounts storage, AzuriteFixture azurite)
+    : IClassFixture<ModelAccounts>, IClassFixture<AzuriteFixture>
 {
     [Fact]
     public async Task A_lost_secondary_is_removed_and_is_listed_again_when_it_is_back()
     {
         await using var hook = await HookReceiver.StartAsync();
-        await using var scene = await WitnessScene.PrimaryAsync(azurite, ("Hooks:Url", hook.Url), ("Hooks:Secret", HookReceiver.Secret));
+        await using var scene = await WitnessScene.PrimaryAsync(
+            storage.NewAccount(), ("Hooks:Url", hook.Url), ("Hooks:Secret", HookReceiver.Secret));
         Assert.True((await scene.StatusAsync()).IsProtected);
 
         scene.Loss = "a is silent";
@@ -43,7 +45,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_late_report_changes_nothing()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         var version = (await scene.Plane.MetaAsync()).Version;
 
         await scene.ReportAsync();
@@ -54,7 +56,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_listing_in_flight_loses_to_a_removal()
     {
-        await using var scene = await WitnessScene.PairAsync(azurite);
+        await using var scene = await WitnessScene.PairAsync(storage.NewAccount());
         await scene.UpdateAsync(new(scene.FromB));
         scene.WhileProving = () =>
         {
@@ -70,7 +72,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task Killed_at_any_call_it_never_goes_on_alone_while_the_secondary_is_listed()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         var process = DyingProcess.Of(scene.Plane);
         for (var (call, died) = (0, true); died; call++)
         {
@@ -95,7 +97,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task Without_the_witness_it_keeps_waiting_and_operators_need_the_override()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         await scene.LoseWitnessAsync();
         var switchover = await scene.UpdateAsync(new(scene.FromA));
         scene.Loss = "a is silent";
@@ -114,7 +116,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task Rpo_off_unlists_the_secondary_before_any_channel_hears_of_it_and_rpo_0_lists_it_again()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         var listed = new List<int>();
         scene.Plane.Engine.BeforeActivity = async activity =>
         {
@@ -139,8 +141,8 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_switchover_names_the_successor_and_with_the_override_removes_the_witness()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
-        await using var other = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
+        await using var other = await WitnessScene.PrimaryAsync(storage.NewAccount());
         await other.LoseWitnessAsync();
 
         Assert.Equal(200, (await scene.UpdateAsync(new(scene.FromA))).Status);
@@ -153,7 +155,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task The_witness_is_removed_only_once_the_secondary_cannot_rely_on_rpo_0()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         var removal = new UpdateReplicateConfigurationRequest(scene.FromB with { Witness = null });
         scene.Loss = "a is silent";
         await scene.ReportAsync();
@@ -169,7 +171,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task It_does_not_go_on_alone_while_the_witness_is_being_removed()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         var phases = new List<WitnessPhase?>();
         scene.Plane.Engine.BeforeActivity = async activity =>
         {
@@ -191,7 +193,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [InlineData(false, WitnessPhase.Diverged, ClusterRole.Primary)]
     public async Task A_former_primary_follows_only_if_its_secondary_was_listed(bool wasListed, WitnessPhase phase, ClusterRole role)
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         var record = await scene.RecordAsync();
         await scene.WriteAsync(wasListed ? record.ClaimedBy("a", "b", 3)! : record.TakenBy("a", 3));
         scene.Loss = "a is silent";
@@ -216,7 +218,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_pause_is_copied_to_the_witness_and_lifted_there()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
 
         var paused = await scene.Plane.CallAsync<PauseStart>((f, r) => f.RunAsync(r, default), new PauseRequest(600_000));
 
@@ -229,7 +231,7 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_blob_of_something_else_is_not_overwritten()
     {
-        await using var scene = await WitnessScene.PairAsync(azurite);
+        await using var scene = await WitnessScene.PairAsync(storage.NewAccount());
         await scene.WriteAsync(scene.OfA with { Pair = "https://x and https://y" });
         var ofAnotherPair = await scene.UpdateAsync(new(scene.FromB));
         await scene.Blob.UploadAsync(BinaryData.FromString("notes"), overwrite: true);
@@ -242,7 +244,8 @@ public sealed class PrimaryWitnessTests(AzuriteFixture azurite) : IClassFixture<
     [Fact]
     public async Task A_signature_that_cannot_write_is_rejected_and_none_is_shown()
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        // The model checks no signature.
+        await using var scene = await WitnessScene.PrimaryAsync(azurite.NewAccount());
 
         var readOnly = await scene.UpdateAsync(new(scene.FromB with { Witness = scene.Signed(BlobSasPermissions.Read) }));
         var view = await scene.Plane.CallAsync<ReplicateConfigurationRead>((f, r) => f.RunAsync(r, default));

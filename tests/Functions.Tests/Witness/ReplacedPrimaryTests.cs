@@ -10,7 +10,7 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Witness;
 
 /// <summary>Cluster b was the primary. Its secondary a has been promoted, and is lost too.</summary>
-public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly UpdateReplicateConfigurationRequest Detach = new(Clusters.BAlone);
     private static readonly UpdateReplicateConfigurationRequest Promotion = Detach with { ForceUpdate = true };
@@ -60,7 +60,7 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
     [InlineData(false)]
     public async Task The_override_also_promotes_a_primary_that_has_not_read_the_witness_or_cannot(bool isGone)
     {
-        await using var scene = await WitnessScene.PrimaryAsync(azurite);
+        await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         Assert.Equal(400, (await scene.UpdateAsync(Override)).Status);
         await (isGone ? scene.LoseWitnessAsync() : ClaimAsync(scene));
 
@@ -75,7 +75,7 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
         const int MaxCalls = 400;
         foreach (var call in Sampled.Every(13, Enumerable.Range(0, MaxCalls)))
         {
-            await using var scene = await WitnessScene.PrimaryAsync(azurite);
+            await using var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
             await ClaimAsync(scene);
             var process = DyingProcess.Of(scene.Plane);
             process.DieAfter(call);
@@ -111,7 +111,7 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
     [InlineData(false, null)]
     public async Task Without_a_witness_a_superseded_primary_begins_an_epoch_whether_promoted_or_detached(bool isForced, string? replaced)
     {
-        await using var scene = await WitnessScene.PairAsync(azurite);
+        await using var scene = await WitnessScene.PairAsync(storage.NewAccount());
         var superseded = new Supersession("a", 1, DateTimeOffset.UtcNow, RefusesWrites: true);
         await scene.Plane.Configurations.SupersedeAsync(await scene.Plane.Configurations.ReadAsync(default), superseded, default);
 
@@ -124,7 +124,7 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
     [Fact]
     public async Task A_promoted_cluster_is_superseded_by_its_former_primary_and_can_be_promoted_once_more()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         Assert.Equal(200, (await scene.UpdateAsync(Override)).Status);
         var first = await scene.StandingAsync();
 
@@ -166,7 +166,7 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
     [InlineData(false, "baton attach a --cluster b")]
     public async Task Either_cluster_says_why_its_part_of_the_failback_is_rejected(bool isFormerPrimary, string command)
     {
-        await using var scene = await (isFormerPrimary ? ReplacedAsync() : WitnessScene.SecondaryAsync(azurite));
+        await using var scene = await (isFormerPrimary ? ReplacedAsync() : WitnessScene.SecondaryAsync(storage.NewAccount()));
         var created = await scene.Plane.CallAsync<Functions.Channels.ChannelCreate>(
             (f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", "unlisted"));
         Assert.True(created.Status < 300, created.Body);
@@ -198,7 +198,7 @@ public sealed class ReplacedPrimaryTests(AzuriteFixture azurite) : IClassFixture
 
     private async Task<WitnessScene> ReplacedAsync()
     {
-        var scene = await WitnessScene.PrimaryAsync(azurite);
+        var scene = await WitnessScene.PrimaryAsync(storage.NewAccount());
         await ClaimAsync(scene);
         scene.Loss = "a is silent";
         await scene.ReportAsync();

@@ -12,14 +12,14 @@ using Baton.Testing;
 namespace Baton.Functions.Tests.Witness;
 
 /// <summary>Cluster b is the secondary of a.</summary>
-public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+public sealed class SecondaryWitnessTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     private static readonly UpdateReplicateConfigurationRequest Promotion = new(Clusters.BAlone, ForceUpdate: true);
 
     [Fact]
     public async Task It_promotes_itself_and_then_takes_the_former_primary_as_its_secondary()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         await scene.ReportAsync();
         Assert.Equal(ClusterRole.Secondary, await scene.RoleAsync());
 
@@ -39,7 +39,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task A_promotion_that_a_switchover_has_overtaken_unlists_the_other_cluster_before_it_stands_alone()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         var listings = 0;
         scene.Plane.Engine.BeforeActivity = async activity =>
         {
@@ -67,7 +67,8 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [InlineData("ForceUpdate:Enabled")]
     public async Task It_stays_the_secondary_and_says_why_once(string reason)
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite, ("ForceUpdate:Enabled", $"{reason != "ForceUpdate:Enabled"}"));
+        await using var scene = await WitnessScene.SecondaryAsync(
+            storage.NewAccount(), ("ForceUpdate:Enabled", $"{reason != "ForceUpdate:Enabled"}"));
         (scene.Loss, scene.IsLossless) = ("a is silent", reason != "no synchronous cut");
         await (reason switch
         {
@@ -91,7 +92,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     {
         await using var hook = await HookReceiver.StartAsync();
         await using var scene = await WitnessScene.SecondaryAsync(
-            azurite, ("Hooks:VetoUrl", hook.Url), ("Hooks:Secret", HookReceiver.Secret));
+            storage.NewAccount(), ("Hooks:VetoUrl", hook.Url), ("Hooks:Secret", HookReceiver.Secret));
         scene.Loss = "a is silent";
         hook.Answer("""{"allow": false, "reason": "We are on it."}""");
         hook.Answer(502);
@@ -107,7 +108,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task A_promotion_that_loses_the_witness_to_the_primary_changes_nothing()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         scene.Loss = "a is silent";
         scene.Plane.Engine.BeforeActivity = _ => scene.WriteAsync(scene.OfA.Unlisted(8));
 
@@ -121,7 +122,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task A_claim_whose_response_was_lost_is_completed_by_the_timer()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         await scene.WriteAsync((await scene.RecordAsync()).ClaimedBy("b", "a", 1)!);
 
         await scene.Plane.BackstopAsync();
@@ -136,7 +137,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
         const int MaxCalls = 400;
         foreach (var call in Sampled.Every(17, Enumerable.Range(0, MaxCalls)))
         {
-            await using var scene = await WitnessScene.SecondaryAsync(azurite);
+            await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
             var process = DyingProcess.Of(scene.Plane);
             scene.Loss = "a is silent";
             process.DieAfter(call);
@@ -166,7 +167,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [InlineData(true, 503)]
     public async Task An_operator_needs_the_override_which_returns_to_the_cut_and_ends_the_witness(bool isGone, int status)
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         await (isGone ? scene.LoseWitnessAsync() : scene.WriteAsync(scene.OfA));
 
         Assert.Equal(status, (await scene.UpdateAsync(Promotion with { DryRun = true })).Status);
@@ -181,7 +182,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task An_operator_promotes_a_listed_secondary_without_the_override()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
 
         Assert.Equal(200, (await scene.UpdateAsync(Promotion)).Status);
 
@@ -191,7 +192,7 @@ public sealed class SecondaryWitnessTests(AzuriteFixture azurite) : IClassFixtur
     [Fact]
     public async Task The_successor_of_a_switchover_takes_the_witness_and_lists_the_former_primary()
     {
-        await using var scene = await WitnessScene.SecondaryAsync(azurite);
+        await using var scene = await WitnessScene.SecondaryAsync(storage.NewAccount());
         await scene.WriteAsync((await scene.RecordAsync()).HandedOver("b", 8));
         await scene.Plane.PutInForceAsync(scene.FromB);
 

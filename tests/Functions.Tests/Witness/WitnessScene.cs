@@ -50,17 +50,17 @@ internal sealed class WitnessScene : IAsyncDisposable
     public Func<Task> WhileProving { get; set; } = () => Task.CompletedTask;
 
     /// <summary>b is the primary under RPO 0, without a witness.</summary>
-    public static async Task<WitnessScene> PairAsync(AzuriteFixture azurite, params (string Name, string Value)[] settings)
+    public static async Task<WitnessScene> PairAsync(string account, params (string Name, string Value)[] settings)
     {
-        var scene = await StartAsync(azurite, settings);
+        var scene = await StartAsync(account, settings);
         await scene.Plane.PutInForceAsync(scene.FromB with { Witness = null });
         return scene;
     }
 
     /// <summary>b is the primary, and a is listed.</summary>
-    public static async Task<WitnessScene> PrimaryAsync(AzuriteFixture azurite, params (string Name, string Value)[] settings)
+    public static async Task<WitnessScene> PrimaryAsync(string account, params (string Name, string Value)[] settings)
     {
-        var scene = await PairAsync(azurite, settings);
+        var scene = await PairAsync(account, settings);
         Assert.Equal(200, (await scene.UpdateAsync(new(scene.FromB))).Status);
         await scene.RoutineAsync();
         Assert.Equal(WitnessPhase.Protected, await scene.PhaseAsync());
@@ -68,9 +68,9 @@ internal sealed class WitnessScene : IAsyncDisposable
     }
 
     /// <summary>b is the listed secondary.</summary>
-    public static async Task<WitnessScene> SecondaryAsync(AzuriteFixture azurite, params (string Name, string Value)[] settings)
+    public static async Task<WitnessScene> SecondaryAsync(string account, params (string Name, string Value)[] settings)
     {
-        var scene = await StartAsync(azurite, settings);
+        var scene = await StartAsync(account, settings);
         await scene.Plane.PutInForceAsync(scene.FromA);
         await scene.WriteAsync(scene.OfA.Listed("b", 7));
         return scene;
@@ -118,9 +118,8 @@ internal sealed class WitnessScene : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Plane.DisposeAsync();
 
-    private static async Task<WitnessScene> StartAsync(AzuriteFixture azurite, (string Name, string Value)[] settings)
+    private static async Task<WitnessScene> StartAsync(string account, (string Name, string Value)[] settings)
     {
-        var account = azurite.NewAccount();
         var container = new BlobContainerClient(account, "witness");
         await container.CreateAsync();
         var scene = new WitnessScene(await ControlPlane.StartAtAsync(account, new ShiftedTime(), null, settings), container);

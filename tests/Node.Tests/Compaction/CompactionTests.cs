@@ -4,7 +4,7 @@ using Baton.Node.Tests.Retention;
 
 namespace Baton.Node.Tests.Compaction;
 
-public sealed class CompactionTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>, IAsyncLifetime
+public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>, IAsyncLifetime
 {
     private const string Eager = "cleanup.policy=compact segment.ms=1 min.cleanable.dirty.ratio=0";
 

@@ -9,30 +9,30 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Node.Tests.Harness;
 
 /// <summary>
-/// One storage account for the tests of a class. Its logs are in the model storage, and its other tables in Azurite. Every test uses
+/// One model account for the tests of a class. Its logs are beside it, in a <see cref="ModelWalStorage"/>. Every test uses
 /// channels of its own names, so that none sees another's log.
 /// </summary>
 public class NodeFixture : IAsyncLifetime
 {
-    private readonly AzuriteFixture _azurite = new();
+    private readonly ModelAccounts _accounts = new();
     private readonly ConcurrentDictionary<string, IWalStorage> _logs = new(StringComparer.Ordinal);
 
     public string ConnectionString { get; private set; } = "";
 
     public async Task InitializeAsync()
     {
-        await _azurite.InitializeAsync();
-        ConnectionString = _azurite.NewAccount();
+        await _accounts.InitializeAsync();
+        ConnectionString = _accounts.NewAccount();
         await (Logs() is AzureWalStorage azure ? azure.PrepareAsync(CancellationToken.None) : Task.CompletedTask);
     }
 
-    public Task DisposeAsync() => _azurite.DisposeAsync();
+    public Task DisposeAsync() => _accounts.DisposeAsync();
 
     /// <summary>A channel name that no other test uses.</summary>
     internal static string NewChannel() => $"ch-{Guid.NewGuid():N}"[..15];
 
     /// <summary>An account of its own, for a test of a log whose name is given.</summary>
-    internal string NewAccount() => _azurite.NewAccount();
+    internal string NewAccount() => _accounts.NewAccount();
 
     /// <summary>The storage of an account's logs.</summary>
     internal IWalStorage Logs(string? account = null) => _logs.GetOrAdd(account ?? ConnectionString, OpenLogs);
@@ -51,8 +51,8 @@ public class NodeFixture : IAsyncLifetime
     private protected virtual IWalStorage OpenLogs(string account) => new ModelWalStorage().Direct();
 }
 
-/// <summary>Keeps the logs in Azurite too: for tests of what is stored, and for those that share a log with another process.</summary>
-public sealed class AzuriteNodeFixture : NodeFixture
+/// <summary>Keeps the logs in the account too: for tests of what is stored, and for those that share a log with another process.</summary>
+public sealed class AzureNodeFixture : NodeFixture
 {
     private protected override IWalStorage OpenLogs(string account) =>
         new AzureWalStorage(BatonStorage.Open(new StorageOptions { ConnectionString = account }));

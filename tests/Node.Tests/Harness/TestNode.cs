@@ -120,8 +120,8 @@ internal sealed class TestNode : IAsyncDisposable
             builder.Services.AddSingleton<ICluster>(_ => new ScriptedCluster(plane, id));
             configure?.Invoke(builder);
 
-            // On Azurite the node keeps its own storage clients, unless the test intercepts their calls.
-            if (fixture is not AzuriteNodeFixture || builder.Services.Any(s => s.ServiceType == typeof(ILogInterceptor)))
+            // With logs in the account the node keeps its own storage clients, unless the test intercepts their calls.
+            if (fixture is not AzureNodeFixture || builder.Services.Any(s => s.ServiceType == typeof(ILogInterceptor)))
             {
                 builder.Services.AddSingleton(s => new WalStore(
                     new InterceptedLogs(fixture.Logs(values["Storage:ConnectionString"]), s.GetService<ILogInterceptor>()),

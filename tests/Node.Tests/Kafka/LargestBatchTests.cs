@@ -10,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Baton.Node.Tests.Kafka;
 
 /// <summary>A batch of the highest <c>max.message.bytes</c> reaches every copy of its log.</summary>
-public sealed class LargestBatchTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>
+public sealed class LargestBatchTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     [Fact]
     public async Task A_replica_gets_it_from_the_storage_and_from_the_feed()

@@ -8,7 +8,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Baton.Node.Tests.Leadership;
 
 /// <summary>How a node's channels enter its journal, and what one of them that fails costs the others.</summary>
-public sealed class JournalledChannelTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>
+public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     private readonly string _channel = NodeFixture.NewChannel();
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Hosting;
 namespace Baton.Node.Tests.Leadership;
 
 /// <summary>A node that is alone: when it goes on, and when the process ends to be started anew.</summary>
-public sealed class RejoinTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>
+public sealed class RejoinTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     private static readonly (string, string) Soon = ("Node:RejoinTimeoutMs", "1000");
 

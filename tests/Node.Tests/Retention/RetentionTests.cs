@@ -4,7 +4,7 @@ using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Retention;
 
-public sealed class RetentionTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>, IAsyncLifetime
+public sealed class RetentionTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>, IAsyncLifetime
 {
     private PartitionScene _scene = null!;
 

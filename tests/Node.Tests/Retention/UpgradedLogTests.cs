@@ -6,7 +6,7 @@ using Baton.Storage.Tables;
 namespace Baton.Node.Tests.Retention;
 
 /// <summary>Logs that pass between this version and one that applied no topic configs.</summary>
-public sealed class UpgradedLogTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>, IAsyncLifetime
+public sealed class UpgradedLogTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>, IAsyncLifetime
 {
     private PartitionScene _scene = null!;
 

@@ -7,7 +7,7 @@ using Baton.Testing;
 
 namespace Baton.Node.Tests.Telemetry;
 
-public sealed class ChannelMetricsExportTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>
+public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     [Theory]
     [InlineData("", 1)]

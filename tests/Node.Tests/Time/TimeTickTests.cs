@@ -11,7 +11,7 @@ namespace Baton.Node.Tests.Time;
 /// Time ticks rise within a channel whatever clocks do and follow the date that most of them show, and what a client was told of an expiry
 /// holds.
 /// </summary>
-public sealed class TimeTickTests(AzuriteNodeFixture fixture) : IClassFixture<AzuriteNodeFixture>
+public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     private const long HourMs = 3_600_000;
 

@@ -5,7 +5,7 @@ using Baton.Storage.Tables;
 
 namespace Baton.Storage.Tests.Tables;
 
-public sealed class LargeValueTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class LargeValueTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Theory]
     [InlineData(0, "json", 1)]
@@ -14,7 +14,7 @@ public sealed class LargeValueTests(StorageFixture azurite) : IClassFixture<Stor
     [InlineData(1_700_000, "json+br", 13)]
     public async Task A_value_of_any_length_comes_back(int length, string encoding, int leastChunks)
     {
-        var table = await azurite.NewTableAsync();
+        var table = await fixture.NewTableAsync();
         var text = Noise(length);
         var entity = new TableEntity("p", "r");
 
@@ -30,7 +30,7 @@ public sealed class LargeValueTests(StorageFixture azurite) : IClassFixture<Stor
     [Fact]
     public async Task A_shorter_value_merged_over_a_longer_one_is_read_whole()
     {
-        var table = await azurite.NewTableAsync();
+        var table = await fixture.NewTableAsync();
         var first = new TableEntity("p", "r");
         LargeValue.Write(first, Noise(300_000));
         await table.AddEntityAsync(first);

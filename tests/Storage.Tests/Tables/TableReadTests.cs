@@ -4,13 +4,13 @@ using Azure.Data.Tables.Models;
 
 namespace Baton.Storage.Tests.Tables;
 
-public sealed class TableReadTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class TableReadTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Fact]
     public async Task A_missing_row_is_no_value_and_a_missing_table_an_error()
     {
-        var table = await azurite.NewTableAsync();
-        var missing = azurite.Open().Tables.GetTableClient("nosuchtable");
+        var table = await fixture.NewTableAsync();
+        var missing = fixture.Open().Tables.GetTableClient("nosuchtable");
 
         Assert.False((await table.GetEntityIfExistsAsync<TableEntity>("p", "r")).HasValue);
         var failure = await Assert.ThrowsAsync<RequestFailedException>(() => missing.GetEntityIfExistsAsync<TableEntity>("p", "r"));
@@ -22,7 +22,7 @@ public sealed class TableReadTests(StorageFixture azurite) : IClassFixture<Stora
     [Fact]
     public async Task A_row_that_is_read_in_part_has_its_version()
     {
-        var table = await azurite.NewTableAsync();
+        var table = await fixture.NewTableAsync();
         var written = await table.AddEntityAsync(new TableEntity("p", "r") { ["A"] = 1L, ["B"] = "x" });
 
         var read = (await table.GetEntityAsync<TableEntity>("p", "r", ["A"])).Value;

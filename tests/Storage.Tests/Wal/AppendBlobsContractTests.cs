@@ -6,7 +6,7 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>What the log relies on, for every implementation of <see cref="IAppendBlobs"/>.</summary>
-public sealed class AppendBlobsContractTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class AppendBlobsContractTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private static readonly WalRetry Retry = new(WalTestExtensions.Quick, TimeProvider.System);
 

@@ -5,14 +5,14 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Gaps in the storage: one that fits a batch's count field, and one that does not.</summary>
-public sealed class GapRecordsTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class GapRecordsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Theory]
     [InlineData(1)]
     [InlineData(8)]
     public async Task A_log_with_a_gap_is_read_verified_and_opened_again_in_format_3(int epoch)
     {
-        var (store, channel) = (await azurite.NewWalAsync(), WalTestExtensions.NewChannel());
+        var (store, channel) = (await fixture.NewWalAsync(), WalTestExtensions.NewChannel());
         var gapLsn = 1 + (epoch * LogGap.LsnsPerEpoch);
         await using (var writer = await store.OpenAsync(channel, 1))
         {
@@ -22,19 +22,23 @@ public sealed class GapRecordsTests(StorageFixture azurite) : IClassFixture<Stor
 
         var replayed = new List<(long Lsn, string Text)>();
         await using var next = await store.OpenAsync(channel, 2, replayed);
-        var manifest = (await store.ReadManifestAsync(channel, default))!;
-        var verifier = new WalVerifier(azurite.Open(), WalTestExtensions.Quick, TimeProvider.System);
+        var verifier = new WalVerifier(fixture.Open(), WalTestExtensions.Quick, TimeProvider.System);
         var read = new List<long>();
         await foreach (var entry in store.ReadAsync(channel, 1_000, long.MaxValue, default))
         {
             read.Add(entry.Lsn);
         }
 
+        // The new segment comes into the manifest after the opening, and before the first acknowledgement.
+        var appended = next.Append([Message(timeTick: 12)]);
+        await appended.Durable;
+        var manifest = (await store.ReadManifestAsync(channel, default))!;
+
         Assert.Equal([1, gapLsn, gapLsn + 1], replayed.Select(r => r.Lsn));
         Assert.Equal([gapLsn, gapLsn + 1], read);
         Assert.Equal([0, 3, 3], manifest.Segments.Select(s => (int)s.FormatVersion));
         Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
-        Assert.Equal(gapLsn + 2, next.Append([Message(timeTick: 12)]).FirstLsn);
+        Assert.Equal(gapLsn + 2, appended.FirstLsn);
     }
 
     private static WalRecord Message(long timeTick) => new() { Type = WalRecordType.Message, TimeTick = timeTick };

@@ -3,14 +3,14 @@ using Baton.Core.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Records that take several LSNs, in the storage.</summary>
-public sealed class KafkaRecordsTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class KafkaRecordsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
 
     [Fact]
     public async Task They_are_read_whole_from_any_of_their_lsns_and_the_next_opening_goes_on_behind_them()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
             await writer.AppendAsync("before");
@@ -32,7 +32,7 @@ public sealed class KafkaRecordsTests(StorageFixture azurite) : IClassFixture<St
     [Fact]
     public async Task Who_knows_only_the_first_version_can_read_the_log_until_one_comes_and_is_told_from_there_on()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
             await writer.AppendAsync("plain");
@@ -55,7 +55,7 @@ public sealed class KafkaRecordsTests(StorageFixture azurite) : IClassFixture<St
     private async Task<List<long>> ReadAsync(long from, long through)
     {
         var lsns = new List<long>();
-        await foreach (var entry in (await azurite.NewWalAsync()).ReadAsync(_channel, from, through, default))
+        await foreach (var entry in (await fixture.NewWalAsync()).ReadAsync(_channel, from, through, default))
         {
             lsns.Add(entry.Lsn);
         }

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Writers in processes of their own, killed by SIGKILL. The bench command <c>wal-killed</c> does the same for as long as you like.</summary>
-public sealed class KilledWriterTests(StorageFixture azurite, ITestOutputHelper output) : IClassFixture<StorageFixture>
+public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteStorageFixture>
 {
     // A failure names its seed: set BATON_SEED to see it again.
     private static readonly int Seed = int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed)

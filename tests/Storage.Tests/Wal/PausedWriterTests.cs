@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>A writer that is stopped where it stands (SIGSTOP), replaced, and let go on: it believes that it leads, and can do nothing about it.</summary>
-public sealed class PausedWriterTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private const int Writers = 4;
     private static readonly int Rounds = Sampled.Count(3, all: 6);

@@ -7,8 +7,8 @@ using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 
-/// <summary>Calls to Azurite that get no response and never time out, so that only a copy can complete them.</summary>
-public sealed class SilentCallTests(AzuriteFixture azurite) : IClassFixture<AzuriteFixture>
+/// <summary>Storage calls that get no response and never time out, so that only a copy can complete them.</summary>
+public sealed class SilentCallTests(ModelAccounts fixture) : IClassFixture<ModelAccounts>
 {
     private static readonly TimeSpan Bound = TimeSpan.FromMinutes(2);
 
@@ -69,7 +69,7 @@ public sealed class SilentCallTests(AzuriteFixture azurite) : IClassFixture<Azur
 
     private async Task<AzureWalStorage> OpenAsync(Silence silence)
     {
-        var options = new StorageOptions { ConnectionString = azurite.NewAccount() };
+        var options = new StorageOptions { ConnectionString = fixture.NewAccount() };
         var plain = new AzureWalStorage(BatonStorage.Open(options));
         await Task.WhenAll(plain.PrepareAsync(default), plain.PrepareTableSegmentsAsync(default));
         return new AzureWalStorage(BatonStorage.Open(options, Add, Add, hedgeTime: new OneCopyAtOnce()));

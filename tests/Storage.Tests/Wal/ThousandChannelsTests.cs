@@ -10,7 +10,7 @@ namespace Baton.Storage.Tests.Wal;
 
 /// <summary>A node with a thousand channels, most of them idle: they cost no socket, timer, thread or call.</summary>
 [Collection(ThousandChannelsGroup.Name)]
-public sealed class ThousandChannelsTests(StorageFixture azurite, ITestOutputHelper output) : IClassFixture<StorageFixture>
+public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHelper output) : IClassFixture<StorageFixture>
 {
     private const int Channels = 1_000;
     private const int BusyAppends = 200;
@@ -27,7 +27,7 @@ public sealed class ThousandChannelsTests(StorageFixture azurite, ITestOutputHel
     public async Task A_thousand_channels_are_opened_kept_idle_taken_over_and_closed_within_bounds()
     {
         var calls = new CallCounter();
-        var storage = azurite.Open(o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport), o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport));
+        var storage = fixture.Open(o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport), o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport));
         var store = NewStore(storage);
         await store.PrepareAsync(CancellationToken.None);
         var before = Footprint.Take();

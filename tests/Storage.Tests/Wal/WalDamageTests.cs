@@ -4,7 +4,7 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Damaged logs stop their readers, which say where and what is missing.</summary>
-public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
 
@@ -17,7 +17,7 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
             bytes[offsets[2] + 25] ^= 1;
             return bytes;
         });
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         var read = new List<string>();
 
         var failure = await Assert.ThrowsAsync<WalDamagedException>(async () =>
@@ -40,7 +40,7 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
         var (segment, offsets) = await FillAsync();
         await RewriteAsync(segment, bytes => bytes[..^3]);
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((offsets[3], 4L), ((int)failure.Offset, failure.FirstMissingLsn));
     }
@@ -51,7 +51,7 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
         var (segment, offsets) = await FillAsync();
         await RewriteAsync(segment, bytes => [.. bytes[..offsets[1]], .. bytes[offsets[2]..]]);
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((offsets[1], 2L), ((int)failure.Offset, failure.FirstMissingLsn));
     }
@@ -60,12 +60,12 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
     public async Task A_sealed_segment_that_ends_early_is_damage()
     {
         var (segment, offsets) = await FillAsync();
-        await using (await (await azurite.NewWalAsync()).OpenAsync(_channel, 2))
+        await using (await (await fixture.NewWalAsync()).OpenAsync(_channel, 2))
         {
             await RewriteAsync(segment, bytes => bytes[..offsets[3]]);
         }
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((4L, (long?)4L), (failure.FirstMissingLsn, failure.LastMissingLsn));
     }
@@ -76,8 +76,8 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
         var (segment, _) = await FillAsync();
         await Blob(segment).DeleteAsync();
 
-        var read = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).ReadTextsAsync(_channel));
-        await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).OpenAsync(_channel, 2));
+        var read = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
+        await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).OpenAsync(_channel, 2));
 
         Assert.Equal(1, read.FirstMissingLsn);
     }
@@ -89,14 +89,14 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
         var header = new Core.Wal.WalSegmentHeader("other", segment.Term, segment.FirstLsn, DateTimeOffset.UnixEpoch).Encode();
         await RewriteAsync(segment, _ => header);
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Contains("'other'", failure.Message, StringComparison.Ordinal);
     }
 
     private async Task<(WalSegment Segment, List<int> Offsets)> FillAsync()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         var offsets = new List<int>();
         await using var writer = await store.OpenAsync(_channel, 1);
         var segment = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
@@ -109,7 +109,7 @@ public sealed class WalDamageTests(StorageFixture azurite) : IClassFixture<Stora
         return (segment, offsets);
     }
 
-    private AppendBlobClient Blob(WalSegment segment) => azurite.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel));
+    private AppendBlobClient Blob(WalSegment segment) => fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel));
 
     private async Task RewriteAsync(WalSegment segment, Func<byte[], byte[]> change)
     {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Time.Testing;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>The log of a deleted channel goes after its retention, whatever is cut short; what somebody wants stays.</summary>
-public sealed class WalDiscardTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalDiscardTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly TimeSpan Retention = TimeSpan.FromDays(7);
 
@@ -127,7 +127,7 @@ public sealed class WalDiscardTests(StorageFixture azurite) : IClassFixture<Stor
 
     private async Task<WalStore> StoreAsync(FaultInjectingPolicy? faults = null)
     {
-        var storage = azurite.Open(
+        var storage = fixture.Open(
             tables => Configure(tables, faults),
             blobs => Configure(blobs, faults));
         var options = new WalOptions { MaxSegmentBlocks = 3, RetryDelayMs = 0, MaxAttempts = faults is null ? 10 : 1 };
@@ -165,11 +165,11 @@ public sealed class WalDiscardTests(StorageFixture azurite) : IClassFixture<Stor
     private async Task<IReadOnlySet<string>> OthersAsync() =>
         (await ListAsync()).Where(c => c != _channel).ToHashSet(StringComparer.Ordinal);
 
-    private Task<IReadOnlyList<string>> ListAsync() => new AzureWalStorage(azurite.Open()).ListChannelsAsync(CancellationToken.None);
+    private Task<IReadOnlyList<string>> ListAsync() => new AzureWalStorage(fixture.Open()).ListChannelsAsync(CancellationToken.None);
 
     private async Task<IReadOnlyList<string>> BlobsAsync()
     {
-        var storage = new AzureWalStorage(azurite.Open());
+        var storage = new AzureWalStorage(fixture.Open());
         return
         [
             .. await storage.Segments.ListAsync(_channel + "/", CancellationToken.None),

@@ -2,7 +2,7 @@ using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 
-public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalFencingTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     // What one call dies of ends the caller: a process that was killed makes no second attempt.
     private static readonly WalOptions OneAttempt = new() { MaxAttempts = 1, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
@@ -13,7 +13,7 @@ public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<Stor
     [InlineData(1)]
     public async Task A_term_that_is_not_above_the_present_one_is_refused_and_told_which_is(long term)
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var writer = await store.OpenAsync(_channel, 2);
 
         var failure = await Assert.ThrowsAsync<WalTermRefusedException>(() => store.OpenAsync(_channel, term));
@@ -26,10 +26,10 @@ public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<Stor
     [Fact]
     public async Task A_deposed_writer_cannot_append_and_its_end_says_fenced()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var old = await store.OpenAsync(_channel, 1);
         await old.AppendAsync("a");
-        await using var now = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2);
+        await using var now = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2);
         await now.AppendAsync("b");
 
         var late = old.Append([WalTestExtensions.Message("late")]);
@@ -46,16 +46,16 @@ public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<Stor
     [Fact]
     public async Task A_deposed_writer_that_must_roll_acknowledges_nothing_in_the_new_segment()
     {
-        var store = await azurite.NewWalAsync(new WalOptions { MaxSegmentBlocks = 2, RetryDelayMs = 0 });
+        var store = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = 2, RetryDelayMs = 0 });
         await using var old = await store.OpenAsync(_channel, 1);
         await old.AppendAsync("a");
-        await using var now = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2);
+        await using var now = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2);
 
         await Assert.ThrowsAsync<WalFencedException>(() => old.AppendAsync("late"));
         await now.AppendAsync("b");
 
         Assert.Equal(WalEndReason.Fenced, (await old.Ended).Reason);
-        Assert.Equal("ab", string.Concat(await (await azurite.NewWalAsync()).ReadTextsAsync(_channel)));
+        Assert.Equal("ab", string.Concat(await (await fixture.NewWalAsync()).ReadTextsAsync(_channel)));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<Stor
     {
         var results = await Task.WhenAll(Enumerable.Range(0, 6).Select(async n =>
         {
-            var store = await azurite.NewWalAsync();
+            var store = await fixture.NewWalAsync();
             try
             {
                 return await store.OpenAsync(_channel, 5);
@@ -98,11 +98,11 @@ public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<Stor
     private async Task<bool> StopAndReopenAsync(Loss loss, int nth)
     {
         var channel = WalTestExtensions.NewChannel();
-        await using var old = await (await azurite.NewWalAsync()).OpenAsync(channel, 1);
+        await using var old = await (await fixture.NewWalAsync()).OpenAsync(channel, 1);
         await old.AppendAsync("a");
 
         var faults = new FaultInjectingPolicy();
-        var stopped = await azurite.NewWalAsync(OneAttempt, faults);
+        var stopped = await fixture.NewWalAsync(OneAttempt, faults);
         faults.Lose(loss, _ => true, nth, times: 1_000);
         var opened = false;
         try
@@ -127,12 +127,12 @@ public sealed class WalFencingTests(StorageFixture azurite) : IClassFixture<Stor
         }
 
         var replayed = new List<(long, string Text)>();
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(channel, 3, replayed);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(channel, 3, replayed);
         await next.AppendAsync("c");
         await Assert.ThrowsAsync<WalFencedException>(() => old.AppendAsync("late"));
 
         Assert.Equal(acknowledged, string.Concat(replayed.Select(r => r.Text)));
-        Assert.Equal(acknowledged + "c", string.Concat(await (await azurite.NewWalAsync()).ReadTextsAsync(channel)));
+        Assert.Equal(acknowledged + "c", string.Concat(await (await fixture.NewWalAsync()).ReadTextsAsync(channel)));
         return opened;
     }
 }

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Snapshot, trim, pin and release, with every single call of theirs lost in turn: either the intended end, or a channel that opens and reads right.</summary>
-public sealed class WalHistoryFaultTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     [Theory]
     [InlineData(Loss.BeforeSending)]
@@ -42,7 +42,7 @@ public sealed class WalHistoryFaultTests(StorageFixture azurite) : IClassFixture
     {
         var faults = new FaultInjectingPolicy();
         var channel = WalTestExtensions.NewChannel();
-        var store = await azurite.NewWalAsync(Options(attempts: 10), faults);
+        var store = await fixture.NewWalAsync(Options(attempts: 10), faults);
         await using var writer = await FillAsync(store, channel);
         faults.Lose(loss, _ => true, nth);
         var trim = await ChangeAsync(store, writer, channel);
@@ -52,7 +52,7 @@ public sealed class WalHistoryFaultTests(StorageFixture azurite) : IClassFixture
         Assert.Equal((3, 3, 3), (trim.FirstLsn, manifest.FirstLsn, writer.History.FirstLsn));
         Assert.Equal((1, 4), (trim.Segments, manifest.SnapshotLsn));
         Assert.Equal("stays", Assert.Single(manifest.Pins).Id);
-        await CheckAsync(new AzureWalStorage(azurite.Open()), channel, manifest, "cd");
+        await CheckAsync(new AzureWalStorage(fixture.Open()), channel, manifest, "cd");
         return calls;
     }
 

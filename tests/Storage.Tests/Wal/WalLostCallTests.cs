@@ -3,13 +3,14 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Calls to the storage that get lost at one chosen moment. For every fault at every call, see <see cref="HttpFaults.HttpFaultTests"/>.</summary>
-public sealed class WalLostCallTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalLostCallTests(StorageFixture fixture, AzuriteStorageFixture azurite)
+    : IClassFixture<StorageFixture>, IClassFixture<AzuriteStorageFixture>
 {
     [Fact]
     public async Task A_lost_read_back_is_read_again()
     {
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(WalTestExtensions.Quick, faults);
+        var store = await fixture.NewWalAsync(WalTestExtensions.Quick, faults);
         var channel = WalTestExtensions.NewChannel();
         await using var writer = await store.OpenAsync(channel, 1);
         var lost = 0;
@@ -26,7 +27,7 @@ public sealed class WalLostCallTests(StorageFixture azurite) : IClassFixture<Sto
     public async Task A_writer_that_never_gets_an_answer_faults_and_its_record_is_there_at_most_once()
     {
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(WalTestExtensions.Quick, faults);
+        var store = await fixture.NewWalAsync(WalTestExtensions.Quick, faults);
         var channel = WalTestExtensions.NewChannel();
         await using var writer = await store.OpenAsync(channel, 1);
         faults.Lose(Loss.Answer, FaultInjectingPolicy.IsAppend, times: 1_000);
@@ -37,14 +38,14 @@ public sealed class WalLostCallTests(StorageFixture azurite) : IClassFixture<Sto
         Assert.Equal(WalEndReason.Faulted, (await writer.Ended).Reason);
         Assert.Throws<WalFaultedException>(() => writer.Append([WalTestExtensions.Message("b")]));
         Assert.Equal(0, writer.LastDurableLsn);
-        Assert.Equal("a", string.Concat(await (await azurite.NewWalAsync()).ReadTextsAsync(channel)));
+        Assert.Equal("a", string.Concat(await (await fixture.NewWalAsync()).ReadTextsAsync(channel)));
     }
 
     [Fact]
     public async Task A_writer_gives_up_when_its_time_is_over_and_it_tried_a_few_times()
     {
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(new WalOptions { MaxAttempts = 1_000, GiveUpMs = 1, RetryDelayMs = 2, RetryMaxDelayMs = 2 }, faults);
+        var store = await fixture.NewWalAsync(new WalOptions { MaxAttempts = 1_000, GiveUpMs = 1, RetryDelayMs = 2, RetryMaxDelayMs = 2 }, faults);
         await using var writer = await store.OpenAsync(WalTestExtensions.NewChannel(), 1);
         faults.Lose(Loss.BeforeSending, FaultInjectingPolicy.IsAppend, times: int.MaxValue / 2);
 
@@ -57,7 +58,7 @@ public sealed class WalLostCallTests(StorageFixture azurite) : IClassFixture<Sto
     public async Task Closing_while_the_storage_is_away_ends_in_bounded_time_and_says_that_the_outcome_is_open()
     {
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(new WalOptions { MaxAttempts = 1_000, GiveUpMs = 600_000, RetryDelayMs = 5, RetryMaxDelayMs = 60_000, CloseTimeoutMs = 50 }, faults);
+        var store = await fixture.NewWalAsync(new WalOptions { MaxAttempts = 1_000, GiveUpMs = 600_000, RetryDelayMs = 5, RetryMaxDelayMs = 60_000, CloseTimeoutMs = 50 }, faults);
         var writer = await store.OpenAsync(WalTestExtensions.NewChannel(), 1);
         faults.Lose(Loss.BeforeSending, FaultInjectingPolicy.IsAppend, times: int.MaxValue / 2);
         var append = writer.Append([WalTestExtensions.Message("a")]);
@@ -83,10 +84,10 @@ public sealed class WalLostCallTests(StorageFixture azurite) : IClassFixture<Sto
     public async Task An_append_whose_answer_was_lost_counts_even_if_the_segment_was_sealed_meanwhile()
     {
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(WalTestExtensions.Quick, faults);
+        var store = await fixture.NewWalAsync(WalTestExtensions.Quick, faults);
         var channel = WalTestExtensions.NewChannel();
         await using var old = await store.OpenAsync(channel, 1);
-        var opener = await azurite.NewWalAsync();
+        var opener = await fixture.NewWalAsync();
         var opened = new TaskCompletionSource<WalWriter>(TaskCreationOptions.RunContinuationsAsynchronously);
         var attempts = 0;
 

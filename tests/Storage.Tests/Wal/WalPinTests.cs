@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Pins keep a part of the log; a pin that comes too late is told so.</summary>
-public sealed class WalPinTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly WalOptions KeepNothing = new() { MaxSegmentBlocks = 2, RetainMs = 0, SnapshotsKept = 1, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
     private readonly string _channel = WalTestExtensions.NewChannel();
@@ -13,8 +13,8 @@ public sealed class WalPinTests(StorageFixture azurite) : IClassFixture<StorageF
     [Fact]
     public async Task What_is_pinned_is_kept_and_goes_when_it_is_released()
     {
-        var store = await azurite.NewWalAsync(KeepNothing);
-        var reader = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync(KeepNothing);
+        var reader = await fixture.NewWalAsync();
         await using var writer = await FillAsync(store);
 
         await reader.PinAsync(_channel, "copy", 2, TimeSpan.FromMinutes(1), CancellationToken.None);
@@ -25,13 +25,13 @@ public sealed class WalPinTests(StorageFixture azurite) : IClassFixture<StorageF
         await reader.ReleasePinAsync(_channel, "copy", CancellationToken.None);
 
         Assert.Equal(4, (await writer.TrimAsync(long.MaxValue, CancellationToken.None)).FirstLsn);
-        Assert.Equal("d", string.Concat(await (await azurite.NewWalAsync()).ReadTextsAsync(_channel, 4)));
+        Assert.Equal("d", string.Concat(await (await fixture.NewWalAsync()).ReadTextsAsync(_channel, 4)));
     }
 
     [Fact]
     public async Task A_pin_below_the_first_lsn_is_refused_and_told_which_is()
     {
-        var store = await azurite.NewWalAsync(KeepNothing);
+        var store = await fixture.NewWalAsync(KeepNothing);
         await using var writer = await FillAsync(store);
         await writer.TrimAsync(3, CancellationToken.None);
 
@@ -44,7 +44,7 @@ public sealed class WalPinTests(StorageFixture azurite) : IClassFixture<StorageF
     [Fact]
     public async Task An_opening_keeps_the_pins()
     {
-        var store = await azurite.NewWalAsync(KeepNothing);
+        var store = await fixture.NewWalAsync(KeepNothing);
         await using var first = await FillAsync(store);
         await store.PinAsync(_channel, "copy", 2, TimeSpan.FromMinutes(1), CancellationToken.None);
 
@@ -58,7 +58,7 @@ public sealed class WalPinTests(StorageFixture azurite) : IClassFixture<StorageF
     [Fact]
     public async Task Bounds_are_named()
     {
-        var store = await azurite.NewWalAsync(KeepNothing);
+        var store = await fixture.NewWalAsync(KeepNothing);
         Task Pin(string id, long lsn, TimeSpan duration) => store.PinAsync(_channel, id, lsn, duration, CancellationToken.None);
 
         Assert.Contains("never opened", (await Assert.ThrowsAsync<InvalidOperationException>(() => Pin("a", 1, TimeSpan.FromMinutes(1)))).Message, StringComparison.Ordinal);

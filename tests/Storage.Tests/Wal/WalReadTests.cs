@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Reading through segments, over what retention has deleted, and over broken downloads.</summary>
-public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
 
@@ -22,8 +22,8 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
         var expected = await FillAsync(segments: 2, perSegment: 15);
         var options = new WalOptions { ReadRangeBytes = rangeBytes, RetryDelayMs = 0 };
 
-        Assert.Equal(expected, await (await azurite.NewWalAsync(options)).ReadTextsAsync(_channel));
-        var store = await azurite.NewWalAsync(options);
+        Assert.Equal(expected, await (await fixture.NewWalAsync(options)).ReadTextsAsync(_channel));
+        var store = await fixture.NewWalAsync(options);
         foreach (var from in new[] { 29, 3, 16, 30, 1 })
         {
             Assert.Equal(expected[(from - 1)..], await store.ReadTextsAsync(_channel, from));
@@ -36,7 +36,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
     {
         var expected = await FillAsync(segments: 2, perSegment: 15);
         var kept = new List<WalEntry>();
-        await foreach (var entry in (await azurite.NewWalAsync()).ReadAsync(_channel, 1, long.MaxValue, CancellationToken.None))
+        await foreach (var entry in (await fixture.NewWalAsync()).ReadAsync(_channel, 1, long.MaxValue, CancellationToken.None))
         {
             kept.Add(entry);
         }
@@ -50,7 +50,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
     public async Task Below_the_retained_history_reading_says_where_it_begins(bool knewTheOldManifest)
     {
         var expected = await FillAsync(segments: 4, perSegment: 3);
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         if (knewTheOldManifest)
         {
             await store.ReadTextsAsync(_channel);
@@ -71,7 +71,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
 
         var failure = await Assert.ThrowsAsync<WalTrimmedException>(async () =>
         {
-            await foreach (var entry in (await azurite.NewWalAsync(new WalOptions { ReadRangeBytes = 4 * 1024, RetryDelayMs = 0 })).ReadAsync(_channel, 1, long.MaxValue, CancellationToken.None))
+            await foreach (var entry in (await fixture.NewWalAsync(new WalOptions { ReadRangeBytes = 4 * 1024, RetryDelayMs = 0 })).ReadAsync(_channel, 1, long.MaxValue, CancellationToken.None))
             {
                 read.Add(entry.Record.Text());
                 if (read.Count == 2)
@@ -90,7 +90,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
     public async Task A_blob_that_is_gone_although_the_manifest_lists_it_is_damage_also_for_who_has_read_it_before()
     {
         await FillAsync(segments: 3, perSegment: 3);
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await store.ReadTextsAsync(_channel);
         var segment = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Segments[1];
         await DeleteAsync(segment);
@@ -104,8 +104,8 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
     [Fact]
     public async Task An_empty_tail_that_was_dropped_and_deleted_is_passed_by()
     {
-        var leader = await azurite.NewWalAsync();
-        var follower = await azurite.NewWalAsync();
+        var leader = await fixture.NewWalAsync();
+        var follower = await fixture.NewWalAsync();
         await using (await leader.OpenAsync(_channel, 1))
         {
             Assert.Empty(await follower.ReadTextsAsync(_channel));
@@ -125,7 +125,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
         await FillAsync(segments: 3, perSegment: 3);
         await ChangeAsync(manifest => manifest with { Segments = [manifest.Segments[0], manifest.Segments[2]] });
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((4L, (long?)6L), (failure.FirstMissingLsn, failure.LastMissingLsn));
     }
@@ -135,7 +135,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
     [InlineData(true)]
     public async Task A_download_that_breaks_is_taken_up_again_also_when_the_blob_has_grown_since(bool grown)
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var writer = await store.OpenAsync(_channel, 1);
         var expected = Enumerable.Range(1, 30).Select(Text).ToList();
         foreach (var text in expected)
@@ -151,7 +151,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
                 await writer.AppendAsync("more");
             }
         });
-        var reader = new WalStore(azurite.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+        var reader = new WalStore(fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
 
         Assert.Equal(expected, await reader.ReadTextsAsync(_channel));
 
@@ -174,7 +174,7 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
     private async Task<List<string>> FillAsync(int segments, int perSegment)
     {
         var expected = Enumerable.Range(1, segments * perSegment).Select(Text).ToList();
-        var store = await azurite.NewWalAsync(new WalOptions { MaxSegmentBlocks = perSegment + 1, RetryDelayMs = 0 });
+        var store = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = perSegment + 1, RetryDelayMs = 0 });
         await using var writer = await store.OpenAsync(_channel, 1);
         foreach (var text in expected)
         {
@@ -201,13 +201,13 @@ public sealed class WalReadTests(StorageFixture azurite) : IClassFixture<Storage
 
     private async Task<WalManifest> ChangeAsync(Func<WalManifest, WalManifest> change)
     {
-        var storage = new AzureWalStorage(azurite.Open());
+        var storage = new AzureWalStorage(fixture.Open());
         var read = (await storage.ReadManifestAsync(_channel, CancellationToken.None))!;
         Assert.NotNull(await storage.WriteManifestAsync(change(read.Manifest), read.ETag, CancellationToken.None));
         return read.Manifest;
     }
 
-    private async Task DeleteAsync(WalSegment segment) => await azurite.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel)).DeleteAsync();
+    private async Task DeleteAsync(WalSegment segment) => await fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel)).DeleteAsync();
 
     /// <summary>Breaks the body of one download in the middle.</summary>
     private sealed class CuttingPolicy(int fromCall, Func<Task> onCut) : HttpPipelinePolicy

@@ -7,7 +7,7 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>A channel opens from its newest usable snapshot and the records behind it, and from nothing else.</summary>
-public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly WalOptions Small = new() { MaxSegmentBlocks = 3, RetainMs = 0, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
     private readonly string _channel = WalTestExtensions.NewChannel();
@@ -21,7 +21,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
         }
 
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(Small, faults);
+        var store = await fixture.NewWalAsync(Small, faults);
         var (segments, before) = ((await store.ReadManifestAsync(_channel, CancellationToken.None))!.Segments, faults.Calls.Count);
         var records = new List<long>();
         var offered = new List<(long, string)>();
@@ -50,7 +50,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     [InlineData(false)]
     public async Task Within_a_long_segment_recovery_begins_at_the_place_that_the_snapshot_names(bool replayed)
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
             for (var n = 0; n < 40; n++)
@@ -70,7 +70,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
                 return ValueTask.CompletedTask;
             },
             _ => ValueTask.FromResult(true));
-        await using var next = await (await azurite.NewWalAsync(faults: faults)).OpenAsync(_channel, 2, "test", replayed ? replay : null, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync(faults: faults)).OpenAsync(_channel, 2, "test", replayed ? replay : null, CancellationToken.None);
 
         Assert.Equal(41, next.Append([WalTestExtensions.Message("i")]).FirstLsn);
         Assert.Equal(replayed ? [40L] : [], records);
@@ -82,7 +82,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     [InlineData(400)]
     public async Task A_place_at_the_end_of_one_segment_is_no_place_in_the_next(int later)
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
             await writer.AppendAsync("a", "b");
@@ -96,7 +96,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
         }
 
         var state = new LogState();
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(_channel, 3, "test", state.Replay, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 3, "test", state.Replay, CancellationToken.None);
 
         Assert.Equal((2L, 3L), (state.RestoredLsn, next.LastDurableLsn));
         Assert.Equal(["a", "b", new string('c', later)], state.Texts);
@@ -114,7 +114,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
         await DamageAsync(7, damage);
 
         var state = new LogState();
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
 
         Assert.Equal(3, state.RestoredLsn);
         Assert.Equal("abcdefgh", string.Concat(state.Texts));
@@ -125,17 +125,17 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     {
         await (await FillAsync(Small, snapshots: [3, 7])).DisposeAsync();
         await DamageAsync(7, "flipped");
-        await using (var second = await (await azurite.NewWalAsync(Small)).OpenAsync(_channel, 2, "test", new LogState().Replay, CancellationToken.None))
+        await using (var second = await (await fixture.NewWalAsync(Small)).OpenAsync(_channel, 2, "test", new LogState().Replay, CancellationToken.None))
         {
             await second.AppendAsync("i");
             await second.WriteSnapshotAsync(9, "a\nb\nc\nd\ne\nf\ng\nh\ni"u8.ToArray(), CancellationToken.None);
             await second.TrimAsync(long.MaxValue, CancellationToken.None);
-            Assert.Equal([3, 9], (await (await azurite.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots.Select(s => s.Lsn));
+            Assert.Equal([3, 9], (await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots.Select(s => s.Lsn));
         }
 
         await DamageAsync(9, "cut", term: 2);
         var state = new LogState();
-        await using var third = await (await azurite.NewWalAsync()).OpenAsync(_channel, 3, "test", state.Replay, CancellationToken.None);
+        await using var third = await (await fixture.NewWalAsync()).OpenAsync(_channel, 3, "test", state.Replay, CancellationToken.None);
 
         Assert.Equal(3, state.RestoredLsn);
         Assert.Equal("abcdefghi", string.Concat(state.Texts));
@@ -147,7 +147,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
         await (await FillAsync(Small, snapshots: [3, 7])).DisposeAsync();
         var (offered, texts) = (new List<long>(), new List<string>());
 
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(
             _channel,
             2,
             "test",
@@ -180,7 +180,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
 
         await DamageAsync(7, damage);
         var state = new LogState();
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None);
 
         Assert.Equal("abcdefgh", string.Concat(state.Texts));
     }
@@ -196,7 +196,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
         await DamageAsync(3, "missing");
         await DamageAsync(7, "flipped");
         var state = new LogState();
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await azurite.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None));
 
         Assert.Contains("none of 2 snapshots", failure.Message, StringComparison.Ordinal);
         Assert.Equal((1L, (long?)2L), (failure.FirstMissingLsn, failure.LastMissingLsn));
@@ -210,7 +210,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     {
         var content = new byte[length];
         new Random(length).NextBytes(content);
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
             await writer.AppendAsync("a");
@@ -233,8 +233,8 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     {
         await using var writer = await FillAsync(Small, snapshots: [2, 4, 6, 8]);
 
-        var manifest = (await (await azurite.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!;
-        var blobs = await new AzureWalStorage(azurite.Open()).Snapshots.ListAsync(_channel + "/", CancellationToken.None);
+        var manifest = (await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!;
+        var blobs = await new AzureWalStorage(fixture.Open()).Snapshots.ListAsync(_channel + "/", CancellationToken.None);
 
         Assert.Equal([6, 8], manifest.Snapshots.Select(s => s.Lsn));
         Assert.Equal(manifest.Snapshots.Select(s => s.BlobName(_channel)), blobs);
@@ -251,26 +251,26 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
         await writer.WriteSnapshotAsync(7, default, CancellationToken.None);
         await writer.WriteSnapshotAsync(5, default, CancellationToken.None);
 
-        Assert.Equal(7, Assert.Single((await (await azurite.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots).Lsn);
+        Assert.Equal(7, Assert.Single((await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots).Lsn);
     }
 
     [Fact]
     public async Task A_deposed_writer_can_neither_list_a_snapshot_nor_trim()
     {
         await using var old = await FillAsync(Small, snapshots: [3]);
-        await using var now = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2, "test", new LogState().Replay, CancellationToken.None);
+        await using var now = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", new LogState().Replay, CancellationToken.None);
 
         await Assert.ThrowsAsync<WalFencedException>(() => old.WriteSnapshotAsync(7, default, CancellationToken.None));
         await Assert.ThrowsAsync<WalFencedException>(() => old.TrimAsync(long.MaxValue, CancellationToken.None));
 
-        var manifest = (await (await azurite.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!;
+        var manifest = (await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!;
         Assert.Equal((1, 3), (manifest.FirstLsn, Assert.Single(manifest.Snapshots).Lsn));
     }
 
     [Fact]
     public async Task The_history_by_storage_is_the_writers()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         Assert.Null(await store.ReadHistoryAsync(_channel, CancellationToken.None));
         await using var writer = await FillAsync(Small, snapshots: [7]);
         await writer.TrimAsync(6, CancellationToken.None);
@@ -282,14 +282,14 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     [Fact]
     public async Task Of_the_records_that_are_gone_the_log_still_knows_the_last()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var writer = await FillAsync(Small, snapshots: [7]);
         var before = await store.ReadPositionAsync(_channel, 4, CancellationToken.None);
         Assert.Equal(5, (await writer.TrimAsync(6, CancellationToken.None)).FirstLsn);
 
         Assert.Equal((4, 1), (before!.Value.Lsn, before.Value.Term));
         Assert.Equal(before, await store.ReadPositionAsync(_channel, 4, CancellationToken.None));
-        Assert.Equal(before, await (await azurite.NewWalAsync()).ReadPositionAsync(_channel, 4, CancellationToken.None));
+        Assert.Equal(before, await (await fixture.NewWalAsync()).ReadPositionAsync(_channel, 4, CancellationToken.None));
         Assert.Equal(5,
             (await Assert.ThrowsAsync<WalTrimmedException>(() => store.ReadPositionAsync(_channel, 3, CancellationToken.None))).FirstLsn);
 
@@ -301,7 +301,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     // Records a to h, one an append, and snapshots of the state at the given LSNs.
     private async Task<WalWriter> FillAsync(WalOptions options, long[] snapshots)
     {
-        var writer = await (await azurite.NewWalAsync(options)).OpenAsync(_channel, 1);
+        var writer = await (await fixture.NewWalAsync(options)).OpenAsync(_channel, 1);
         var state = new LogState();
         foreach (var text in "abcdefgh".Select(c => c.ToString()))
         {
@@ -319,7 +319,7 @@ public sealed class WalSnapshotTests(StorageFixture azurite) : IClassFixture<Sto
     private async Task DamageAsync(long lsn, string damage, long term = 1)
     {
         var name = new WalSnapshotEntry(lsn, term, 0, 0, 0).BlobName(_channel);
-        var blob = azurite.Open().Blobs.GetBlobContainerClient("snapshots").GetAppendBlobClient(name);
+        var blob = fixture.Open().Blobs.GetBlobContainerClient("snapshots").GetAppendBlobClient(name);
         using var content = new MemoryStream();
         await (await blob.DownloadStreamingAsync()).Value.Content.CopyToAsync(content);
         var bytes = content.ToArray();

@@ -3,14 +3,14 @@ using Baton.Storage.Wal;
 
 namespace Baton.Storage.Tests.Wal;
 
-public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
 
     [Fact]
     public async Task What_was_appended_is_read_back_and_replayed()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var writer = await store.OpenAsync(_channel, 1);
 
         var first = writer.Append([WalTestExtensions.Message("a"), WalTestExtensions.Message("b")]);
@@ -24,7 +24,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
         Assert.Empty(await store.ReadTextsAsync(_channel, 4));
 
         var replayed = new List<(long, string)>();
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2, replayed);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, replayed);
         Assert.Equal([(1, "a"), (2, "b"), (3, "c")], replayed);
         Assert.Equal(4, next.Append([WalTestExtensions.Message("d")]).FirstLsn);
     }
@@ -32,7 +32,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task Every_field_of_a_record_survives()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var writer = await store.OpenAsync(_channel, 7);
         var record = new WalRecord
         {
@@ -67,7 +67,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     public async Task Concurrent_appends_share_blocks_and_get_dense_lsns_in_the_order_of_the_calls()
     {
         var faults = new FaultInjectingPolicy();
-        var store = await azurite.NewWalAsync(faults: faults);
+        var store = await fixture.NewWalAsync(faults: faults);
         await using var writer = await store.OpenAsync(_channel, 1);
         faults.Lose(Loss.Answer, FaultInjectingPolicy.IsAppend, nth: int.MaxValue / 2);
 
@@ -96,13 +96,13 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task An_append_is_never_split_over_two_batches()
     {
-        var store = await azurite.NewWalAsync(new WalOptions { MaxBatchBytes = 100, RetryDelayMs = 0 });
+        var store = await fixture.NewWalAsync(new WalOptions { MaxBatchBytes = 100, RetryDelayMs = 0 });
         await using var writer = await store.OpenAsync(_channel, 1);
         var big = Enumerable.Range(0, 50).Select(n => WalTestExtensions.Message($"{n,10}")).ToList();
 
         await Task.WhenAll(writer.Append(big).Durable, writer.Append(big).Durable, writer.Append(big).Durable);
         var last = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
-        var batches = await ReadBatchesAsync(azurite, _channel, last);
+        var batches = await ReadBatchesAsync(fixture, _channel, last);
 
         Assert.Equal([50, 50, 50], batches.Select(b => b.Records.Count));
     }
@@ -112,7 +112,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [InlineData(45_000, 300)]
     public async Task A_full_segment_is_sealed_and_the_next_one_goes_on(int maxBlocks, long maxBytes)
     {
-        var store = await azurite.NewWalAsync(new WalOptions { MaxSegmentBlocks = maxBlocks, MaxSegmentBytes = Math.Min(maxBytes, 1L << 30), RetryDelayMs = 0 });
+        var store = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = maxBlocks, MaxSegmentBytes = Math.Min(maxBytes, 1L << 30), RetryDelayMs = 0 });
         var expected = Enumerable.Range(0, 20).Select(n => $"message {n,80}").ToList();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
@@ -124,21 +124,21 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
 
         var manifest = (await store.ReadManifestAsync(_channel, CancellationToken.None))!;
         var replayed = new List<(long, string Text)>();
-        await using var next = await (await azurite.NewWalAsync()).OpenAsync(_channel, 2, replayed);
+        await using var next = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, replayed);
 
         Assert.InRange(manifest.Segments.Count, 5, 20);
         Assert.All(manifest.Segments.SkipLast(1), s => Assert.True(s.Sealed));
         Assert.False(manifest.Segments[^1].Sealed);
         Assert.Equal(expected, await store.ReadTextsAsync(_channel));
-        Assert.Equal(expected[9..], await (await azurite.NewWalAsync()).ReadTextsAsync(_channel, 10));
+        Assert.Equal(expected[9..], await (await fixture.NewWalAsync()).ReadTextsAsync(_channel, 10));
         Assert.Equal(expected, replayed.ConvertAll(r => r.Text));
     }
 
     [Fact]
     public async Task A_reader_with_an_old_manifest_follows_later_segments_and_terms()
     {
-        var leader = await azurite.NewWalAsync(new WalOptions { MaxSegmentBlocks = 3, RetryDelayMs = 0 });
-        var follower = await azurite.NewWalAsync();
+        var leader = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = 3, RetryDelayMs = 0 });
+        var follower = await fixture.NewWalAsync();
         await using (var writer = await leader.OpenAsync(_channel, 1))
         {
             await writer.AppendAsync("a");
@@ -159,8 +159,8 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task A_reader_beside_a_busy_writer_sees_whole_batches_in_order()
     {
-        var leader = await azurite.NewWalAsync(new WalOptions { MaxSegmentBlocks = 40, RetryDelayMs = 0 });
-        var follower = await azurite.NewWalAsync();
+        var leader = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = 40, RetryDelayMs = 0 });
+        var follower = await fixture.NewWalAsync();
         await using var writer = await leader.OpenAsync(_channel, 1);
         var padding = new string('x', 50_000);
         var writing = Task.Run(async () =>
@@ -187,7 +187,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task Openings_without_appends_leave_no_trail_of_empty_segments()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         for (var term = 1; term <= 5; term++)
         {
             await using var writer = await store.OpenAsync(_channel, term);
@@ -203,7 +203,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task Too_many_waiting_bytes_refuse_an_append_and_lose_nothing()
     {
-        var store = await azurite.NewWalAsync(new WalOptions { MaxQueuedBytes = 1_000, RetryDelayMs = 0 });
+        var store = await fixture.NewWalAsync(new WalOptions { MaxQueuedBytes = 1_000, RetryDelayMs = 0 });
         await using var writer = await store.OpenAsync(_channel, 1);
         var accepted = new List<WalAppend>();
         var refused = false;
@@ -230,7 +230,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task Closing_writes_what_is_queued_and_refuses_more()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         var writer = await store.OpenAsync(_channel, 1);
         var queued = Enumerable.Range(0, 100).Select(n => writer.Append([WalTestExtensions.Message($"{n}")])).ToList();
 
@@ -245,7 +245,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task A_bad_append_is_refused_at_once_and_takes_no_lsn()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
         await using var writer = await store.OpenAsync(_channel, 1);
 
         Assert.Throws<ArgumentException>(() => writer.Append([]));
@@ -261,7 +261,7 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [InlineData("..")]
     public async Task A_channel_name_that_is_no_blob_name_is_refused(string name)
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
 
         await Assert.ThrowsAsync<ArgumentException>(() => store.OpenAsync(name, 1));
     }
@@ -269,16 +269,16 @@ public sealed class WalStoreTests(StorageFixture azurite) : IClassFixture<Storag
     [Fact]
     public async Task A_channel_that_was_never_opened_has_nothing()
     {
-        var store = await azurite.NewWalAsync();
+        var store = await fixture.NewWalAsync();
 
         Assert.Null(await store.ReadManifestAsync(_channel, CancellationToken.None));
         Assert.Empty(await store.ReadTextsAsync(_channel));
     }
 
-    private static async Task<List<WalBatch>> ReadBatchesAsync(StorageFixture azurite, string channel, WalSegment segment)
+    private static async Task<List<WalBatch>> ReadBatchesAsync(StorageFixture fixture, string channel, WalSegment segment)
     {
         var options = WalTestExtensions.Quick;
-        var reader = new WalSegmentReader(new AzureWalStorage(azurite.Open()), new WalRetry(options, TimeProvider.System), channel, segment, new WalSegmentPlace(segment.FirstLsn, 0));
+        var reader = new WalSegmentReader(new AzureWalStorage(fixture.Open()), new WalRetry(options, TimeProvider.System), channel, segment, new WalSegmentPlace(segment.FirstLsn, 0));
         var batches = new List<WalBatch>();
         while (await reader.NextAsync(CancellationToken.None) is { } batch)
         {

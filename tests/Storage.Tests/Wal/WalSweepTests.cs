@@ -4,7 +4,7 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>Blobs that no manifest lists, or ever will, are deleted; all others stay.</summary>
-public sealed class WalSweepTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class WalSweepTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private static readonly WalManifest Log = new("ch", 5, "me", "id", [new WalSegment(3, 11, 20, 100), new WalSegment(5, 21, 30, 100), new WalSegment(5, 31)])
     {
@@ -52,7 +52,7 @@ public sealed class WalSweepTests(StorageFixture azurite) : IClassFixture<Storag
     {
         var options = new WalOptions { MaxSegmentBlocks = 3, RetainMs = 0, SnapshotsKept = 1, MaxAttempts = 1, RetryDelayMs = 0 };
         var faults = new FaultInjectingPolicy();
-        var writer = await (await azurite.NewWalAsync(options, faults)).OpenAsync(_channel, 1);
+        var writer = await (await fixture.NewWalAsync(options, faults)).OpenAsync(_channel, 1);
         foreach (var text in new[] { "a", "b", "c", "d", "e" })
         {
             await writer.AppendAsync(text);
@@ -63,8 +63,8 @@ public sealed class WalSweepTests(StorageFixture azurite) : IClassFixture<Storag
         await writer.WriteSnapshotAsync(2, "a\nb"u8.ToArray(), CancellationToken.None);
         await Assert.ThrowsAsync<WalFaultedException>(() => writer.WriteSnapshotAsync(5, "a\nb\nc\nd\ne"u8.ToArray(), CancellationToken.None));
         await Assert.ThrowsAsync<WalFaultedException>(() => writer.TrimAsync(long.MaxValue, CancellationToken.None));
-        var store = await azurite.NewWalAsync(options);
-        var storage = new AzureWalStorage(azurite.Open());
+        var store = await fixture.NewWalAsync(options);
+        var storage = new AzureWalStorage(fixture.Open());
         await storage.Segments.CreateAsync(new WalSegment(0, 1).BlobName(_channel), CancellationToken.None);
 
         Assert.Equal(4, await store.SweepAsync(_channel, CancellationToken.None));
@@ -81,5 +81,5 @@ public sealed class WalSweepTests(StorageFixture azurite) : IClassFixture<Storag
     }
 
     [Fact]
-    public async Task A_channel_that_was_never_opened_has_no_litter() => Assert.Equal(0, await (await azurite.NewWalAsync()).SweepAsync(_channel, CancellationToken.None));
+    public async Task A_channel_that_was_never_opened_has_no_litter() => Assert.Equal(0, await (await fixture.NewWalAsync()).SweepAsync(_channel, CancellationToken.None));
 }

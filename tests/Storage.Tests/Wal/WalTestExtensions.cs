@@ -22,12 +22,12 @@ internal static class WalTestExtensions
     public static string Text(this WalRecord record) => Encoding.UTF8.GetString(record.Payload.Span);
 
     /// <summary>A store in the local storage service, every call of which passes <paramref name="faults"/>.</summary>
-    public static async Task<WalStore> NewWalAsync(this StorageFixture azurite, WalOptions? options = null, FaultInjectingPolicy? faults = null)
+    public static async Task<WalStore> NewWalAsync(this StorageFixture fixture, WalOptions? options = null, FaultInjectingPolicy? faults = null)
     {
-        var storage = azurite.Open(
+        var storage = fixture.Open(
             tables => Add(tables, faults),
             blobs => Add(blobs, faults));
-        await azurite.PrepareLogsAsync();
+        await fixture.PrepareLogsAsync();
         return new WalStore(storage, options ?? Quick, TimeProvider.System, NullLoggerFactory.Instance);
     }
 

@@ -7,9 +7,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal.HttpFaults;
 
 /// <summary>A log's life over a bad network: opened, appended to, rolled, read, taken over, appended to again. What it holds in the end is known.</summary>
-/// <param name="azurite">An account that no other life uses meanwhile: conflicts on the directory would change the calls.</param>
+/// <param name="fixture">An account that no other life uses meanwhile: conflicts on the directory would change the calls.</param>
 /// <param name="clean">A store over a good network, to look with afterwards.</param>
-internal sealed class FaultyScenario(StorageFixture azurite, WalStore clean)
+internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
 {
     private static WalOptions Options => new() { MaxSegmentBlocks = 3, MaxAttempts = 30, RetryDelayMs = 0, RetryMaxDelayMs = 0 };
 
@@ -21,7 +21,7 @@ internal sealed class FaultyScenario(StorageFixture azurite, WalStore clean)
     {
         using var network = new FaultyHandler(draw);
         using var http = new HttpClient(network) { Timeout = Timeout.InfiniteTimeSpan };
-        var storage = azurite.Open(options => Configure(options, http, networkTimeout), options => Configure(options, http, networkTimeout));
+        var storage = fixture.Open(options => Configure(options, http, networkTimeout), options => Configure(options, http, networkTimeout));
         var channel = WalTestExtensions.NewChannel();
         await (isDirect ? DirectAsync(storage, channel, network) : JournalledAsync(new AzureWalStorage(storage), channel, network));
     }

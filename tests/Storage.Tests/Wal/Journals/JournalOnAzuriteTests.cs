@@ -6,7 +6,7 @@ using Baton.Storage.Wal;
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>The journal on the real storage protocol: its counts of calls, and what other programs find.</summary>
-public sealed class JournalOnAzuriteTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class JournalOnAzuriteTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private readonly string _channel = WalTestExtensions.NewChannel();
 

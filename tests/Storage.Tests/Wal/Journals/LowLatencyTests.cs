@@ -7,7 +7,7 @@ using Baton.Storage.Wal.Journals;
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>When a journal's segments are in the table, and who can read them.</summary>
-public sealed class LowLatencyTests(StorageFixture azurite) : IClassFixture<StorageFixture>
+public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<StorageFixture>
 {
     private readonly UnreliableTable _storage = new(new ModelWalStorage().Direct());
 
@@ -29,7 +29,7 @@ public sealed class LowLatencyTests(StorageFixture azurite) : IClassFixture<Stor
     [Fact]
     public async Task Programs_without_the_setting_read_and_take_over_both_kinds_and_an_earlier_version_cannot()
     {
-        var account = azurite.Open(tables => tables.Retry.NetworkTimeout = TimeSpan.FromMinutes(1));
+        var account = fixture.Open(tables => tables.Retry.NetworkTimeout = TimeSpan.FromMinutes(1));
         await using var first = NewNode(new AzureWalStorage(account));
         await first.Store.PrepareAsync(default);
         var log = await first.OpenAsync("ch", 1);
