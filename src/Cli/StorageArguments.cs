@@ -40,7 +40,7 @@ internal static class StorageArguments
         {
             // A person waits: tell soon, where a service would go on trying.
             var storage = BatonStorage.Open(options, retryTokenFailures: false);
-            return new WalVerifier(storage, new WalOptions { MaxAttempts = 3 }, TimeProvider.System);
+            return new WalVerifier(storage, new WalOptions { MaxAttempts = 3 }, Machine.Time);
         }
         catch (InvalidOperationException failure)
         {
@@ -58,7 +58,7 @@ internal static class StorageArguments
 
     // What comes from a file has a line break behind it.
     private static string? Variable(string name) =>
-        Environment.GetEnvironmentVariable(name)?.Trim() is { Length: > 0 } value ? value : null;
+        Machine.Variable(name)?.Trim() is { Length: > 0 } value ? value : null;
 
     private static Uri? Address(string name, string? text) => text is null
         ? null

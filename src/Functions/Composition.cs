@@ -67,7 +67,8 @@ internal static class Composition
         var storage = configuration.ReadSettings<StorageOptions>(StorageOptions.Section);
         services.AddSingleton(s => BatonStorage.Open(
             storage,
-            configureTables: o => o.AddPolicy(s.GetRequiredService<StorageTime>().Listener, HttpPipelinePosition.PerRetry)));
+            configureTables: o => o.AddPolicy(s.GetRequiredService<StorageTime>().Listener, HttpPipelinePosition.PerRetry),
+            setup: s.GetService<StorageClientSetup>()));
         services.AddSingleton<ConditionalWrite>();
         services.AddSingleton<ControlPlaneTables>();
         services.AddHostedService(s => s.GetRequiredService<ControlPlaneTables>());

@@ -293,7 +293,8 @@ internal static class NodeApplication
         {
             var (options, log) = (s.GetRequiredService<IOptions<ReplicaLogOptions>>().Value, s.GetRequiredService<ILogger<ReplicaStore>>());
             var (cluster, node) = (s.GetRequiredService<IOptions<ClusterSettings>>(), s.GetRequiredService<IOptions<NodeSettings>>());
-            var spillDisk = new ReplicaDisk(Path.Combine(options.Folder, SpillFiles.FolderName));
+            var spillDisk = s.GetKeyedService<IReplicaDisk>(SpillFiles.FolderName)
+                ?? new ReplicaDisk(Path.Combine(options.Folder, SpillFiles.FolderName));
             return new ReplicaStore(s.GetRequiredService<IReplicaDisk>(), options, s.GetRequiredService<TimeProvider>(), log)
             {
                 Import = new ReleasedReplicas(options.Folder, $"{cluster.Value.Id}/{node.Value.Id}", log).Take(),
@@ -401,7 +402,8 @@ internal static class NodeApplication
             services.GetRequiredService<IOptions<StorageOptions>>().Value,
             configureTables: tables => Observe(tables, problems.Tables),
             configureBlobs: blobs => Observe(blobs, problems.Blobs),
-            hedgeTime: services.GetMachineTime());
+            hedgeTime: services.GetMachineTime(),
+            setup: services.GetService<StorageClientSetup>());
 
         void Observe(ClientOptions client, StorageMonitor monitor)
         {

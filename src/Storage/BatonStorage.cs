@@ -19,13 +19,17 @@ public sealed class BatonStorage
 
     private static readonly Lazy<HttpClientTransport> WitnessTransport = new(() => Transport(maxConnections: 16));
 
+    private readonly StorageClientSetup? _setup;
+
     private BatonStorage(
         TableServiceClient tables,
         TableServiceClient singleAttemptTables,
         BlobServiceClient blobs,
         BlobServiceClient singleAttemptBlobs,
-        StorageHedges hedges)
+        StorageHedges hedges,
+        StorageClientSetup? setup)
     {
+        _setup = setup;
         Hedges = hedges;
         Tables = tables;
         SingleAttemptTables = singleAttemptTables;
@@ -68,6 +72,7 @@ public sealed class BatonStorage
     {
         var (address, options) = (new Uri(uri), new BlobClientOptions { Transport = WitnessTransport.Value });
         SetPace(options.Retry, maxRetries: 1, SingleAttemptTimeout);
+        _setup?.Invoke(options);
         if (!string.IsNullOrEmpty(signature))
         {
             return new WitnessBlob(new BlobClient(address, new Azure.AzureSasCredential(signature), options), uri, time);
@@ -91,6 +96,7 @@ public sealed class BatonStorage
     /// False lets <see cref="AuthenticationFailedException"/> through at once, for a person who may have to sign in.
     /// </param>
     /// <param name="hedgeTime">For a process that leads logs: the clock by which their calls are hedged. Null for no hedging.</param>
+    /// <param name="setup">Changes the options of all clients, for tests.</param>
     /// <exception cref="InvalidOperationException">A setting is missing or wrong; the message names it and holds no secret.</exception>
     public static BatonStorage Open(
         StorageOptions options,
@@ -98,9 +104,12 @@ public sealed class BatonStorage
         Action<BlobClientOptions>? configureBlobs = null,
         TokenCredential? identity = null,
         bool retryTokenFailures = true,
-        TimeProvider? hedgeTime = null)
+        TimeProvider? hedgeTime = null,
+        StorageClientSetup? setup = null)
     {
         ArgumentNullException.ThrowIfNull(options);
+        configureTables += client => setup?.Invoke(client);
+        configureBlobs += client => setup?.Invoke(client);
         var transport = Transport(options.MaxConnections);
         var tables = TableOptions(MaxRetries, CallTimeout, transport, configureTables);
         var hedges = new StorageHedges(hedgeTime);
@@ -108,12 +117,12 @@ public sealed class BatonStorage
         var singleAttemptTables = TableOptions(maxRetries: 0, SingleAttemptTimeout, Transport(options.MaxConnections), configureTables);
         var blobs = BlobOptions(MaxRetries, transport);
         var singleAttempt = BlobOptions(maxRetries: 0, transport);
-        configureBlobs?.Invoke(blobs);
-        configureBlobs?.Invoke(singleAttempt);
+        configureBlobs(blobs);
+        configureBlobs(singleAttempt);
         blobs.RetryPolicy ??= new BlobRetryPolicy(blobs.Retry);
         if (!string.IsNullOrWhiteSpace(options.ConnectionString))
         {
-            return WithKey(options, tables, singleAttemptTables, blobs, singleAttempt, hedges);
+            return WithKey(options, tables, singleAttemptTables, blobs, singleAttempt, hedges, setup);
         }
 
         var blobUri = Endpoint(options.BlobServiceUri, nameof(StorageOptions.BlobServiceUri), "blob");
@@ -127,7 +136,8 @@ public sealed class BatonStorage
             new TableServiceClient(tableUri, credential, singleAttemptTables),
             new BlobServiceClient(blobUri, credential, blobs),
             new BlobServiceClient(blobUri, credential, singleAttempt),
-            hedges)
+            hedges,
+            setup)
         {
             Identity = credential,
         };
@@ -139,7 +149,8 @@ public sealed class BatonStorage
         TableClientOptions singleAttemptTables,
         BlobClientOptions blobs,
         BlobClientOptions singleAttempt,
-        StorageHedges hedges)
+        StorageHedges hedges,
+        StorageClientSetup? setup)
     {
         if (options.BlobServiceUri is not null || options.TableServiceUri is not null)
         {
@@ -159,7 +170,8 @@ public sealed class BatonStorage
                 new TableServiceClient(forTables, singleAttemptTables),
                 new BlobServiceClient(options.ConnectionString, blobs),
                 new BlobServiceClient(options.ConnectionString, singleAttempt),
-                hedges);
+                hedges,
+                setup);
         }
         catch (FormatException failure)
         {

@@ -5,6 +5,7 @@ using System.Text.Json;
 using Baton.Cli.Text;
 using Baton.Core.Api;
 using Baton.Core.Settings;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 
 namespace Baton.Cli.Clusters;
@@ -29,14 +30,16 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     private static readonly TimeSpan Connect = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, string> _tlsRejections = new(StringComparer.Ordinal);
-    private readonly HttpClient _http =
-        new(Handler(cluster.Profile)) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = MostBytes };
+
+    // It follows no redirect: the key would go along.
+    private readonly HttpClient _http = new Connector(Machine.Transport, cluster.Profile.LoadTrust(), Machine.Time)
+        .CreateClient(new ConnectionOptions { ConnectTimeout = Connect, UsesProxy = true }, MostBytes);
 
     /// <summary>The cluster.</summary>
     public NamedCluster Cluster { get; } = cluster;
 
     /// <summary>The control plane's clock, by its last answer; this machine's before the first.</summary>
-    public DateTimeOffset Now { get; private set; } = TimeProvider.System.GetUtcNow();
+    public DateTimeOffset Now { get; private set; } = Machine.Time.GetUtcNow();
 
     /// <summary>Why the operator changes what this changes, if they say so.</summary>
     public string? Reason { get; init; }
@@ -113,8 +116,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
     /// <summary>Asks anybody for what needs no key. Null where no answer comes in time.</summary>
     public async Task<HttpResponseMessage?> ProbeAsync(Uri address, TimeSpan patience, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(patience);
+        using var limit = new Deadline(patience, Machine.Time, cancellationToken);
         try
         {
             return await GetAnonymousAsync(address, limit.Token);
@@ -187,15 +189,6 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
             Headers = { ContentType = new MediaTypeHeaderValue("application/json") },
         };
 
-    // Follows nobody to another address than the one that was connected: the key would go along.
-    private static SocketsHttpHandler Handler(ClusterProfile profile) => new()
-    {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        ConnectTimeout = Connect,
-        SslOptions = profile.LoadTrust().ClientOptions(),
-    };
-
     private void Show(HttpRequestMessage request, string header, string secret, string name)
     {
         if (secret.Any(c => !char.IsAscii(c) || char.IsControl(c)) || !request.Headers.TryAddWithoutValidation(header, secret))
@@ -213,8 +206,7 @@ internal sealed class ClusterApi(NamedCluster cluster) : IDisposable
         Func<string, string, T> parse,
         CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(patience);
+        using var limit = new Deadline(patience, Machine.Time, cancellationToken);
         try
         {
             using (request)

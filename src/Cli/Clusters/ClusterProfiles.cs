@@ -61,7 +61,7 @@ internal sealed record ClusterProfiles(string? Current, IReadOnlyDictionary<stri
     private static readonly JsonSerializerOptions Indented = new(BatonJson.Options) { WriteIndented = true };
 
     /// <summary>Where they are kept.</summary>
-    public static string Path => Environment.GetEnvironmentVariable(PathVariable) is { Length: > 0 } given
+    public static string Path => Machine.Variable(PathVariable) is { Length: > 0 } given
         ? System.IO.Path.GetFullPath(given)
         : System.IO.Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".config", "baton", "config.json");
 

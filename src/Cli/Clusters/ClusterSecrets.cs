@@ -49,5 +49,5 @@ internal sealed record ClusterSecrets(string? FunctionKey, string? AdminKey, str
     // What comes from a file has a line break behind it.
     private static string? Clean(string? secret) => secret?.Trim() is { Length: > 0 } value ? value : null;
 
-    private static string? Variable(string name) => Clean(Environment.GetEnvironmentVariable(name));
+    private static string? Variable(string name) => Clean(Machine.Variable(name));
 }

@@ -20,9 +20,9 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
     /// <exception cref="CannotLookException">None is named, or nobody knows it.</exception>
     public static NamedCluster Of(ParseResult parsed)
     {
-        var (option, variable) = (parsed.GetValue(Option), Environment.GetEnvironmentVariable(NameVariable));
+        var (option, variable) = (parsed.GetValue(Option), Machine.Variable(NameVariable));
         if (option is null && string.IsNullOrEmpty(variable)
-            && Environment.GetEnvironmentVariable(AddressVariable) is { Length: > 0 } text)
+            && Machine.Variable(AddressVariable) is { Length: > 0 } text)
         {
             var profile = new ClusterProfile(Address(AddressVariable, text))
                 .Trusting(Variable("BATON_CA_FILE"), Variable("BATON_TLS_SERVER_NAME"));
@@ -66,7 +66,7 @@ internal sealed record NamedCluster(string Name, ClusterProfile Profile, Cluster
             : throw new CannotLookException(
                 SettingText.Line(name, text, "not a valid URL."), "Example: https://<app>.azurewebsites.net.");
 
-    private static TlsSetting Variable(string name) => new(name, Environment.GetEnvironmentVariable(name)?.Trim() ?? "");
+    private static TlsSetting Variable(string name) => new(name, Machine.Variable(name)?.Trim() ?? "");
 
     private static string Known(ClusterProfiles profiles) =>
         profiles.Clusters.Count == 0 ? "known: none" : $"known: {string.Join(", ", profiles.Clusters.Keys.Order(StringComparer.Ordinal))}";

@@ -57,7 +57,7 @@ internal static class DoctorCommand
 
         yield return new("control plane", Verdict.Ok, $"{cluster.Cluster.Profile.ControlPlane} is reachable and accepts the function key");
         yield return await OfAdminKeyAsync(cluster, sight.Configuration, cancellationToken);
-        yield return OfClock("clock of this machine", TimeProvider.System.GetUtcNow(), cluster.Now);
+        yield return OfClock("clock of this machine", Machine.Time.GetUtcNow(), cluster.Now);
         await foreach (var finding in NodeFindings.LookAsync(cluster, sight.Topology, Patience, cancellationToken))
         {
             yield return finding;

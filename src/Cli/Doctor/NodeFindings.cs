@@ -39,7 +39,7 @@ internal static class NodeFindings
         }
 
         if (answer.Headers.Date is { } date
-            && DoctorCommand.OfClock(what, date, TimeProvider.System.GetUtcNow()) is { Verdict: Verdict.Wrong } clock)
+            && DoctorCommand.OfClock(what, date, Machine.Time.GetUtcNow()) is { Verdict: Verdict.Wrong } clock)
         {
             return clock with { Detail = clock.Detail.Replace("the control plane's", "this machine's", StringComparison.Ordinal) };
         }

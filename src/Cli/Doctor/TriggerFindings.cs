@@ -20,20 +20,20 @@ internal static class TriggerFindings
         ClusterApi cluster, int timeoutSeconds, bool showsTime, CancellationToken cancellationToken)
     {
         TriggerProbeView? probe = null;
-        var (began, took) = (TimeProvider.System.GetTimestamp(), new Dictionary<string, string>(StringComparer.Ordinal));
+        var (began, took) = (Machine.Time.GetTimestamp(), new Dictionary<string, string>(StringComparer.Ordinal));
         try
         {
             probe = await cluster.SendAsync<TriggerProbeView>(HttpMethod.Post, "api/probes", body: null, cancellationToken);
             do
             {
-                await Task.Delay(PollInterval, cancellationToken);
+                await Task.Delay(PollInterval, Machine.Time, cancellationToken);
                 probe = await cluster.GetAsync<TriggerProbeView>($"api/probes/{probe.Id}", cancellationToken);
                 foreach (var part in probe.Parts.Where(p => p.Passed))
                 {
-                    took.TryAdd(part.Name, Lines.Span(TimeProvider.System.GetElapsedTime(began).TotalMilliseconds));
+                    took.TryAdd(part.Name, Lines.Span(Machine.Time.GetElapsedTime(began).TotalMilliseconds));
                 }
             }
-            while (probe.Parts.Any(p => !p.Passed) && TimeProvider.System.GetElapsedTime(began).TotalSeconds < timeoutSeconds);
+            while (probe.Parts.Any(p => !p.Passed) && Machine.Time.GetElapsedTime(began).TotalSeconds < timeoutSeconds);
 
             return probe.Parts.Select(part => part.Passed
                 ? new Finding(part.Name, Verdict.Ok, showsTime ? $"handled a probe within {took[part.Name]}" : "handled a probe")

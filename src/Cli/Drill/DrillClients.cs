@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Baton.Cli.Clusters;
@@ -87,7 +86,7 @@ internal sealed class DrillClients(ClusterApi cluster, string channel, string dr
                 pause = AfterError;
             }
 
-            await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(pause, Machine.Time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
@@ -97,8 +96,8 @@ internal sealed class DrillClients(ClusterApi cluster, string channel, string dr
         long? stoppedAt = null;
         while (next > 0 && !(_stop.IsCancellationRequested && next > Locked(() => _lastLsn)))
         {
-            stoppedAt ??= _stop.IsCancellationRequested ? Stopwatch.GetTimestamp() : null;
-            if (stoppedAt is { } since && Stopwatch.GetElapsedTime(since) > LongestReading)
+            stoppedAt ??= _stop.IsCancellationRequested ? Machine.Time.GetTimestamp() : null;
+            if (stoppedAt is { } since && Machine.Time.GetElapsedTime(since) > LongestReading)
             {
                 Locked(() => _errors.Add("The log could not be read to its end."));
                 return;
@@ -114,17 +113,17 @@ internal sealed class DrillClients(ClusterApi cluster, string channel, string dr
             catch (Exception e) when (e is CannotLookException or RefusedException)
             {
                 Fail(e);
-                await Task.Delay(AfterError);
+                await Task.Delay(AfterError, Machine.Time);
             }
         }
     }
 
     private void Acknowledge(long number, AppendResponse answer)
     {
-        var now = Stopwatch.GetTimestamp();
+        var now = Machine.Time.GetTimestamp();
         lock (_gate)
         {
-            var gap = _acknowledgedAt == 0 ? TimeSpan.Zero : Stopwatch.GetElapsedTime(_acknowledgedAt, now);
+            var gap = _acknowledgedAt == 0 ? TimeSpan.Zero : Machine.Time.GetElapsedTime(_acknowledgedAt, now);
             _longestGap = gap > _longestGap ? gap : _longestGap;
             (_acknowledgedAt, _lastLsn, _term) = (now, answer.LastLsn, answer.Term);
             _acknowledged.Add(number);

@@ -213,17 +213,17 @@ internal static class DrillCommand
 
     private static async Task UntilAsync(string what, Func<Task<bool>> isSo, CancellationToken cancellationToken)
     {
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         while (!await isSo())
         {
-            if (TimeProvider.System.GetElapsedTime(began) > Patience)
+            if (Machine.Time.GetElapsedTime(began) > Patience)
             {
                 var patience = Lines.Span(Patience.TotalMilliseconds);
                 throw new NoAnswerException(
                     Printable.Plain($"Timed out after {patience} waiting until {what}."), "See `baton status` for details.");
             }
 
-            await Task.Delay(Between, cancellationToken);
+            await Task.Delay(Between, Machine.Time, cancellationToken);
         }
     }
 

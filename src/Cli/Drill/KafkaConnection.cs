@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
+using System.Net;
 using System.Net.Security;
-using System.Net.Sockets;
 using Baton.Core.Mirror;
 using Baton.Kafka.Messages;
 
@@ -21,11 +21,9 @@ internal sealed class KafkaConnection(Stream stream) : IAsyncDisposable
     /// <summary>Connects, with TLS unless <paramref name="tls"/> is null.</summary>
     public static async Task<KafkaConnection> OpenAsync(KafkaAddress address, SslClientAuthenticationOptions? tls, CancellationToken ct)
     {
-        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var plain = await Machine.Transport.ConnectAsync(new DnsEndPoint(address.Host, address.Port), ct);
         try
         {
-            await socket.ConnectAsync(address.Host, address.Port, ct);
-            var plain = new NetworkStream(socket, ownsSocket: true);
             if (tls is null)
             {
                 return new KafkaConnection(plain);
@@ -38,7 +36,7 @@ internal sealed class KafkaConnection(Stream stream) : IAsyncDisposable
         }
         catch
         {
-            socket.Dispose();
+            await plain.DisposeAsync();
             throw;
         }
     }

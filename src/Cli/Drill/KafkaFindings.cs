@@ -6,6 +6,7 @@ using Baton.Cli.Doctor;
 using Baton.Cli.Promotion;
 using Baton.Cli.Text;
 using Baton.Core.Mirror;
+using Baton.Core.Time;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -70,8 +71,7 @@ internal static class KafkaFindings
             ?? (secondary.Api.Cluster.Profile.Gateway?.Scheme == "https" || !new UriBuilder("kafka", address.Host).Uri.IsLoopback);
         var listener = $"{text} {(tls ? "with" : "without")} TLS";
         using var trust = secondary.Api.Cluster.Profile.LoadTrust();
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(Timeout);
+        using var limit = new Deadline(Timeout, Machine.Time, ct);
         List<Finding> findings = [];
         try
         {

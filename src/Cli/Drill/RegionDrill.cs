@@ -2,6 +2,7 @@ using System.CommandLine;
 using Baton.Cli.Clusters;
 using Baton.Cli.Doctor;
 using Baton.Cli.Text;
+using Baton.Core.Time;
 using Spectre.Console;
 
 namespace Baton.Cli.Drill;
@@ -106,8 +107,7 @@ internal static class RegionDrill
     // What cannot be checked has failed: a scheduler must not take it for a pass.
     private static async Task<IEnumerable<Finding>> CheckAsync(Check check, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(check.Timeout);
+        using var limit = new Deadline(check.Timeout, Machine.Time, ct);
         try
         {
             return await check.Run(limit.Token);

@@ -14,11 +14,11 @@ internal static class MirrorWait
     /// <summary>The status once <paramref name="secondary"/> fetches every partition, or the last one where that takes longer.</summary>
     public static async Task<MirrorStatus> UntilConnectedAsync(Asked asked, string secondary, CancellationToken cancellationToken)
     {
-        var (began, saidAt) = (TimeProvider.System.GetTimestamp(), TimeSpan.Zero);
+        var (began, saidAt) = (Machine.Time.GetTimestamp(), TimeSpan.Zero);
         while (true)
         {
             var status = await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken);
-            var (link, elapsed) = (status.Links.FirstOrDefault(l => l.ClusterId == secondary), TimeProvider.System.GetElapsedTime(began));
+            var (link, elapsed) = (status.Links.FirstOrDefault(l => l.ClusterId == secondary), Machine.Time.GetElapsedTime(began));
             if (link is { IsConnected: true } || elapsed >= Longest)
             {
                 return status;
@@ -31,18 +31,18 @@ internal static class MirrorWait
                 asked.Output.Line(Printable.Plain($"Waiting for {secondary}: {behind} of {status.PartitionCount} partitions are behind."));
             }
 
-            await Task.Delay(250, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, cancellationToken);
         }
     }
 
     /// <summary>The witness once the pair is protected, or as it is after <paramref name="timeout"/>; null if there is none.</summary>
     public static async Task<WitnessStatus?> UntilProtectedAsync(Asked asked, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var (began, saidAt) = (TimeProvider.System.GetTimestamp(), TimeSpan.Zero);
+        var (began, saidAt) = (Machine.Time.GetTimestamp(), TimeSpan.Zero);
         while (true)
         {
             var witness = (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken)).Witness;
-            var elapsed = TimeProvider.System.GetElapsedTime(began);
+            var elapsed = Machine.Time.GetElapsedTime(began);
             if (witness is not { IsProtected: false } || elapsed >= timeout)
             {
                 return witness;
@@ -54,7 +54,7 @@ internal static class MirrorWait
                 asked.Say($"Waiting until the pair is protected: {elapsed.TotalSeconds:0} of {timeout.TotalSeconds} s. {witness.Problem}");
             }
 
-            await Task.Delay(500, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(500), Machine.Time, cancellationToken);
         }
     }
 
@@ -63,10 +63,10 @@ internal static class MirrorWait
     /// <exception cref="RefusedException">That takes too long.</exception>
     public static async Task<bool> UntilSynchronousAsync(Asked asked, CancellationToken cancellationToken)
     {
-        var (began, onAt) = (TimeProvider.System.GetTimestamp(), (long?)null);
+        var (began, onAt) = (Machine.Time.GetTimestamp(), (long?)null);
         while (true)
         {
-            var onFor = onAt is { } at ? TimeProvider.System.GetElapsedTime(at) : TimeSpan.Zero;
+            var onFor = onAt is { } at ? Machine.Time.GetElapsedTime(at) : TimeSpan.Zero;
             var status = await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken);
             var isAlone = status.Witness?.Phase == WitnessPhase.Alone;
             if (isAlone && !status.Links.All(l => l.IsConnected))
@@ -82,33 +82,33 @@ internal static class MirrorWait
                     return true;
                 }
 
-                onAt ??= TimeProvider.System.GetTimestamp();
+                onAt ??= Machine.Time.GetTimestamp();
             }
 
-            if (TimeProvider.System.GetElapsedTime(began) >= Longest)
+            if (Machine.Time.GetElapsedTime(began) >= Longest)
             {
                 throw new RefusedException(
                     $"RPO 0 is set, but a secondary has not caught up within {Longest.TotalSeconds} s, so a promotion may still lose "
                     + "earlier writes. `baton status` says why. Run `baton rpo 0` to wait again, or `baton rpo off`.");
             }
 
-            await Task.Delay(250, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, cancellationToken);
         }
     }
 
     /// <summary>The phase once writes no longer wait under RPO 0, or the last one where that takes longer.</summary>
     public static async Task<SyncPhase?> UntilAsynchronousAsync(Asked asked, CancellationToken cancellationToken)
     {
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         while (true)
         {
             var phase = (await asked.Cluster.GetAsync<MirrorStatus>("api/mirror", cancellationToken)).Sync;
-            if (phase is not (SyncPhase.On or SyncPhase.Ending) || TimeProvider.System.GetElapsedTime(began) >= Longest)
+            if (phase is not (SyncPhase.On or SyncPhase.Ending) || Machine.Time.GetElapsedTime(began) >= Longest)
             {
                 return phase;
             }
 
-            await Task.Delay(250, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, cancellationToken);
         }
     }
 }

@@ -64,11 +64,11 @@ internal static class FailoverCommand
     private static async Task<TopologyView> MovedAsync(
         ClusterApi cluster, TopologyView topology, Dictionary<string, long> led, CancellationToken cancellationToken)
     {
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         while (topology.Channels.Any(c => led.ContainsKey(c.Name) && !HasMoved(c, led))
-            && TimeProvider.System.GetElapsedTime(began) < Patience)
+            && Machine.Time.GetElapsedTime(began) < Patience)
         {
-            await Task.Delay(100, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(100), Machine.Time, cancellationToken);
             topology = await cluster.GetAsync<TopologyView>("api/topology", cancellationToken);
         }
 

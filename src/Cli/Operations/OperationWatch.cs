@@ -31,7 +31,7 @@ internal static class OperationWatch
                     return operation;
                 }
 
-                await Task.Delay(Between, cancellationToken);
+                await Task.Delay(Between, Machine.Time, cancellationToken);
             }
             catch (NoAnswerException e)
             {
@@ -74,7 +74,7 @@ internal static class OperationWatch
     {
         try
         {
-            await Task.Delay(4 * Between, cancellationToken);
+            await Task.Delay(4 * Between, Machine.Time, cancellationToken);
         }
         catch (OperationCanceledException)
         {

@@ -242,16 +242,16 @@ internal static class AttachCommand
             await ConfigurationChange.ApplyAsync(asked with { Cluster = cluster.Api }, alone, cancellationToken);
         }
 
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         while (cluster is { ListsPartitions: true, View.Role: not ClusterRole.Standalone })
         {
-            if (TimeProvider.System.GetElapsedTime(began) > DetachedWithin)
+            if (Machine.Time.GetElapsedTime(began) > DetachedWithin)
             {
                 throw new RefusedException(
                     $"{cluster.Id} has not detached from the old replication yet. Run the same command again when it has.");
             }
 
-            await Task.Delay(250, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, cancellationToken);
             cluster = await AttachedCluster.ReadAsync(cluster.Api, cancellationToken);
         }
 

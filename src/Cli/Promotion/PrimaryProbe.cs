@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Baton.Cli.Clusters;
 using Baton.Cli.Status;
 using Baton.Core.Replication;
+using Baton.Core.Time;
 using Baton.Edge.Connections;
 
 namespace Baton.Cli.Promotion;
@@ -24,13 +25,12 @@ internal static class PrimaryProbe
     public static async Task<(bool IsGone, string Detail)> RunAsync(
         Asked asked, ReplicateCluster primary, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        limit.CancelAfter(timeout);
-        var (name, started) = ($"{primary.ClusterId} at {primary.Uri}", TimeProvider.System.GetTimestamp());
+        using var limit = new Deadline(timeout, Machine.Time, cancellationToken);
+        var (name, started) = ($"{primary.ClusterId} at {primary.Uri}", Machine.Time.GetTimestamp());
         var probe = RespondsAsync(asked.Cluster, primary, limit.Token);
-        while (await Task.WhenAny(probe, Task.Delay(ProgressInterval, CancellationToken.None)) != probe)
+        while (await Task.WhenAny(probe, Task.Delay(ProgressInterval, Machine.Time, CancellationToken.None)) != probe)
         {
-            var waited = TimeProvider.System.GetElapsedTime(started);
+            var waited = Machine.Time.GetElapsedTime(started);
             asked.Say($"Waiting for {name}, which may be starting: {waited.TotalSeconds:0} of {timeout.TotalSeconds:0} s");
         }
 
@@ -78,7 +78,7 @@ internal static class PrimaryProbe
                 // A connection that timed out or was reset proves nothing. Once the limit has passed, the backoff throws.
             }
 
-            await Task.Delay(Backoff, limit);
+            await Task.Delay(Backoff, Machine.Time, limit);
         }
     }
 }

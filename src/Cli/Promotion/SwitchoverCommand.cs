@@ -158,15 +158,15 @@ internal static class SwitchoverCommand
 
     private static async Task<bool> IsPrimaryAsync(ClusterApi cluster, ReplicateCluster target, CancellationToken cancellationToken)
     {
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         while ((await OtherCluster.LookAsync(cluster, target, cancellationToken)).Role is not ClusterRole.Primary)
         {
-            if (TimeProvider.System.GetElapsedTime(began) > Arrival)
+            if (Machine.Time.GetElapsedTime(began) > Arrival)
             {
                 return false;
             }
 
-            await Task.Delay(250, cancellationToken);
+            await Task.Delay(TimeSpan.FromMilliseconds(250), Machine.Time, cancellationToken);
         }
 
         return true;

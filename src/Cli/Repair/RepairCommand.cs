@@ -137,7 +137,7 @@ internal static class RepairCommand
 
     private static async Task<RepairView> FollowAsync(ClusterApi cluster, string node, RepairRequest request, CancellationToken ct)
     {
-        for (var failures = 0; ; await Task.Delay(PollInterval, ct))
+        for (var failures = 0; ; await Task.Delay(PollInterval, Machine.Time, ct))
         {
             try
             {

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Baton.Cli.Clusters;
 using Baton.Core.Status;
 
@@ -16,24 +15,24 @@ internal static class ServiceStatus
     /// <summary>The first report with no problem or a definite one, or one unchanged for <paramref name="settleTime"/>.</summary>
     public static async Task<ServiceReport> ReadAsync(ClusterApi cluster, TimeSpan settleTime, CancellationToken ct)
     {
-        var began = Stopwatch.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         var changed = began;
         ServiceReport? last = null;
         while (true)
         {
             var report = await ReadOnceAsync(cluster, ct);
-            changed = last?.Problems.SequenceEqual(report.Problems) == true ? changed : Stopwatch.GetTimestamp();
+            changed = last?.Problems.SequenceEqual(report.Problems) == true ? changed : Machine.Time.GetTimestamp();
 
             // The first storage call of a control plane that has just woken may time out.
             var mayClear = (last is null && report.IsStorageDown) || report.Problems.All(p => p.Kind == ServiceProblem.Pending);
-            var isOver = Stopwatch.GetElapsedTime(changed) >= settleTime || Stopwatch.GetElapsedTime(began) >= Timeout;
+            var isOver = Machine.Time.GetElapsedTime(changed) >= settleTime || Machine.Time.GetElapsedTime(began) >= Timeout;
             if (report.Problems.Count == 0 || !mayClear || isOver)
             {
                 return report;
             }
 
             last = report;
-            await Task.Delay(PollInterval, ct);
+            await Task.Delay(PollInterval, Machine.Time, ct);
         }
     }
 

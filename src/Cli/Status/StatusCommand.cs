@@ -35,7 +35,7 @@ internal static class StatusCommand
         {
             try
             {
-                await Task.Delay(Between, cancellationToken);
+                await Task.Delay(Between, Machine.Time, cancellationToken);
                 code = await OnceAsync(asked, cancellationToken);
             }
             catch (NoAnswerException e)

@@ -8,12 +8,12 @@ namespace Baton.Cli.Text;
 internal sealed class Output : IDisposable
 {
     private const int RedirectedWidth = 200;
-    private readonly StreamWriter _writer;
+    private readonly TextWriter _writer;
 
-    private Output(StreamWriter writer)
+    private Output(TextWriter writer)
     {
         _writer = writer;
-        var redirected = System.Console.IsOutputRedirected;
+        var redirected = IsRedirected;
         Console = AnsiConsole.Create(new AnsiConsoleSettings
         {
             Out = new AnsiConsoleOutput(writer),
@@ -30,10 +30,12 @@ internal sealed class Output : IDisposable
     /// <summary>For tables.</summary>
     public IAnsiConsole Console { get; }
 
+    private static bool IsRedirected => Machine.Output is not null || System.Console.IsOutputRedirected;
+
     /// <summary>Lets every row be one line where the output goes to a file or a program.</summary>
     public void Widen()
     {
-        if (System.Console.IsOutputRedirected)
+        if (IsRedirected)
         {
             Console.Profile.Width = short.MaxValue;
         }
@@ -46,7 +48,8 @@ internal sealed class Output : IDisposable
     {
         try
         {
-            using var output = new Output(new StreamWriter(Open(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), bufferSize: 16 * 1024));
+            using var output = new Output(
+                Machine.Output ?? new StreamWriter(Open(), new UTF8Encoding(encoderShouldEmitUTF8Identifier: false), 16 * 1024));
             var code = await print(output);
             await output._writer.FlushAsync();
             return code;
@@ -94,7 +97,10 @@ internal sealed class Output : IDisposable
     {
         try
         {
-            _writer.Dispose();
+            if (_writer != Machine.Output)
+            {
+                _writer.Dispose();
+            }
         }
         catch (BrokenOutputException)
         {

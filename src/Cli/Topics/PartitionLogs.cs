@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
 using Baton.Core.Api;
+using Baton.Core.Time;
 
 namespace Baton.Cli.Topics;
 
@@ -40,8 +41,7 @@ internal sealed class PartitionLogs
 
     private static async Task<IReadOnlyList<FoundOffset>> ReadAsync(ClusterApi cluster, PartitionView[] partitions, CancellationToken ct)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        limit.CancelAfter(Timeout);
+        using var limit = new Deadline(Timeout, Machine.Time, ct);
         try
         {
             var request = new OffsetsRequest([.. partitions.Select(p => new ChannelTime(p.Channel, ChannelTime.Earliest))]);

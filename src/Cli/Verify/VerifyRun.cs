@@ -16,7 +16,7 @@ internal sealed class VerifyRun(VerifiedCluster a, VerifiedCluster b, TimeSpan w
     private static readonly TimeSpan ProgressEvery = TimeSpan.FromSeconds(5);
 
     private readonly Lock _saying = new();
-    private long _saidAt = TimeProvider.System.GetTimestamp();
+    private long _saidAt = Machine.Time.GetTimestamp();
 
     public VerifiedCluster A => a;
 
@@ -42,11 +42,11 @@ internal sealed class VerifyRun(VerifiedCluster a, VerifiedCluster b, TimeSpan w
         string what, IReadOnlyCollection<T> items, Func<T, CancellationToken, Task<bool>> agrees, CancellationToken ct)
     {
         var left = await ReadAsync(items);
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         for (var isLast = wait == TimeSpan.Zero; left.Count > 0 && !isLast;)
         {
-            await Task.Delay(Backoff, ct);
-            isLast = TimeProvider.System.GetElapsedTime(began) >= wait;
+            await Task.Delay(Backoff, Machine.Time, ct);
+            isLast = Machine.Time.GetElapsedTime(began) >= wait;
             left = await ReadAsync(left);
         }
 
@@ -78,9 +78,9 @@ internal sealed class VerifyRun(VerifiedCluster a, VerifiedCluster b, TimeSpan w
     {
         lock (_saying)
         {
-            if (TimeProvider.System.GetElapsedTime(_saidAt) >= ProgressEvery)
+            if (Machine.Time.GetElapsedTime(_saidAt) >= ProgressEvery)
             {
-                _saidAt = TimeProvider.System.GetTimestamp();
+                _saidAt = Machine.Time.GetTimestamp();
                 say(line);
             }
         }

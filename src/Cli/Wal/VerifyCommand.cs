@@ -105,9 +105,9 @@ internal static class VerifyCommand
         long? last = null;
         return at =>
         {
-            if (TimeProvider.System.GetElapsedTime(last ??= TimeProvider.System.GetTimestamp()) >= ProgressEvery)
+            if (Machine.Time.GetElapsedTime(last ??= Machine.Time.GetTimestamp()) >= ProgressEvery)
             {
-                last = TimeProvider.System.GetTimestamp();
+                last = Machine.Time.GetTimestamp();
                 Console.Error.Write(string.Create(CultureInfo.InvariantCulture, $"\r{Printable.Escape(channel)}: segment {at.Segment} of {at.Segments}, {at.Bytes / 1_048_576} MiB\e[K\r"));
             }
         };

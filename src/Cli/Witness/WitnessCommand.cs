@@ -116,11 +116,11 @@ internal static class WitnessCommand
 
         await ConfigurationChange.ApplyAsync(asked, new(wanted) { IgnoreWitness = asked.Parsed.GetValue(Ignore) }, ct);
         var timeout = TimeSpan.FromSeconds(wanted.MaxLagMs == 0 ? asked.Parsed.GetValue(Wait) : 0);
-        var began = TimeProvider.System.GetTimestamp();
+        var began = Machine.Time.GetTimestamp();
         var status = await MirrorWait.UntilProtectedAsync(asked, timeout, ct);
         if (status is { IsProtected: true })
         {
-            status = await OfSecondaryAsync(asked, view, timeout - TimeProvider.System.GetElapsedTime(began), ct) ?? status;
+            status = await OfSecondaryAsync(asked, view, timeout - Machine.Time.GetElapsedTime(began), ct) ?? status;
         }
 
         return Print(asked, status ?? throw new RefusedException($"{view.ClusterId} accepted the witness, but reports none."));
@@ -179,7 +179,7 @@ internal static class WitnessCommand
         {
             ({ }, { }) => throw new CannotLookException("Both a URL and --url-file were given.", "Give only one."),
             (_, { } file) => PrivateFile.Read(file, "Check the path after --url-file."),
-            (var argument, _) => argument ?? (Environment.GetEnvironmentVariable(UrlVariable) is { Length: > 0 } value ? value : null),
+            (var argument, _) => argument ?? (Machine.Variable(UrlVariable) is { Length: > 0 } value ? value : null),
         };
         return url?.Trim().Split('?', 2) is [var blob, .. var query]
             ? new(blob) { Token = query is [{ Length: > 0 } sas] ? sas : null }

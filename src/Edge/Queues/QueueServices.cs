@@ -24,7 +24,7 @@ public static class QueueServices
         }
 
         services.AddOptions<Connection>().Configure(c => c.Client = MessageQueues.Connect(configuration)).ValidateOnStart();
-        services.AddSingleton(s => s.GetRequiredService<IOptions<Connection>>().Value.Client!);
+        services.TryAddSingleton(s => s.GetRequiredService<IOptions<Connection>>().Value.Client!);
         services.TryAddSingleton<IMessageQueues>(s => s.GetRequiredService<MessageQueues>());
         services.AddJobs<MessageQueues>();
     }

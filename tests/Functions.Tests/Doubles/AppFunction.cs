@@ -1,5 +1,6 @@
 using System.Reflection;
 using Microsoft.Azure.Functions.Worker;
+using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Functions.Tests.Doubles;
@@ -25,9 +26,12 @@ internal sealed class AppFunction(string name, MethodInfo method, ParameterInfo 
         select (new AppFunction(function.Name, method, parameter), trigger);
 
     /// <summary>What the function gives: the value of its task, null if that has none.</summary>
-    public async Task<object?> RunAsync(IServiceProvider services, object? input)
+    public async Task<object?> RunAsync(
+        IServiceProvider services, object? input, DurableTaskClient? client = null, CancellationToken cancellationToken = default)
     {
-        var arguments = method.GetParameters().Select(p => p.Position == trigger.Position ? input : CancellationToken.None).ToArray();
+        var arguments = Array.ConvertAll(
+            method.GetParameters(),
+            p => p.Position == trigger.Position ? input : p.ParameterType == typeof(DurableTaskClient) ? client : cancellationToken);
         var target = method.IsStatic ? null : services.GetRequiredService(method.DeclaringType!);
         var running = (Task)method.Invoke(target, BindingFlags.DoNotWrapExceptions, binder: null, arguments, culture: null)!;
         await running;

@@ -60,7 +60,7 @@ internal sealed class ControlPlane : IAsyncDisposable
         _services = services;
         _time = time;
         Storage = storage;
-        Engine = new InProcessEngine(services, typeof(Composition).Assembly);
+        Engine = new InProcessEngine(new EngineWorker(services), typeof(Composition).Assembly);
     }
 
     public string Account { get; }

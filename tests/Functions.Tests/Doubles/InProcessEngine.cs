@@ -34,6 +34,9 @@ internal enum Timers
 
     /// <summary>The next one at once, beside whatever is under way: what hangs, hangs for long.</summary>
     AtOnce,
+
+    /// <summary>Each when the worker's clock says so.</summary>
+    OnTime,
 }
 
 /// <summary>
@@ -41,7 +44,7 @@ internal enum Timers
 /// Timers go off without being waited for (<see cref="Timers"/>), with the orchestration's clock, and but for <see cref="Timers.Soon"/>
 /// the test's, moved on as if they had run their time. An instance can be lost at an exact activity, which ends it: failed for good.
 /// </summary>
-internal sealed class InProcessEngine(IServiceProvider services, Assembly app) : DurableTaskClient("test")
+internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : DurableTaskClient("test")
 {
     private static readonly DataConverter Json = new JsonDataConverter(BatonJson.Options);
 
@@ -102,8 +105,8 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
         var id = options?.InstanceId ?? Guid.NewGuid().ToString("N");
         var instance = new EngineInstance(id, orchestratorName.Name, Json.Serialize(input))
         {
-            CreatedAt = services.GetRequiredService<TimeProvider>().GetUtcNow(),
-            LastTurnAt = services.GetRequiredService<TimeProvider>().GetUtcNow(),
+            CreatedAt = worker.Time.GetUtcNow(),
+            LastTurnAt = worker.Time.GetUtcNow(),
         };
         var kept = _instances.AddOrUpdate(id, instance, (_, old) => old.Status is OrchestrationRuntimeStatus.Running ? old : instance);
         if (kept != instance)
@@ -238,9 +241,8 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
                 OrchestrationInstance = new OrchestrationInstance { InstanceId = instance.Id, ExecutionId = Guid.NewGuid().ToString("N") },
             },
         });
-        var orchestrator = new OrchestratorDouble(_orchestrators[instance.Name], services);
-        var time = services.GetRequiredService<TimeProvider>();
-        var clock = DateTime.UtcNow;
+        var time = worker.Time;
+        var clock = Timers == Timers.OnTime ? time.GetUtcNow().UtcDateTime : DateTime.UtcNow;
         while (true)
         {
             var arrived = new List<HistoryEvent> { await NextAsync(execution) };
@@ -263,7 +265,8 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
             }
 
             var request = new OrchestratorRequest { InstanceId = instance.Id, PastEvents = { past }, NewEvents = { arrived } };
-            var answer = GrpcOrchestrationRunner.LoadAndRun(Convert.ToBase64String(request.ToByteArray()), orchestrator, Worker);
+            var answer = await worker.RunAsync(services => Task.FromResult(GrpcOrchestrationRunner.LoadAndRun(
+                Convert.ToBase64String(request.ToByteArray()), new OrchestratorDouble(_orchestrators[instance.Name], services), Worker)));
             instance.LastTurnAt = time.GetUtcNow();
             var actions = OrchestratorResponse.Parser.ParseFrom(Convert.FromBase64String(answer)).Actions;
             past.AddRange(arrived);
@@ -277,7 +280,7 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
 
     private async Task<HistoryEvent> NextAsync(EngineExecution execution)
     {
-        while (Timers != Timers.Soon)
+        while (Timers is Timers.WhenIdle or Timers.AtOnce)
         {
             ObjectDisposedException.ThrowIf(_disposed, this);
 
@@ -291,7 +294,7 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
             if ((isIdle || Timers == Timers.AtOnce) && execution.Waiting.TryDequeue(out var id, out var fireAt))
             {
                 // Everybody's clock: what comes after a wait must not look as if it came before.
-                var time = services.GetRequiredService<TimeProvider>();
+                var time = worker.Time;
                 if (time is ShiftedTime shifted && fireAt - time.GetUtcNow().UtcDateTime is var left && left > TimeSpan.Zero)
                 {
                     shifted.Advance(left);
@@ -318,7 +321,7 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
     {
         if (action.CreateTimer is { } timer)
         {
-            if (Timers == Timers.Soon)
+            if (Timers is Timers.Soon or Timers.OnTime)
             {
                 _ = FireAsync(action.Id, timer.FireAt, execution.Inbox.Writer);
             }
@@ -344,9 +347,10 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
         return new HistoryEvent { EventId = action.Id, TaskScheduled = new TaskScheduledEvent { Name = task.Name, Input = task.Input } };
     }
 
-    private static async Task FireAsync(int id, Timestamp fireAt, ChannelWriter<HistoryEvent> inbox)
+    private async Task FireAsync(int id, Timestamp fireAt, ChannelWriter<HistoryEvent> inbox)
     {
-        await Task.Delay(5);
+        var left = fireAt.ToDateTimeOffset() - worker.Time.GetUtcNow();
+        await (Timers == Timers.OnTime ? Task.Delay(left > TimeSpan.Zero ? left : TimeSpan.Zero, worker.Time) : Task.Delay(5));
         inbox.TryWrite(Fired(id, fireAt));
     }
 
@@ -364,9 +368,9 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
                 await before(task.Name);
             }
 
-            var answer = await AnswerAsync(id, task);
+            var answer = await worker.RunAsync(services => AnswerAsync(services, id, task));
             Shown.Enqueue(answer.TaskCompleted?.Result ?? answer.TaskFailed?.FailureDetails.ErrorMessage ?? "");
-            answer = RunsEachTwice ? await AnswerAsync(id, task) : answer;
+            answer = RunsEachTwice ? await worker.RunAsync(services => AnswerAsync(services, id, task)) : answer;
             _runs.AddOrUpdate(task.Name, 1, (_, n) => n + 1);
             LoseIf(task.Name, after: true, nth);
             inbox.TryWrite(answer);
@@ -382,7 +386,7 @@ internal sealed class InProcessEngine(IServiceProvider services, Assembly app) :
     }
 
     // What an activity answers as the history has it: a result, or the failure with the types of all its causes.
-    private async Task<HistoryEvent> AnswerAsync(int id, ScheduleTaskAction task)
+    private async Task<HistoryEvent> AnswerAsync(IServiceProvider services, int id, ScheduleTaskAction task)
     {
         await using var scope = services.CreateAsyncScope();
         try

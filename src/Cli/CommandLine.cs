@@ -1,0 +1,93 @@
+using System.CommandLine;
+using Baton.Cli.Broadcasts;
+using Baton.Cli.Catalogue;
+using Baton.Cli.Clusters;
+using Baton.Cli.Doctor;
+using Baton.Cli.Drill;
+using Baton.Cli.Mirror;
+using Baton.Cli.Operations;
+using Baton.Cli.Pause;
+using Baton.Cli.Promotion;
+using Baton.Cli.Recovery;
+using Baton.Cli.Repair;
+using Baton.Cli.Salvage;
+using Baton.Cli.Status;
+using Baton.Cli.Timeline;
+using Baton.Cli.Topics;
+using Baton.Cli.Users;
+using Baton.Cli.Verify;
+using Baton.Cli.Wal;
+using Baton.Cli.Witness;
+using Baton.DevHost.Commands;
+
+namespace Baton.Cli;
+
+/// <summary>All commands.</summary>
+internal static class CommandLine
+{
+    private const string Local = "local";
+
+    private static readonly RootCommand Root = new(
+        "Inspect and manage a Baton cluster. Exit code: 0 success or healthy; 1 something is wrong, or the cluster rejected the request; "
+        + "2 the cluster could not be queried.")
+    {
+        ConnectCommand.Create(),
+        ClustersCommand.Create(),
+        StatusCommand.Create(),
+        TimelineCommand.Create(),
+        PromoteCommand.Create(),
+        SwitchoverCommand.Create(),
+        AttachCommand.Create(),
+        DetachCommand.Create(),
+        RpoCommand.Create(),
+        WitnessCommand.Create(),
+        VerifyClustersCommand.Create(),
+        FailoverCommand.Create(),
+        PauseCommands.Pause(),
+        PauseCommands.Resume(),
+        OperationCommands.CreateChannel(),
+        OperationCommands.Move(),
+        DrainCommand.Create(),
+        RebalanceCommand.Create(),
+        OperationCommand.Create(),
+        BroadcastsCommand.Create(),
+        RecoveryCommand.Create(),
+        RepairCommand.Create(),
+        SalvageCommand.Create(),
+        TopicsCommand.Create(),
+        CatalogueCommands.Groups(),
+        UsersCommand.Create(),
+        DoctorCommand.Create(),
+        QueuesCommand.Create(),
+        DrillCommand.Create(),
+        WalCommand.Create(),
+        DevHostCommand.Create(Local),
+        Completion.Create(),
+    };
+
+    /// <summary>Runs one, on this machine or on <paramref name="ports"/>, and returns its exit code.</summary>
+    public static async Task<int> RunAsync(string[] args, MachinePorts? ports = null)
+    {
+        Machine.Use(ports);
+        var parsed = Root.Parse(args);
+
+        // A line that is still being typed is no error.
+        if (parsed.Errors.Count > 0 && !Root.Directives.Any(d => parsed.GetResult(d) is not null))
+        {
+            return await ExitCode.CannotLookAsync(string.Join(Environment.NewLine, parsed.Errors.Select(e => e.Message)), "See --help.");
+        }
+
+        if (args is [Local, ..])
+        {
+            return await DevHostCommand.RunAsync(parsed);
+        }
+
+        var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
+        if (ports is not null)
+        {
+            (invocation.Output, invocation.Error, invocation.ProcessTerminationTimeout) = (ports.Output, ports.Output, null);
+        }
+
+        return await parsed.InvokeAsync(invocation);
+    }
+}

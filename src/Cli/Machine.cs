@@ -1,0 +1,29 @@
+using Baton.Edge.Connections;
+
+namespace Baton.Cli;
+
+/// <summary>What a test gives a command in place of this machine.</summary>
+/// <param name="Time">The clock.</param>
+/// <param name="Transport">The network.</param>
+/// <param name="Variable">The environment's variables.</param>
+/// <param name="Output">Gets the output and the errors.</param>
+internal sealed record MachinePorts(TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output);
+
+/// <summary>What the running command takes from its machine. Commands are static, so it flows with their calls.</summary>
+internal static class Machine
+{
+    private static readonly AsyncLocal<MachinePorts?> Ports = new();
+
+    public static TimeProvider Time => Ports.Value?.Time ?? TimeProvider.System;
+
+    public static ITransport Transport => Ports.Value?.Transport ?? new TcpTransport();
+
+    /// <summary>Null for the process' own streams.</summary>
+    public static TextWriter? Output => Ports.Value?.Output;
+
+    public static string? Variable(string name) =>
+        Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);
+
+    /// <summary>Holds until the calling asynchronous method returns.</summary>
+    public static void Use(MachinePorts? ports) => Ports.Value = ports;
+}

@@ -1,0 +1,72 @@
+using System.Buffers.Binary;
+using System.Text;
+using Baton.Core.Wal;
+using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
+
+namespace Baton.Cluster.Tests.Clients;
+
+/// <summary>A message at its offset. No two messages of a test have the same value.</summary>
+internal readonly record struct Message(long Offset, string Key, string Value);
+
+/// <summary>A producer's id and epoch.</summary>
+internal readonly record struct ProducerId(long Id, short Epoch);
+
+/// <summary>Record batches as clients write and read them.</summary>
+internal static class Batches
+{
+    private const int ChecksumAt = 17, AttributesAt = 21, ProducerAt = 43, EpochAt = 51, SequenceAt = 53;
+    private const short Transactional = 0x10;
+
+    public static byte[] Write(IEnumerable<Message> messages, DateTimeOffset now, ProducerId? producer, int sequence, bool isTransactional)
+    {
+        var batch = RecordBatch.Of([.. messages.Select((message, index) => new KafkaRecord(
+            index, now.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(message.Key), Encoding.UTF8.GetBytes(message.Value), []))]);
+        if (producer is var (id, epoch))
+        {
+            BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(AttributesAt), isTransactional ? Transactional : (short)0);
+            BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(ProducerAt), id);
+            BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(EpochAt), epoch);
+            BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(SequenceAt), sequence);
+            BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(ChecksumAt), Crc32C.Compute(batch.AsSpan(AttributesAt)));
+        }
+
+        return batch;
+    }
+
+    /// <summary>The committed messages from <paramref name="position"/> on, which moves behind the last batch.</summary>
+    public static List<Message> ReadCommitted(FetchedPartition fetched, ref long position)
+    {
+        var aborts = new Queue<AbortedTransaction>((fetched.AbortedTransactions ?? []).OrderBy(abort => abort.FirstOffset));
+        var aborted = new HashSet<long>();
+        var messages = new List<Message>();
+        for (var rest = fetched.Records; !rest.IsEmpty;)
+        {
+            var batch = RecordBatch.First(rest);
+            var (from, last) = (position, batch.BaseOffset + batch.LastOffsetDelta);
+            while (aborts.TryPeek(out var abort) && abort.FirstOffset <= last)
+            {
+                aborted.Add(aborts.Dequeue().ProducerId);
+            }
+
+            var records = batch.Records(RecordBatch.MaxUnpackedBytes);
+            if (batch.IsControl && records.Any(IsAbortMarker))
+            {
+                aborted.Remove(batch.ProducerId);
+            }
+            else if (!batch.IsControl && !(batch.IsTransactional && aborted.Contains(batch.ProducerId)))
+            {
+                messages.AddRange(records.Where(r => r.Offset >= from).Select(r => new Message(r.Offset, Text(r.Key), Text(r.Value))));
+            }
+
+            position = Math.Max(position, last + 1);
+            rest = rest[batch.Bytes.Length..];
+        }
+
+        return messages;
+    }
+
+    private static bool IsAbortMarker(KafkaRecord record) => BinaryPrimitives.ReadInt16BigEndian(record.Key!.Value.Span[2..]) == 0;
+
+    private static string Text(ReadOnlyMemory<byte>? bytes) => Encoding.UTF8.GetString(bytes.GetValueOrDefault().Span);
+}

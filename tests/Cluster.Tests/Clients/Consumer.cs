@@ -1,0 +1,88 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Clients;
+
+/// <summary>A partition of one topic. A topic that is created again has the same name and another id.</summary>
+internal readonly record struct Partition(Guid TopicId, string Topic, int Index)
+{
+    public static IEnumerable<Partition> Of(TopicMetadata topic) =>
+        topic.Partitions.Select(partition => new Partition(topic.TopicId, topic.Name!, partition.Index));
+
+    public override string ToString() => $"{Topic}-{Index} ({TopicId.ToString("N")[^6..]})";
+}
+
+/// <summary>What one fetch has returned for a partition.</summary>
+internal sealed record Polled(Partition Partition, Region From, List<Message> Messages, long LogStart, long StableEnd);
+
+/// <summary>A <c>read_committed</c> consumer that assigns its own partitions, and resets to the earliest offset.</summary>
+internal sealed class Consumer(KafkaClient client)
+{
+    private const sbyte ReadCommitted = 1;
+    private const int MaxBytes = 1024 * 1024;
+
+    public Dictionary<Partition, long> Positions { get; } = [];
+
+    /// <summary>All committed messages of a partition.</summary>
+    public static async Task<Polled> ReadAllAsync(KafkaClient client, Partition partition)
+    {
+        var consumer = new Consumer(client);
+        var all = await client.RetryAsync(async () => (await consumer.PollAsync([partition], TimeSpan.Zero))[0]);
+        while (consumer.Positions[partition] < all.StableEnd)
+        {
+            var more = await client.RetryAsync(async () => (await consumer.PollAsync([partition], TimeSpan.FromSeconds(1)))[0]);
+            all.Messages.AddRange(more.Messages);
+            all = all with { LogStart = more.LogStart };
+        }
+
+        return all;
+    }
+
+    /// <summary>One fetch, at the leader of the first partition. A consumer sees one broker for each cluster.</summary>
+    /// <exception cref="KafkaException">No partition could be read.</exception>
+    public async Task<List<Polled>> PollAsync(IReadOnlyList<Partition> partitions, TimeSpan wait)
+    {
+        var leader = await client.LeaderAsync(partitions[0].Topic, partitions[0].Index);
+        FetchTopic[] topics =
+        [
+            .. partitions.GroupBy(p => p.TopicId).Select(topic => new FetchTopic(
+                "", topic.Key, [.. topic.Select(p => new FetchPartition(p.Index, -1, Positions.GetValueOrDefault(p), -1, -1, MaxBytes))])),
+        ];
+        var request = new FetchRequest(-1, (int)wait.TotalMilliseconds, 1, MaxBytes, ReadCommitted, 0, -1, topics, [], "");
+        var response = await leader.CallAsync<FetchResponse>(request, client.RequestTimeout);
+        var (polled, error) = (new List<Polled>(), response.Error);
+        foreach (var (topic, fetched) in response.Topics.SelectMany(t => t.Partitions.Select(p => (t, p))))
+        {
+            var partition = partitions.First(p => p.TopicId == topic.TopicId && p.Index == fetched.Index);
+            if (fetched.Error == KafkaError.None)
+            {
+                var position = Positions.GetValueOrDefault(partition);
+                var messages = Batches.ReadCommitted(fetched, ref position);
+                Positions[partition] = position;
+                var region = client.Cluster.RegionAt(leader.Host);
+                polled.Add(new Polled(partition, region, messages, fetched.LogStartOffset, fetched.LastStableOffset));
+                continue;
+            }
+
+            error = fetched.Error;
+            client.ForgetMetadata();
+            if (error == KafkaError.OffsetOutOfRange)
+            {
+                Positions[partition] = await EarliestAsync(leader, partition);
+                error = KafkaError.NotLeaderOrFollower;
+            }
+        }
+
+        return polled.Count > 0 ? polled : throw new KafkaException(error, $"Fetch at {leader.Host}");
+    }
+
+    private async Task<long> EarliestAsync(KafkaConnection leader, Partition partition)
+    {
+        const long earliest = -2;
+        var request = new ListOffsetsRequest(-1, ReadCommitted, [new(partition.Topic, [new(partition.Index, -1, earliest)])]);
+        var listed = (await leader.CallAsync<ListOffsetsResponse>(request, client.RequestTimeout)).Topics[0].Partitions[0];
+        KafkaException.ThrowIf(listed.Error);
+        return listed.Offset;
+    }
+}

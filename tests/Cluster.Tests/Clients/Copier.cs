@@ -1,0 +1,101 @@
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Clients;
+
+/// <summary>
+/// An instance of an exactly-once application: it copies each partition of a topic to the same partition of another, and commits output
+/// and offsets in one transaction. It aborts some on purpose. After any error it starts again from the committed offsets.
+/// </summary>
+internal sealed class Copier(KafkaClient client, string input, string output)
+{
+    private const string Group = "copiers";
+
+    private static readonly TimeSpan PollWait = TimeSpan.FromSeconds(2);
+
+    private readonly GroupMember _member = new(client, Group, input);
+    private bool _isStopping;
+
+    public KafkaClient Client => client;
+
+    /// <summary>Gets each committed transaction's messages.</summary>
+    public Action<IReadOnlyList<Polled>> OnCommit { get; init; } = _ => { };
+
+    /// <summary>It leaves its group after its transaction.</summary>
+    public void Stop() => _isStopping = true;
+
+    public async Task RunAsync()
+    {
+        for (var failures = 0; !_isStopping; failures++)
+        {
+            try
+            {
+                await CopyAsync();
+                failures = 0;
+            }
+            catch (IOException e)
+            {
+                await client.BackOffAsync(e, failures);
+            }
+        }
+
+        await _member.LeaveAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        client.Process.Kill();
+    }
+
+    private static KafkaError FirstError(IReadOnlyList<PartitionErrors> topics) => topics
+        .SelectMany(topic => topic.Partitions.Select(partition => partition.Error))
+        .FirstOrDefault(error => error is not (KafkaError.None or KafkaError.OperationNotAttempted));
+
+    // Returns after an abort.
+    private async Task CopyAsync()
+    {
+        var (producer, id) = await Producer.InitAsync(client, client.Name);
+        var partitions = await _member.JoinAsync();
+        var offsets = await _member.FetchOffsetsAsync(partitions);
+        var consumer = new Consumer(client);
+        Array.ForEach(partitions, partition => consumer.Positions[partition] = Math.Max(0, offsets[partition.Index]));
+        while (!_isStopping)
+        {
+            await Task.WhenAll(_member.HeartbeatAsync(), client.Process.SleepAsync(PollWait));
+            var polled = partitions.Length == 0 ? [] : await client.RetryAsync(() => consumer.PollAsync(partitions, TimeSpan.Zero));
+            polled.RemoveAll(p => p.Messages.Count == 0);
+            if (polled.Count == 0)
+            {
+                continue;
+            }
+
+            var commits = client.Cluster.Random.Next(10) > 0;
+            await WriteAsync(producer, id, polled);
+            await AddOffsetsAsync(id, [.. polled.Select(p => new TxnOffsetCommitPartition(p.Partition.Index, p.Messages[^1].Offset + 1))]);
+            var end = new EndTxnRequest(client.Name, id.Id, id.Epoch, commits);
+            await client.InsistAsync(async () => (await CallAsync<EndTxnResponse>(end)).Error);
+            if (!commits)
+            {
+                return;
+            }
+
+            OnCommit(polled);
+        }
+    }
+
+    private async Task WriteAsync(Producer producer, ProducerId id, List<Polled> polled)
+    {
+        var add = new AddPartitionsToTxnRequest(client.Name, id.Id, id.Epoch, [new(output, [.. polled.Select(p => p.Partition.Index)])]);
+        await client.InsistAsync(async () => FirstError((await CallAsync<AddPartitionsToTxnResponse>(add)).Topics));
+        await Task.WhenAll(polled.Select(p => producer.SendAsync(output, p.Partition.Index, p.Messages)));
+    }
+
+    private async Task AddOffsetsAsync(ProducerId id, TxnOffsetCommitPartition[] offsets)
+    {
+        var add = new AddOffsetsToTxnRequest(client.Name, id.Id, id.Epoch, Group);
+        await client.InsistAsync(async () => (await CallAsync<AddOffsetsToTxnResponse>(add)).Error);
+        var commit = new TxnOffsetCommitRequest(
+            client.Name, Group, id.Id, id.Epoch, _member.Generation, _member.Id, null, [new(input, offsets)]);
+        await client.InsistAsync(async () =>
+            FirstError((await client.CallCoordinatorAsync<TxnOffsetCommitResponse>(KafkaClient.GroupKey, Group, commit)).Topics));
+    }
+
+    private Task<TResponse> CallAsync<TResponse>(object request) =>
+        client.CallCoordinatorAsync<TResponse>(KafkaClient.TransactionKey, client.Name, request);
+}

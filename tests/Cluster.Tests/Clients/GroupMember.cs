@@ -1,0 +1,73 @@
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Clients;
+
+/// <summary>A member of a classic group that consumes one topic. The leader deals the partitions out in turn.</summary>
+internal sealed class GroupMember(KafkaClient client, string group, string topic)
+{
+    private const string Protocol = "roundrobin", ProtocolType = "consumer";
+    private const int SessionTimeoutMs = 15_000, RebalanceTimeoutMs = 20_000;
+
+    public string Id { get; private set; } = "";
+
+    public int Generation { get; private set; } = -1;
+
+    /// <summary>Joins or rejoins, and returns its partitions.</summary>
+    /// <exception cref="KafkaException">The group has moved on, and the member must join again.</exception>
+    public async Task<Partition[]> JoinAsync()
+    {
+        var partitions = Partition.Of(await client.RetryAsync(() => client.TopicAsync(topic))).ToArray();
+        var joined = await client.RetryAsync(JoinOnceAsync);
+        SyncGroupAssignment[] assignments =
+        [
+            .. joined.Members.Select((member, place) => new SyncGroupAssignment(
+                member.MemberId, partitions.Where(p => p.Index % joined.Members.Count == place).Select(p => (byte)p.Index).ToArray())),
+        ];
+        var request = new SyncGroupRequest(group, Generation, Id, null, ProtocolType, Protocol, assignments);
+        var synced = await CallAsync<SyncGroupResponse>(request, TimeSpan.FromMilliseconds(RebalanceTimeoutMs));
+        KafkaException.ThrowIf(synced.Error);
+        return Array.FindAll(partitions, p => synced.Assignment.Span.Contains((byte)p.Index));
+    }
+
+    /// <exception cref="KafkaException">The member must join again.</exception>
+    public Task HeartbeatAsync() =>
+        client.InsistAsync(async () => (await CallAsync<HeartbeatResponse>(new HeartbeatRequest(group, Generation, Id, null))).Error);
+
+    public Task LeaveAsync() => CallAsync<LeaveGroupResponse>(new LeaveGroupRequest(group, "", [new(Id, null)]));
+
+    /// <summary>The stable committed offsets; -1 where there is none.</summary>
+    public Task<Dictionary<int, long>> FetchOffsetsAsync(IEnumerable<Partition> partitions) => client.RetryAsync(async () =>
+    {
+        TopicPartitions[] wanted = [new(topic, [.. partitions.Select(p => p.Index)])];
+        var response = await CallAsync<OffsetFetchResponse>(new OffsetFetchRequest("", null, [new(group, wanted)], RequireStable: true));
+        KafkaException.ThrowIf(response.Groups[0].Error);
+        var offsets = response.Groups[0].Topics.SelectMany(t => t.Partitions).ToList();
+        offsets.ForEach(offset => KafkaException.ThrowIf(offset.Error));
+        return offsets.ToDictionary(offset => offset.Index, offset => offset.Offset);
+    });
+
+    private async Task<JoinGroupResponse> JoinOnceAsync()
+    {
+        // Version 0 of Kafka's subscription: one topic, and no user data.
+        byte[] subscription = [0, 0, 0, 0, 0, 1, 0, (byte)topic.Length, .. topic.Select(c => (byte)c), 255, 255, 255, 255];
+        while (true)
+        {
+            var request = new JoinGroupRequest(
+                group, SessionTimeoutMs, RebalanceTimeoutMs, Id, null, ProtocolType, [new(Protocol, subscription)]);
+            var joined = await CallAsync<JoinGroupResponse>(request, TimeSpan.FromMilliseconds(RebalanceTimeoutMs));
+            if (joined.Error is KafkaError.MemberIdRequired or KafkaError.UnknownMemberId)
+            {
+                Id = joined.Error == KafkaError.MemberIdRequired ? joined.MemberId : "";
+                continue;
+            }
+
+            KafkaException.ThrowIf(joined.Error);
+            (Id, Generation) = (joined.MemberId, joined.Generation);
+            return joined;
+        }
+    }
+
+    private Task<TResponse> CallAsync<TResponse>(object request, TimeSpan wait = default) =>
+        client.CallCoordinatorAsync<TResponse>(KafkaClient.GroupKey, group, request, wait);
+}

@@ -1,0 +1,184 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Clients;
+
+/// <summary>A client's configuration.</summary>
+internal sealed record ClientOptions
+{
+    /// <summary>The only region that it talks to, whatever the metadata says; null follows the metadata of all regions.</summary>
+    public Region? PinnedTo { get; init; }
+
+    /// <summary>Gateways treat some libraries specially.</summary>
+    public string Software { get; init; } = "apache-kafka-java";
+
+    public string User { get; init; } = "test";
+
+    public string Password { get; init; } = Region.ClientSecret;
+
+    public TimeSpan RequestTimeout { get; init; } = TimeSpan.FromSeconds(30);
+}
+
+/// <summary>A broker's error code.</summary>
+internal sealed class KafkaException(KafkaError error, string? detail = null) : IOException($"{error} {detail}".TrimEnd())
+{
+    public KafkaError Error => error;
+
+    /// <summary>Kafka's clients send the same request again after these.</summary>
+    public bool IsRetriable => error is KafkaError.UnknownTopicOrPartition or KafkaError.LeaderNotAvailable
+        or KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut or KafkaError.CoordinatorLoadInProgress
+        or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator or KafkaError.NotController or KafkaError.UnknownTopicId
+        or KafkaError.ConcurrentTransactions or KafkaError.UnstableOffsetCommit or KafkaError.OperationNotAttempted;
+
+    public static void ThrowIf(KafkaError error)
+    {
+        if (error != KafkaError.None)
+        {
+            throw new KafkaException(error);
+        }
+    }
+}
+
+/// <summary>
+/// What all of Kafka's clients have in common: metadata, a connection to each broker, and retries. Real clients run on threads and on the
+/// real clock, so they cannot run in virtual time.
+/// </summary>
+internal sealed class KafkaClient(TestCluster cluster, string name, ClientOptions options)
+{
+    public const sbyte GroupKey = 0, TransactionKey = 1;
+
+    private readonly Dictionary<int, Task<KafkaConnection>> _connections = [];
+    private readonly Dictionary<(sbyte, string), Coordinator> _coordinators = [];
+    private KafkaConnection? _bootstrap;
+    private Task<MetadataResponse>? _metadata;
+    private string? _lastFailure;
+
+    public TestCluster Cluster => cluster;
+
+    public VirtualProcess Process { get; } = cluster.Network.Spawn($"client-{name}");
+
+    public string Name => name;
+
+    public TimeSpan RequestTimeout => options.RequestTimeout;
+
+    /// <summary>The cached metadata of all topics.</summary>
+    public Task<MetadataResponse> MetadataAsync() =>
+        _metadata is null or { IsFaulted: true } ? _metadata = FetchMetadataAsync() : _metadata;
+
+    public void ForgetMetadata()
+    {
+        _metadata = _metadata is { IsCompleted: false } ? _metadata : null;
+        _coordinators.Clear();
+    }
+
+    public async Task<TopicMetadata> TopicAsync(string topic)
+    {
+        var found = (await MetadataAsync()).Topics.FirstOrDefault(t => t.Name == topic);
+        KafkaException.ThrowIf(found?.Error ?? KafkaError.UnknownTopicOrPartition);
+        return found!;
+    }
+
+    public async Task<KafkaConnection> LeaderAsync(string topic, int partition)
+    {
+        var found = (await TopicAsync(topic)).Partitions.FirstOrDefault(p => p.Index == partition);
+        KafkaException.ThrowIf(found?.Error ?? KafkaError.UnknownTopicOrPartition);
+        return await BrokerAsync(found!.LeaderId);
+    }
+
+    public async Task<TResponse> CallControllerAsync<TResponse>(object request) =>
+        await (await BrokerAsync((await MetadataAsync()).ControllerId)).CallAsync<TResponse>(request, RequestTimeout);
+
+    public async Task<TResponse> CallCoordinatorAsync<TResponse>(sbyte keyType, string key, object request, TimeSpan wait = default)
+    {
+        if (!_coordinators.TryGetValue((keyType, key), out var coordinator))
+        {
+            var found = await CallAnyAsync<FindCoordinatorResponse>(new FindCoordinatorRequest(key, keyType, [key]));
+            KafkaException.ThrowIf(found.Coordinators[0].Error);
+            coordinator = _coordinators[(keyType, key)] = found.Coordinators[0];
+        }
+
+        // As in Kafka's clients, a coordinator has a connection of its own.
+        var connection = await ConnectionAsync(int.MaxValue - coordinator.NodeId, coordinator.Host);
+        return await connection.CallAsync<TResponse>(request, RequestTimeout + wait);
+    }
+
+    /// <summary>Repeats <paramref name="attempt"/> after every retriable failure. It is the caller that has a deadline.</summary>
+    /// <exception cref="KafkaException">An error that is not retriable.</exception>
+    public async Task<T> RetryAsync<T>(Func<Task<T>> attempt)
+    {
+        for (var failures = 0; ; failures++)
+        {
+            try
+            {
+                return await attempt();
+            }
+            catch (IOException e) when (e is not KafkaException { IsRetriable: false })
+            {
+                await BackOffAsync(e, failures);
+            }
+        }
+    }
+
+    /// <summary>The same for a response that is only an error code.</summary>
+    public Task InsistAsync(Func<Task<KafkaError>> attempt) => RetryAsync(async () =>
+    {
+        KafkaException.ThrowIf(await attempt());
+        return true;
+    });
+
+    /// <summary>Waits, and has the next attempt ask for metadata.</summary>
+    public async Task BackOffAsync(Exception failure, int failures)
+    {
+        if (failure.Message != _lastFailure || failures == 0)
+        {
+            cluster.Log.Write(name, _lastFailure = failure.Message);
+        }
+
+        await Process.SleepAsync(TimeSpan.FromMilliseconds(Math.Min(100 << Math.Min(failures, 5), 2_000)));
+        ForgetMetadata();
+    }
+
+    public async Task<KafkaConnection> BrokerAsync(int id)
+    {
+        if (options.PinnedTo is { } region)
+        {
+            return await ConnectionAsync(0, region.Address);
+        }
+
+        var broker = (await MetadataAsync()).Brokers.FirstOrDefault(b => b.NodeId == id);
+        return await ConnectionAsync(id, broker?.Host ?? throw new KafkaException(KafkaError.LeaderNotAvailable));
+    }
+
+    private async Task<KafkaConnection> ConnectionAsync(int id, string host)
+    {
+        if (_connections.GetValueOrDefault(id) is { IsFaulted: false } opening && await opening is { IsClosed: false } open)
+        {
+            if (string.Equals(open.Host, host, StringComparison.OrdinalIgnoreCase))
+            {
+                return open;
+            }
+
+            open.Dispose();
+        }
+
+        return await (_connections[id] = KafkaConnection.OpenAsync(cluster.Network, Process, host, options));
+    }
+
+    private async Task<MetadataResponse> FetchMetadataAsync() =>
+        await CallAnyAsync<MetadataResponse>(new MetadataRequest(null, AllowAutoTopicCreation: false));
+
+    // Clients ask any broker that they know. This one mostly asks the same again.
+    private async Task<TResponse> CallAnyAsync<TResponse>(object request)
+    {
+        var connection = _bootstrap;
+        if (connection is not { IsClosed: false } || cluster.Random.Next(4) == 0)
+        {
+            var region = options.PinnedTo ?? cluster.Regions[cluster.Random.Next(cluster.Regions.Count)];
+            connection = _bootstrap = await ConnectionAsync(-1 - region.Id[0], region.Address);
+        }
+
+        return await connection.CallAsync<TResponse>(request, RequestTimeout);
+    }
+}

@@ -1,0 +1,94 @@
+using System.Text.Json;
+using Baton.Cli;
+using Baton.Cli.Clusters;
+using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Core.Api;
+
+namespace Baton.Cluster.Tests.Clusters;
+
+/// <summary>How a command ended.</summary>
+internal sealed record CommandResult(int ExitCode, string Output)
+{
+    public bool Succeeded => ExitCode == 0;
+}
+
+/// <summary>Runs the real <c>baton</c> on a machine outside the regions. Its profiles are files in a temporary folder.</summary>
+internal sealed class Operator(TestCluster cluster) : IDisposable
+{
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromMinutes(10);
+
+    private readonly VirtualProcess _process = cluster.Network.Spawn("operator");
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("baton-operator-");
+
+    /// <summary>Runs a command line, whose arguments have no spaces.</summary>
+    public async Task<CommandResult> RunAsync(string command)
+    {
+        using var output = new StringWriter();
+        var result = new CommandResult(await CommandLine.RunAsync(command.Split(' '), PortsWith(output)), output.ToString().TrimEnd());
+        cluster.Log.Write(_process.Host, $"baton {command}: {result.ExitCode}: {Summarize(result.Output)}");
+        return result;
+    }
+
+    /// <summary>Repeats a command until it succeeds, and returns its output.</summary>
+    /// <exception cref="ViolationException">It has failed for ten minutes.</exception>
+    public async Task<string> InsistAsync(string command)
+    {
+        var deadline = cluster.Now + RetryTimeout;
+        while (true)
+        {
+            var result = await RunAsync(command);
+            if (result.Succeeded)
+            {
+                return result.Output;
+            }
+
+            if (cluster.Now > deadline)
+            {
+                throw new ViolationException(Promise.Recovers, $"`baton {command}` keeps failing:\n{result.Output}");
+            }
+
+            await _process.SleepAsync(RetryInterval);
+        }
+    }
+
+    public async Task ConnectAsync(Region region)
+    {
+        var file = Path.Combine(_folder.FullName, $"{region.Id}.json");
+        var secrets = new ClusterSecrets(FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, region.ReplicationSecret);
+        PrivateFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(secrets, BatonJson.Options));
+        await InsistAsync($"connect {file} --url {region.ControlPlaneUrl} --gateway http://{region.Address}");
+        await InsistAsync($"status -c {region}");
+    }
+
+    /// <summary>Reads a route of a control plane; null if it does not respond.</summary>
+    public async Task<T?> GetAsync<T>(Region region, string path)
+        where T : class
+    {
+        Machine.Use(PortsWith(TextWriter.Null));
+        using var api = new ClusterApi(NamedCluster.Of(region.Id));
+        try
+        {
+            return await api.GetAsync<T>(path, CancellationToken.None);
+        }
+        catch (NoAnswerException)
+        {
+            return null;
+        }
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    // The problems of a status, or else the last line.
+    private static string Summarize(string output)
+    {
+        var lines = output.Split('\n');
+        var problems = Array.FindAll(lines, line => line.StartsWith('!'));
+        return output.StartsWith('{') ? "{…}" : string.Join(" ", problems.Length > 0 ? problems : lines[^1..]);
+    }
+
+    private MachinePorts PortsWith(TextWriter output) => new(_process, cluster.Network.TransportOf(_process), Variable, output);
+
+    private string? Variable(string name) => name == ClusterProfiles.PathVariable ? Path.Combine(_folder.FullName, "config.json") : null;
+}

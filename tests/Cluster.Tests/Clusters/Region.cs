@@ -1,0 +1,167 @@
+using System.Globalization;
+using Baton.Cluster.Tests.Platform;
+using Baton.Gateway;
+using Baton.Node;
+using Baton.Node.Channels;
+using Baton.Storage.Replicas;
+using Baton.Storage.Wal.Journals;
+using Baton.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Cluster.Tests.Clusters;
+
+/// <summary>One deployment: a control plane, nodes, gateways behind a load balancer, a storage account and queues.</summary>
+internal sealed class Region
+{
+    /// <summary>Both regions have it, so that a client can log in at either.</summary>
+    public const string ClientSecret = "the-client-secret-of-both-test-clusters";
+
+    private readonly TestCluster _cluster;
+
+    public Region(TestCluster cluster, string id)
+    {
+        (_cluster, Id) = (cluster, id);
+        Storage = new StorageService(cluster.Network, cluster.Random, id);
+        Queues = new QueueService(cluster.Network, id);
+        var host = new FunctionsHost(cluster.Network, id, Queues);
+        ControlPlane = new Server(cluster, this, $"{id}-functions", s => host.Build(ControlPlaneSettings(), s.Configure, s.Process));
+        Nodes = [.. Enumerable.Range(1, cluster.Plan.Nodes).Select(number => NewNode($"{id}-node{number}"))];
+        Gateways = [.. Enumerable.Range(1, cluster.Plan.Gateways).Select(number => NewGateway($"{id}-gateway{number}"))];
+        cluster.Network.Balance(Address, Gateways.Select(gateway => gateway.Host));
+    }
+
+    /// <summary>The cluster's id.</summary>
+    public string Id { get; }
+
+    /// <summary>The host name of its load balancer, for Kafka and HTTP.</summary>
+    public string Address => $"kafka.{Id}.test";
+
+    public Uri ControlPlaneUrl => new($"http://{ControlPlane.Host}");
+
+    public StorageService Storage { get; }
+
+    public QueueService Queues { get; }
+
+    public Server ControlPlane { get; }
+
+    public IReadOnlyList<Server> Nodes { get; }
+
+    public IReadOnlyList<Server> Gateways { get; }
+
+    public IReadOnlyList<Server> Servers => [ControlPlane, .. Nodes, .. Gateways];
+
+    /// <summary>The running node that has the most channels open, which is the coordinator where leaders are together.</summary>
+    public Server BusiestNode => Nodes.MaxBy(node => node.IsStarted ? node.Services.GetRequiredService<ChannelTable>().Held().Count() : -1)!;
+
+    public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}";
+
+    public async Task StartAsync()
+    {
+        ControlPlane.Start();
+        await ControlPlane.UntilStartedAsync();
+        foreach (var server in Nodes.Concat(Gateways))
+        {
+            server.Start();
+        }
+
+        await Task.WhenAll(Servers.Select(server => server.UntilStartedAsync()));
+    }
+
+    /// <summary>Kills every process. If <paramref name="isSilent"/>, the hosts do not even refuse connections.</summary>
+    public void Lose(TimeSpan duration, bool isSilent)
+    {
+        if (isSilent)
+        {
+            Isolate(duration);
+        }
+
+        foreach (var server in Servers)
+        {
+            server.Kill(duration);
+        }
+    }
+
+    /// <summary>Freezes every process.</summary>
+    public void Pause(TimeSpan duration)
+    {
+        foreach (var server in Servers)
+        {
+            server.Pause(duration);
+        }
+    }
+
+    /// <summary>Cuts it off from clients, the operator and the other regions. Inside, everything goes on.</summary>
+    public void Isolate(TimeSpan duration) => _cluster.Network.Isolate(process => process.Region == Id, duration);
+
+    public override string ToString() => Id;
+
+    private Server NewNode(string host)
+    {
+        var disk = new ModelReplicaDisk();
+        return new Server(_cluster, this, host, server => NodeApplication.Build(NodeSettings(host), builder => Configure(server, builder)));
+
+        void Configure(Server server, WebApplicationBuilder builder)
+        {
+            server.Configure(builder);
+            disk = disk.Crash(ofHost: _cluster.Random.Next(2) == 0);
+            builder.Services.AddSingleton<IReplicaDisk>(disk);
+            builder.Services.AddKeyedSingleton<IReplicaDisk>(SpillFiles.FolderName, new ModelReplicaDisk());
+        }
+    }
+
+    private Server NewGateway(string host) =>
+        new(_cluster, this, host, server => GatewayApplication.Build(GatewaySettings(host), server.Configure));
+
+    private string[] ControlPlaneSettings() => Arguments(
+    [
+        .. StorageAndSecrets(),
+        "Cluster:RequireNodeSecret=true",
+        "Placement:LeaderPolicy=PreferCoordinator",
+        "Placement:AutoRebalance=true",
+    ]);
+
+    private string[] NodeSettings(string host) => Arguments(
+    [
+        .. StorageAndSecrets(),
+        $"Node:Id={host}",
+        $"Node:Endpoint=http://{host}",
+        "Node:ListenPort=0",
+        "Node:RehearseOpening=false",
+        $"ControlPlane:Key={FunctionsHost.FunctionKey}",
+        "Wal:WritesPerSecond=30",
+
+        // The model of a disk copies a file with each write.
+        string.Create(CultureInfo.InvariantCulture, $"Replicas:SegmentBytes={32 * 1024}"),
+        $"Replicas:Folder={Path.Combine(AppContext.BaseDirectory, "never-created")}",
+    ]);
+
+    private string[] GatewaySettings(string host) => Arguments(
+    [
+        $"Gateway:Id={host}",
+        "Gateway:ListenPort=0",
+        "Kafka:Port=0",
+        $"Kafka:AdvertisedHost={Address}",
+        "Kafka:TakesAnyone=false",
+    ]);
+
+    private string[] StorageAndSecrets() =>
+    [
+        $"Storage:ConnectionString={Storage.ConnectionString}",
+        $"Cluster:Id={Id}",
+        $"Cluster:Secret=the-secret-of-the-nodes-of-test-cluster-{Id}",
+        $"Cluster:ReplicationSecret={ReplicationSecret}",
+    ];
+
+    private string[] Arguments(string[] own) =>
+    [
+        // A file watcher is a thread, and the machine has few.
+        "hostBuilder:reloadConfigOnChange=false",
+        $"Cluster:ClientSecret={ClientSecret}",
+        $"Cluster:GatewaySecret=the-gateway-secret-of-test-cluster-{Id}",
+        $"ControlPlane:Url={ControlPlaneUrl}",
+        $"ServiceBusConnection={QueueService.ConnectionString}",
+        .. own,
+        .. _cluster.Plan.Settings,
+    ];
+}

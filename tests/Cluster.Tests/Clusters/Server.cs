@@ -1,0 +1,173 @@
+using System.Diagnostics.Metrics;
+using System.Net;
+using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Edge.Hosting;
+using Baton.Storage;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Cluster.Tests.Clusters;
+
+/// <summary>A host that runs one of Baton's programs, and starts it again when it has ended, as Kubernetes does.</summary>
+internal sealed class Server(TestCluster cluster, Region region, string host, Func<Server, WebApplication> build)
+{
+    public const int HttpPort = 80, KafkaPort = 9092;
+
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromSeconds(60);
+
+    private WebApplication _app = null!;
+    private int _outages;
+
+    public string Host => host;
+
+    /// <summary>The present process, or the last one.</summary>
+    public VirtualProcess Process { get; private set; } = null!;
+
+    public IServiceProvider Services => _app.Services;
+
+    public bool IsStarted => Process.IsAlive && _app.Lifetime.ApplicationStarted.IsCancellationRequested;
+
+    public void Start()
+    {
+        Process = cluster.Network.Spawn(host);
+        _app = build(this);
+        cluster.Clock.Watch(RunAsync(Process, _app));
+        cluster.Clock.Watch(ReleaseAsync(Process, _app.Services.GetRequiredService<IServer>(), _app.Services.GetService<IMeterFactory>()));
+    }
+
+    public Task UntilStartedAsync() => cluster.UntilAsync($"{host} has started", () => IsStarted, TimeSpan.FromMinutes(10));
+
+    /// <summary>SIGKILL. The next process starts after <paramref name="downtime"/>, or after the longest of several.</summary>
+    public void Kill(TimeSpan downtime)
+    {
+        cluster.Log.Write(host, "(killed)");
+        Exit(downtime);
+    }
+
+    /// <summary>SIGSTOP, and SIGCONT after <paramref name="duration"/>.</summary>
+    public void Pause(TimeSpan duration) => Process.Pause(duration);
+
+    /// <summary>Cuts the host off from everything.</summary>
+    public void Isolate(TimeSpan duration) => cluster.Network.Isolate(process => process.Host == host, duration);
+
+    /// <summary>SIGTERM, and SIGKILL after the grace period. Completes when the next process has started.</summary>
+    public async Task RestartAsync()
+    {
+        var (process, lifetime) = (Process, _app.Lifetime);
+        process.Deliver(lifetime.StopApplication);
+        if (await Task.WhenAny(process.Ended, cluster.AdvanceAsync(GracePeriod)) != process.Ended)
+        {
+            Kill(RestartDelay);
+        }
+
+        await UntilStartedAsync();
+    }
+
+    /// <summary>Replaces a program's ports: clock, randomness, network, storage, queues and log.</summary>
+    public void Configure(WebApplicationBuilder builder)
+    {
+        var (services, process) = (builder.Services, Process);
+        services.AddKeyedSingleton<TimeProvider>(MachineTime.Key, process);
+        services.AddSingleton(new Random(cluster.Random.Next()));
+        services.AddSingleton(cluster.Network.TransportOf(process));
+        services.AddSingleton<StorageClientSetup>(client => StorageService.Connect(client, process, cluster.Accounts));
+        services.AddSingleton(region.Queues.ClientOf(process));
+        cluster.Log.Attach(builder.Logging, process);
+
+        var machine = new Machine(cluster.Network, process);
+        services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
+        services.AddSingleton<IHostLifetime>(machine).AddSingleton<IStartupFilter>(machine);
+
+        // These run on the real clock.
+        services.PostConfigure<KestrelServerOptions>(kestrel =>
+        {
+            kestrel.Limits.KeepAliveTimeout = kestrel.Limits.RequestHeadersTimeout = Timeout.InfiniteTimeSpan;
+            kestrel.Limits.MinRequestBodyDataRate = kestrel.Limits.MinResponseDataRate = null;
+        });
+    }
+
+    public override string ToString() => host;
+
+    // Kestrel's own thread and the meters would keep a dead process in memory.
+    private static async Task ReleaseAsync(VirtualProcess process, IServer server, IMeterFactory? meters)
+    {
+        await process.Ended;
+        meters?.Dispose();
+        await server.StopAsync(new CancellationToken(canceled: true)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task RunAsync(VirtualProcess process, WebApplication app)
+    {
+        var stopping = app.Lifetime.ApplicationStopping;
+        try
+        {
+            await app.StartAsync();
+            await Task.Delay(Timeout.InfiniteTimeSpan, stopping);
+        }
+        catch (Exception e) when (!process.IsAlive || (e is OperationCanceledException && stopping.IsCancellationRequested))
+        {
+            await Task.Yield();
+        }
+
+        if (process.IsAlive)
+        {
+            var timeout = app.Services.GetRequiredService<IOptions<HostOptions>>().Value.ShutdownTimeout;
+            using var limit = new CancellationTokenSource(timeout, process);
+            await app.StopAsync(limit.Token);
+        }
+
+        if (process.IsAlive)
+        {
+            cluster.Log.Write(host, "(exited)");
+            Exit(RestartDelay);
+        }
+    }
+
+    private void Exit(TimeSpan downtime)
+    {
+        Process.Kill();
+        _outages++;
+        cluster.Clock.Schedule(downtime, () =>
+        {
+            if (--_outages == 0)
+            {
+                Start();
+            }
+        });
+    }
+
+    /// <summary>What ASP.NET Core takes from the machine: ports, signals and the date of a response.</summary>
+    private sealed class Machine(Network network, VirtualProcess process) : IConnectionListenerFactory, IHostLifetime, IStartupFilter
+    {
+        private readonly Queue<int> _ports = new([HttpPort, KafkaPort]);
+
+        public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default) =>
+            new(network.Listen(process, _ports.Dequeue()));
+
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(DateAsync));
+
+        private Task DateAsync(HttpContext http, RequestDelegate next)
+        {
+            http.Response.OnStarting(() =>
+            {
+                http.Response.GetTypedHeaders().Date = process.GetUtcNow();
+                return Task.CompletedTask;
+            });
+            return next(http);
+        }
+    }
+}

@@ -1,0 +1,172 @@
+using System.Net;
+using Azure.Storage.Blobs;
+using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Runtime;
+using Microsoft.Extensions.Logging;
+
+[assembly: CollectionBehavior(DisableTestParallelization = true)]
+
+namespace Baton.Cluster.Tests.Clusters;
+
+/// <summary>What a <see cref="TestCluster"/> consists of.</summary>
+internal sealed record ClusterPlan
+{
+    /// <summary>Decides latencies, jitter and the balancers' choices.</summary>
+    public int Seed { get; init; }
+
+    /// <summary>1 is region <c>a</c>; 2 adds <c>b</c>, and the witness' account in <c>w</c>. The two are not attached yet.</summary>
+    public int Regions { get; init; } = 1;
+
+    public int Nodes { get; init; } = 3;
+
+    public int Gateways { get; init; } = 2;
+
+    /// <summary>For every program, as in <c>Kafka:HoldMs=5000</c>. They win over the deployed defaults.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
+    /// <summary>The test fails when so much virtual time has passed.</summary>
+    public TimeSpan Timeout { get; init; } = TimeSpan.FromMinutes(15);
+
+    public LogLevel LogLevel { get; init; } = LogLevel.Information;
+
+    /// <summary>Gets each line of the log. Without it, a failure prints the log's end.</summary>
+    public Action<string>? OnLog { get; init; }
+}
+
+/// <summary>
+/// Real gateways, nodes, functions and orchestrations in this process, composed as in production, with the real <c>baton</c> as the
+/// operator. Time, the network, disks and Azure's services are models.
+/// </summary>
+internal sealed class TestCluster
+{
+    private const int LogLinesShown = 300;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    private readonly List<StorageService> _accounts = [];
+    private readonly List<Region> _regions = [];
+    private readonly List<string> _lines = [];
+
+    // The machine's proxy is not on this network.
+    static TestCluster() => HttpClient.DefaultProxy = new WebProxy();
+
+    private TestCluster(ClusterPlan plan)
+    {
+        (Plan, Random) = (plan, new Random(plan.Seed));
+        Network = new Network(Clock, Random);
+        Log = new TestLog(Clock, plan.LogLevel, plan.OnLog ?? _lines.Add);
+        Test = Network.Spawn("test");
+        Operator = new Operator(this);
+    }
+
+    public ClusterPlan Plan { get; }
+
+    public VirtualClock Clock { get; } = new();
+
+    public Random Random { get; }
+
+    public Network Network { get; }
+
+    public TestLog Log { get; }
+
+    /// <summary>The test's own process, outside all regions.</summary>
+    public VirtualProcess Test { get; }
+
+    public Operator Operator { get; }
+
+    public IReadOnlyList<Region> Regions => _regions;
+
+    public IReadOnlyList<StorageService> Accounts => _accounts;
+
+    public Region A => _regions[0];
+
+    public Region B => _regions[1];
+
+    public TimeSpan Now => Clock.Elapsed;
+
+    /// <summary>For <c>baton witness set</c>.</summary>
+    public string WitnessUrl => $"{_accounts[^1].BlobEndpoint}batonw/witness/pair?sv=2024-08-04&sig=test";
+
+    /// <summary>Starts a cluster, waits until every region serves, and runs <paramref name="test"/> in virtual time.</summary>
+    public static async Task RunAsync(ClusterPlan plan, Func<TestCluster, Task> test)
+    {
+        var cluster = new TestCluster(plan);
+        try
+        {
+            await cluster.Clock.RunAsync(
+                async () =>
+                {
+                    cluster.Clock.Schedule(plan.Timeout, () => cluster.Clock.Fail(new TimeoutException($"The test took {plan.Timeout}.")));
+                    await cluster.StartAsync();
+                    await test(cluster);
+                },
+                cluster.KillAll);
+        }
+        catch (Exception e) when (plan.OnLog is null)
+        {
+            var log = string.Join('\n', cluster._lines.TakeLast(LogLinesShown));
+            throw new Xunit.Sdk.XunitException($"{e.Message}\nThe log ends:\n{log}", e);
+        }
+        finally
+        {
+            cluster.Operator.Dispose();
+        }
+    }
+
+    /// <summary>Lets virtual time pass.</summary>
+    public Task AdvanceAsync(TimeSpan duration) => Test.SleepAsync(duration);
+
+    /// <summary>Lets virtual time pass until <paramref name="holds"/>.</summary>
+    /// <exception cref="ViolationException">It does not hold within <paramref name="timeout"/>, two minutes by default.</exception>
+    public async Task UntilAsync(string what, Func<bool> holds, TimeSpan? timeout = null)
+    {
+        var deadline = Now + (timeout ?? TimeSpan.FromMinutes(2));
+        while (!holds())
+        {
+            if (Now > deadline)
+            {
+                throw new ViolationException(Promise.Recovers, $"timed out waiting until {what}");
+            }
+
+            await AdvanceAsync(PollInterval);
+        }
+    }
+
+    /// <summary>The other region of a pair.</summary>
+    public Region PeerOf(Region region) => region == A ? B : A;
+
+    /// <summary>The region of a broker's host, in any of its spellings.</summary>
+    public Region RegionAt(string host) => _regions.First(region => region.Address.Equals(host, StringComparison.OrdinalIgnoreCase));
+
+    private async Task StartAsync()
+    {
+        foreach (var id in "ab"[..Plan.Regions])
+        {
+            var region = new Region(this, $"{id}");
+            _regions.Add(region);
+            _accounts.Add(region.Storage);
+        }
+
+        if (Plan.Regions > 1)
+        {
+            _accounts.Add(new StorageService(Network, Random, "w"));
+            var options = new BlobClientOptions();
+            StorageService.Connect(options, Test, _accounts);
+            await new BlobContainerClient(_accounts[^1].ConnectionString, "witness", options).CreateAsync();
+        }
+
+        await Task.WhenAll(_regions.Select(region => region.StartAsync()));
+        foreach (var region in _regions)
+        {
+            await Operator.ConnectAsync(region);
+        }
+    }
+
+    private void KillAll()
+    {
+        foreach (var process in Network.Processes.ToList())
+        {
+            process.Kill();
+        }
+    }
+}

@@ -1,0 +1,119 @@
+using System.Globalization;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>How a life's clusters are set up.</summary>
+internal enum Shape
+{
+    OneRegion,
+
+    /// <summary>A pair whose operator promotes at a cut. Only here may acknowledged writes be lost.</summary>
+    Asynchronous,
+
+    /// <summary>A pair with RPO 0, and an operator.</summary>
+    Rpo0,
+
+    /// <summary>A pair with RPO 0 that promotes itself.</summary>
+    Witness,
+}
+
+/// <summary>What happens in a life. One that does not apply when its time comes is left out, so any part of a life is a life.</summary>
+internal enum EventKind
+{
+    /// <summary>Faults end, and everything is checked.</summary>
+    Settle,
+    CreateOrGrowTopic,
+    DeleteTopic,
+    RecreateTopic,
+    RestoreTopic,
+    ChangeUser,
+    AddMember,
+    StopMember,
+    KillMember,
+    PauseClient,
+    Replay,
+    RollingRestart,
+    KillNode,
+    KillAllNodes,
+    KillGateway,
+    KillControlPlane,
+    PauseNode,
+    PauseGateway,
+    PauseControlPlane,
+    IsolateNode,
+    CutNodeFromStorage,
+    CutNodeFromPeers,
+    StorageOutage,
+    FlakyStorage,
+    QueueOutage,
+    LoseRegion,
+    PauseRegion,
+    IsolateRegion,
+
+    // These need a pair.
+    CutRegionsApart,
+    CutWitness,
+    Switchover,
+    Detach,
+    Reattach,
+}
+
+/// <summary>One event.</summary>
+/// <param name="Number">Its place in the whole life.</param>
+/// <param name="Kind">What happens.</param>
+/// <param name="AtSecondary">Where: otherwise at the cluster that acknowledged last.</param>
+/// <param name="Choice">Which node, gateway, topic or variant. Node 0 is the busiest.</param>
+/// <param name="Duration">How long a fault lasts.</param>
+/// <param name="Wait">The time until the next event.</param>
+internal sealed record LifeEvent(int Number, EventKind Kind, bool AtSecondary, int Choice, TimeSpan Duration, TimeSpan Wait)
+{
+    public override string ToString() => string.Create(
+        CultureInfo.InvariantCulture,
+        $"{Number,3} {Kind} {Choice} at the {(AtSecondary ? "secondary" : "primary")} for {Duration.TotalSeconds:0.#} s, "
+        + $"then {Wait.TotalSeconds:0.#} s");
+}
+
+/// <summary>Everything that a seed decides before a life begins.</summary>
+internal sealed record LifePlan(int Seed, Shape Shape, bool SpreadsLeaders, IReadOnlyList<LifeEvent> Events)
+{
+    public const int DefaultLength = 12;
+
+    /// <summary>
+    /// Draws <paramref name="length"/> events, and has them happen twice. Each life has only a few kinds of events, so that those meet each
+    /// other often.
+    /// </summary>
+    public static LifePlan Draw(int seed, int length = DefaultLength)
+    {
+        var random = new Random(seed);
+        var shape = (Shape)(seed % 4);
+        var possible = Enum.GetValues<EventKind>().Where(kind => shape != Shape.OneRegion || kind < EventKind.CutRegionsApart).ToArray();
+        List<EventKind> kinds = [EventKind.Settle, .. random.GetItems(possible, 6)];
+        if (shape != Shape.OneRegion)
+        {
+            kinds.AddRange(random.GetItems([EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion], 2));
+        }
+
+        var events = Enumerable.Range(0, length).Select(_ => DrawEvent(random, kinds[random.Next(kinds.Count)])).ToList();
+        events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
+        return new(seed, shape, random.Next(4) == 0, [.. events.Concat(events).Select((drawn, number) => drawn with { Number = number })]);
+    }
+
+    public LifePlan Only(IEnumerable<int> numbers) => this with { Events = [.. Events.IntersectBy(numbers, e => e.Number)] };
+
+    public override string ToString() =>
+        $"seed {Seed}, {Shape}, leaders {(SpreadsLeaders ? "spread" : "together")}:\n{string.Join('\n', Events)}";
+
+    private static LifeEvent DrawEvent(Random random, EventKind kind)
+    {
+        var duration = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? random.Next(200, 5_000) : random.Next(5_000, 45_000));
+
+        // The next event comes at once, during this one, or around its end.
+        var wait = random.Next(3) switch
+        {
+            0 => TimeSpan.FromMilliseconds(random.Next(1_500)),
+            1 => duration * random.NextDouble(),
+            _ => duration + TimeSpan.FromMilliseconds(random.Next(10_000)),
+        };
+        return new LifeEvent(0, kind, random.Next(4) == 0, random.Next(2) == 0 ? 0 : random.Next(6), duration, wait);
+    }
+}

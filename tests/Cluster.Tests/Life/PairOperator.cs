@@ -1,0 +1,111 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Core.Api;
+using Baton.Core.Replication;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>The person who runs a pair by the runbook. Any command may fail, so each step begins with what the clusters say.</summary>
+internal sealed class PairOperator(TestCluster cluster, Shape shape, Ledger ledger)
+{
+    private static readonly TimeSpan Hesitation = TimeSpan.FromSeconds(3);
+
+    /// <summary>A primary that returns before the promotion has begun would be replaced while it is in use.</summary>
+    private static readonly TimeSpan PromotionTime = TimeSpan.FromSeconds(15);
+
+    /// <summary>With a witness, a pair needs an operator only at first and after a detach.</summary>
+    private bool _isManual = true;
+
+    private Operator Baton => cluster.Operator;
+
+    /// <summary>Promotes the peer of a primary that is down until <paramref name="returnsAt"/>, if that keeps the pair's promise.</summary>
+    public async Task PromoteAsync(Region lost, TimeSpan returnsAt)
+    {
+        await cluster.AdvanceAsync(Hesitation);
+        var survivor = cluster.PeerOf(lost);
+        if (shape == Shape.Witness || await ViewAsync(survivor) is not { Role: ClusterRole.Secondary })
+        {
+            return;
+        }
+
+        var command = $"promote --force --primary-timeout 1 -c {survivor}";
+        var preview = await Baton.RunAsync($"{command} --dry-run --json");
+        var mode = shape == Shape.Asynchronous ? "cut" : "lossless";
+        if (preview.Output.Contains($"\"mode\":\"{mode}\"", StringComparison.Ordinal) && cluster.Now + PromotionTime < returnsAt)
+        {
+            if (shape == Shape.Asynchronous)
+            {
+                ledger.Excuse(lost);
+            }
+
+            await Baton.RunAsync($"{command} --yes");
+        }
+    }
+
+    public async Task SwitchOverAsync()
+    {
+        if (await FindPrimaryAsync() is var (primary, _, _))
+        {
+            await Baton.RunAsync($"switchover {cluster.PeerOf(primary)} -c {primary} --yes");
+        }
+    }
+
+    public async Task DetachAsync()
+    {
+        if (await FindPrimaryAsync() is var (primary, _, _))
+        {
+            _isManual = true;
+            await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes");
+        }
+    }
+
+    /// <summary>Takes the next steps towards a protected pair. Returns its primary once nothing is left to do.</summary>
+    public async Task<Region?> RepairAsync()
+    {
+        if (await FindPrimaryAsync() is not var (primary, view, other))
+        {
+            return null;
+        }
+
+        var peer = cluster.PeerOf(primary);
+        var isAttached = view.Role == ClusterRole.Primary && other is { Role: ClusterRole.Secondary, ReadOnlyCopyOf: null };
+        var next = !isAttached ? $"attach {peer}"
+            : shape != Shape.Asynchronous && view.Configuration!.MaxLagMs != 0 ? "rpo 0"
+            : shape == Shape.Witness && view.Configuration!.Witness is null ? $"witness set {cluster.WitnessUrl} --delay 10s"
+            : null;
+        if (next is null)
+        {
+            _isManual = shape != Shape.Witness;
+            return primary;
+        }
+
+        if (_isManual)
+        {
+            await Baton.RunAsync($"{next} -c {primary} --yes");
+        }
+
+        return null;
+    }
+
+    private Task<ReplicateConfigurationView?> ViewAsync(Region region) =>
+        Baton.GetAsync<ReplicateConfigurationView>(region, "api/replicate-configuration");
+
+    // Null while a control plane is silent, or it is not clear yet.
+    private async Task<(Region Primary, ReplicateConfigurationView View, ReplicateConfigurationView Other)?> FindPrimaryAsync()
+    {
+        if (await ViewAsync(cluster.A) is not { } a || await ViewAsync(cluster.B) is not { } b)
+        {
+            return null;
+        }
+
+        return (IsPrimary(a), IsPrimary(b)) switch
+        {
+            (true, false) => (cluster.A, a, b),
+            (false, true) => (cluster.B, b, a),
+            (true, true) when a.Configuration is null => (cluster.A, a, b),
+            _ => null,
+        };
+
+        static bool IsPrimary(ReplicateConfigurationView view) =>
+            view is { Role: not ClusterRole.Secondary, Superseded: null, ReplacedBy: null, ReadOnlyCopyOf: null };
+    }
+}

@@ -1,0 +1,153 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>A stretch of time in which a name certainly means one topic. Its identity counts.</summary>
+internal sealed class Tenure(Guid topicId)
+{
+    public Guid TopicId => topicId;
+}
+
+/// <summary>The topics of a life, and the administrator who changes them.</summary>
+internal sealed class Topics(TestCluster cluster, Ledger ledger)
+{
+    /// <summary>The input and the output of the exactly-once application. They stay as they are.</summary>
+    public const string Orders = "orders", Copy = "copy";
+
+    /// <summary>These come and go.</summary>
+    public const string Kept = "kept", Expiring = "expiring", Compacted = "compacted";
+
+    private const int MaxPartitions = 12;
+
+    private static readonly string[] Changing = [Kept, Expiring, Compacted];
+
+    private readonly AdminClient _admin = new(new KafkaClient(cluster, "admin", new ClientOptions()));
+    private readonly Dictionary<string, Tenure> _tenures = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _partitions = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Guid> _deleted = new(StringComparer.Ordinal);
+
+    /// <summary>Names that were changed since the last audit, and those whose state nobody knows until the next.</summary>
+    private readonly HashSet<string> _changed = new(StringComparer.Ordinal), _unknown = new(StringComparer.Ordinal);
+
+    public static TimeSpan Retention { get; } = TimeSpan.FromSeconds(30);
+
+    public async Task SetUpAsync()
+    {
+        foreach (var name in (string[])[Orders, Copy, .. Changing])
+        {
+            await CreateAsync(name);
+        }
+    }
+
+    /// <summary>Producers do not know which topics exist at present.</summary>
+    public (string Topic, int Index) PickPartition()
+    {
+        var topic = cluster.Random.Next(3) == 0 ? Orders : Changing[cluster.Random.Next(Changing.Length)];
+        return (topic, cluster.Random.Next(_partitions[topic]));
+    }
+
+    public Tenure? TenureOf(string name) => ledger.HasLoss && _changed.Contains(name) ? null : _tenures.GetValueOrDefault(name);
+
+    public async Task ChangeAsync(LifeEvent change)
+    {
+        var name = Changing[change.Choice % Changing.Length];
+        if (_unknown.Contains(name) || (ledger.HasLoss && _changed.Contains(name)))
+        {
+            return;
+        }
+
+        _changed.Add(name);
+        if (change.Kind is not EventKind.CreateOrGrowTopic && _tenures.Remove(name, out var tenure))
+        {
+            await _admin.DeleteTopicAsync(_deleted[name] = tenure.TopicId);
+            cluster.Log.Write("admin", $"deleted {name}");
+        }
+
+        await (change.Kind switch
+        {
+            EventKind.DeleteTopic => Task.CompletedTask,
+            EventKind.RestoreTopic => RestoreAsync(name),
+            _ => _tenures.ContainsKey(name) ? GrowAsync(name) : CreateAsync(name),
+        });
+    }
+
+    /// <summary>Checks that the topics are those that the administrator has left, and learns what a loss has made of them.</summary>
+    public void Audit(IReadOnlyList<TopicMetadata> present)
+    {
+        foreach (var (name, partitions) in _partitions.ToList())
+        {
+            var (topic, tenure) = (present.FirstOrDefault(t => t.Name == name), _tenures.GetValueOrDefault(name));
+            if (_unknown.Contains(name) || (ledger.HasLoss && _changed.Contains(name)))
+            {
+                Learn(name, topic, tenure);
+            }
+            else if (topic?.TopicId != tenure?.TopicId || topic?.Partitions.Count < partitions)
+            {
+                throw new ViolationException(
+                    Promise.NothingLost,
+                    $"topic {name} should be {tenure?.TopicId} with {partitions} partitions, and is {topic?.TopicId} "
+                    + $"with {topic?.Partitions.Count}");
+            }
+        }
+
+        foreach (var id in _deleted.Values)
+        {
+            ledger.WriteOff(id);
+        }
+
+        _changed.Clear();
+        _unknown.Clear();
+    }
+
+    private static string[] ConfigsOf(string name) => name switch
+    {
+        Expiring => [$"retention.ms={Retention.TotalMilliseconds}", "segment.ms=10000"],
+        Compacted => ["cleanup.policy=compact", "max.compaction.lag.ms=20000"],
+        _ => [],
+    };
+
+    private void Learn(string name, TopicMetadata? topic, Tenure? before)
+    {
+        _tenures.Remove(name);
+        if (before is not null)
+        {
+            ledger.WriteOff(before.TopicId);
+        }
+
+        if (topic is not null)
+        {
+            (_tenures[name], _partitions[name]) = (new Tenure(topic.TopicId), topic.Partitions.Count);
+        }
+    }
+
+    private async Task CreateAsync(string name)
+    {
+        _partitions.TryAdd(name, 3);
+        if (await _admin.CreateTopicAsync(name, _partitions[name], ConfigsOf(name)) is { } id)
+        {
+            _tenures[name] = new Tenure(id);
+            cluster.Log.Write("admin", $"created {name} as {id}");
+        }
+        else
+        {
+            _unknown.Add(name);
+        }
+    }
+
+    private async Task GrowAsync(string name)
+    {
+        var partitions = Math.Min(_partitions[name] + 3, MaxPartitions);
+        await _admin.GrowTopicAsync(name, partitions);
+        _partitions[name] = partitions;
+    }
+
+    // Whether it has worked shows at the next audit, where a restored topic has its old id and must have its old messages.
+    private async Task RestoreAsync(string name)
+    {
+        _unknown.Add(name);
+        await cluster.Operator.RunAsync($"topics restore {name} -c {ledger.Acknowledging}");
+    }
+}

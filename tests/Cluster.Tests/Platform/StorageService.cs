@@ -1,0 +1,107 @@
+using System.Net;
+using Azure.Core;
+using Azure.Core.Pipeline;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Testing;
+
+namespace Baton.Cluster.Tests.Platform;
+
+/// <summary>What goes wrong with a storage call.</summary>
+internal enum StorageFault
+{
+    None,
+
+    /// <summary>503, and nothing is changed.</summary>
+    Throttled,
+
+    /// <summary>The request takes effect, and the response is 500.</summary>
+    ErrorAfterEffect,
+
+    /// <summary>The request takes effect, and no response comes.</summary>
+    ResponseLost,
+
+    /// <summary>The request takes effect seconds later, perhaps after its caller has given up.</summary>
+    Late,
+}
+
+/// <summary>A storage account on the network. Its clients are the Azure SDK's, with their retries.</summary>
+internal sealed class StorageService
+{
+    private readonly Network _network;
+    private readonly Random _random;
+    private readonly VirtualProcess _process;
+    private readonly ModelAccount _account;
+
+    public StorageService(Network network, Random random, string region)
+    {
+        (_network, _random, _process) = (network, random, network.Spawn($"{region}-storage"));
+        _account = new ModelAccount($"baton{region}", _process);
+        BlobEndpoint = new Uri($"https://{_process.Host}:10000");
+        ConnectionString = _account.ConnectionString(BlobEndpoint, new Uri($"https://{_process.Host}:10002"));
+    }
+
+    public string Host => _process.Host;
+
+    public Uri BlobEndpoint { get; }
+
+    public string ConnectionString { get; }
+
+    /// <summary>Decides about every call.</summary>
+    public Func<VirtualProcess, HttpRequestMessage, StorageFault> Faults { get; set; } = (_, _) => StorageFault.None;
+
+    /// <summary>Sends a client's calls over the network. The SDK's own timers are real, so its timeout moves to the transport.</summary>
+    public static void Connect(ClientOptions client, VirtualProcess caller, IReadOnlyList<StorageService> accounts)
+    {
+        var transport = new Transport(caller, accounts, client.Retry.NetworkTimeout);
+        client.Transport = new HttpClientTransport(new HttpClient(transport) { Timeout = Timeout.InfiniteTimeSpan });
+        (client.Retry.NetworkTimeout, client.Retry.Delay, client.Retry.MaxDelay) = (Timeout.InfiniteTimeSpan, TimeSpan.Zero, TimeSpan.Zero);
+    }
+
+    private static HttpResponseMessage Error(HttpStatusCode status, string code) =>
+        new(status) { Headers = { { "x-ms-error-code", code } } };
+
+    private async Task<HttpResponseMessage> CallAsync(
+        VirtualProcess caller, HttpRequestMessage request, TimeSpan timeout, CancellationToken ct)
+    {
+        var body = request.Content is null ? [] : await request.Content.ReadAsByteArrayAsync(ct);
+        var fault = Faults(caller, request);
+        var serviceTime = TimeSpan.FromMilliseconds(fault switch
+        {
+            StorageFault.None => _random.Next(3, 12),
+            StorageFault.Late => _random.Next(500, 15_000),
+
+            // Includes the backoff that the SDK would add.
+            _ => _random.Next(50, 400),
+        });
+        try
+        {
+            return await _network.CallAsync(caller, _process, Serve, serviceTime, timeout, ct);
+        }
+        catch (TimeoutException e)
+        {
+            throw new TaskCanceledException($"The operation was cancelled because it exceeded the configured timeout of {timeout}.", e);
+        }
+
+        HttpResponseMessage? Serve()
+        {
+            if (fault == StorageFault.Throttled)
+            {
+                return Error(HttpStatusCode.ServiceUnavailable, "ServerBusy");
+            }
+
+            var response = _account.Serve(request, body);
+            return fault switch
+            {
+                StorageFault.ErrorAfterEffect => Error(HttpStatusCode.InternalServerError, "OperationTimedOut"),
+                StorageFault.ResponseLost => null,
+                _ => response,
+            };
+        }
+    }
+
+    private sealed class Transport(VirtualProcess caller, IReadOnlyList<StorageService> accounts, TimeSpan timeout) : HttpMessageHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken) =>
+            accounts.First(account => account.Host == request.RequestUri!.Host).CallAsync(caller, request, timeout, cancellationToken);
+    }
+}

@@ -1,0 +1,74 @@
+using System.Diagnostics;
+using System.Globalization;
+using Baton.Cluster.Tests.Life;
+using Baton.Cluster.Tests.Runtime;
+using Microsoft.Extensions.Logging;
+
+namespace Baton.Cluster.Tests;
+
+/// <summary>Long runs of the life test, and the replay of one life.</summary>
+internal static class Program
+{
+    private const int MaxShrinkLives = 40;
+
+    private const string Usage = """
+        run FIRST COUNT          lives from that seed on; prints each failure with its events
+        shrink SEED [EVENTS]     the shortest sequence of a failing life's events that is found
+        trace SEED [EVENTS]      one life with its log; debug for more. EVENTS are numbers, as in 0,3,7
+        """;
+
+    public static async Task<int> Main(string[] args)
+    {
+        switch (args)
+        {
+            case ["run", var first, var count]:
+                return await RunAsync(Number(first), Number(count));
+            case ["shrink", var seed, .. var events]:
+                var failed = await FailedLife.OfAsync(PlanOf(seed, events));
+                Console.WriteLine(failed is null ? "It passes." : await failed.ShrinkAsync(MaxShrinkLives));
+                return failed is null ? 0 : 1;
+            case [var command and ("trace" or "debug"), var seed, .. var events]:
+                return await TraceAsync(PlanOf(seed, events), command == "debug" ? LogLevel.Debug : LogLevel.Information);
+            default:
+                await Console.Error.WriteLineAsync(Usage);
+                return 2;
+        }
+    }
+
+    private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+
+    private static LifePlan PlanOf(string seed, string[] events) =>
+        events is [var numbers] ? LifePlan.Draw(Number(seed)).Only(numbers.Split(',').Select(Number)) : LifePlan.Draw(Number(seed));
+
+    private static async Task<int> RunAsync(int first, int count)
+    {
+        var failures = 0;
+        foreach (var plan in Enumerable.Range(first, count).Select(seed => LifePlan.Draw(seed)))
+        {
+            var watch = Stopwatch.StartNew();
+            void Report(string summary) => Console.WriteLine($"{plan.Seed} {plan.Shape}: {summary}, in {watch.Elapsed.TotalSeconds:F0} s");
+            if (await FailedLife.OfAsync(plan, Report) is { } failed)
+            {
+                failures++;
+                Report("FAILED");
+                Console.WriteLine(failed);
+            }
+        }
+
+        return failures == 0 ? 0 : 1;
+    }
+
+    private static async Task<int> TraceAsync(LifePlan plan, LogLevel level)
+    {
+        try
+        {
+            Console.WriteLine(await LifeRun.RunAsync(plan, Console.WriteLine, level));
+            return 0;
+        }
+        catch (ViolationException violation)
+        {
+            Console.WriteLine(violation.Message);
+            return 1;
+        }
+    }
+}

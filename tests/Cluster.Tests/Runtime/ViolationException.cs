@@ -1,0 +1,35 @@
+namespace Baton.Cluster.Tests.Runtime;
+
+/// <summary>What Baton promises its users.</summary>
+internal enum Promise
+{
+    /// <summary>What was acknowledged or read is there, in the topic that it was sent to.</summary>
+    NothingLost,
+
+    /// <summary>An idempotent producer's messages, and an exactly-once application's output, are there once and in order.</summary>
+    OnceInOrder,
+
+    /// <summary>An offset means one message, to every client and in both clusters.</summary>
+    OneMessagePerOffset,
+
+    /// <summary>At most one cluster acknowledges.</summary>
+    OnePrimary,
+
+    /// <summary>Once faults stop, applications go on, the pair is protected again, and status says that all is well.</summary>
+    Recovers,
+
+    /// <summary>While an application is stuck, status does not say that all is well.</summary>
+    HonestStatus,
+
+    /// <summary>A user logs in with the present password, and with no other.</summary>
+    PresentPasswords,
+
+    /// <summary>No process throws an exception that only a bug explains.</summary>
+    NoCrash,
+}
+
+/// <summary>A promise was broken.</summary>
+internal sealed class ViolationException(Promise promise, string detail) : Exception($"{promise}: {detail}")
+{
+    public Promise Promise => promise;
+}
