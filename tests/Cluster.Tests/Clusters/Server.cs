@@ -88,10 +88,10 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
         services.AddSingleton<IHostLifetime>(machine).AddSingleton<IStartupFilter>(machine);
 
-        // These run on the real clock.
+        // These run on the real clock. With an infinite timeout, Kestrel closes every idle connection at its next tick.
         services.PostConfigure<KestrelServerOptions>(kestrel =>
         {
-            kestrel.Limits.KeepAliveTimeout = kestrel.Limits.RequestHeadersTimeout = Timeout.InfiniteTimeSpan;
+            kestrel.Limits.KeepAliveTimeout = kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromDays(1);
             kestrel.Limits.MinRequestBodyDataRate = kestrel.Limits.MinResponseDataRate = null;
         });
     }
