@@ -3398,6 +3398,7 @@ components:
         kafka: {type: string, description: 'The advertised address of its Kafka listener, as host:port.'}
         programVersion: {type: string, description: 'Its version. Absent before 0.4.0.'}
         oidc: {$ref: '#/components/schemas/OidcSummary'}
+        problems: {type: array, items: {$ref: '#/components/schemas/ServiceProblem'}, description: 'Its failing jobs. Absent if none.'}
     OidcSummary:
       description: Which access tokens a program accepts. Absent before 0.5.0.
       type: object
@@ -5206,7 +5207,7 @@ components:
       type: object
       required: [kind, subject, cause, fix]
       properties:
-        kind: {type: string, description: 'channel, group, limit, storage, node, or pending for what is normal for some seconds.'}
+        kind: {type: string, description: 'channel, group, limit, storage, node, job, or pending for what is normal for some seconds.'}
         subject: {type: string}
         cause: {type: string}
         fix: {type: string}

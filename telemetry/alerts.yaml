@@ -127,6 +127,15 @@ groups:
           summary: Cluster {{ $labels.baton_cluster }} has {{ $value }} problems of kind {{ $labels.kind }}.
           description: Run `baton status`. It gives each cause and the next step.
 
+      - alert: BatonJobFailing
+        expr: max by (baton_cluster, name) (baton_job_failing) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Job {{ $labels.name }} keeps failing or hangs in cluster {{ $labels.baton_cluster }}.
+          description: Run `baton status`. It gives the cause and the next step. For a gateway, so does its log.
+
       - alert: BatonConsumerBehind
         # Five minutes. A group without members counts too: delete one that is not used any more, or exclude it here.
         expr: max by (baton_cluster, group, topic) (baton_consumer_lag_seconds) > 300

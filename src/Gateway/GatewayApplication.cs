@@ -47,6 +47,7 @@ internal static partial class GatewayApplication
         configure?.Invoke(builder);
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
+        builder.Services.AddJobs<CertificateCheck>();
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration.ReadUncheckedSettings<GatewaySettings>(GatewaySettings.Section).Id;
         builder.Services.AddTelemetryExport(builder.Configuration, new TelemetrySource("baton-gateway", id));
@@ -112,6 +113,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<MetricRegistry>();
         services.AddSingleton<LimitMonitor>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<LimitMonitor>());
+        services.AddJobProblems("gateway", s => Settings(s).Id);
         services.AddSingleton<GatewayMetrics>();
         services.AddSingleton<RouteClient>();
         services.AddSingleton<RouteDemand>();

@@ -82,6 +82,7 @@ internal static class NodeApplication
         configure?.Invoke(builder);
         builder.Services.AddTlsTrust(builder.Configuration);
         builder.Services.AddServerCertificate(builder.Configuration, TlsSetting.Section);
+        builder.Services.AddJobs<CertificateCheck>();
         builder.Services.AddOptionalQueues(builder.Configuration);
         var id = builder.Configuration[$"{NodeSettings.Section}:{nameof(NodeSettings.Id)}"];
         var cluster = builder.Configuration[$"{ClusterSettings.Section}:{nameof(ClusterSettings.Id)}"];
@@ -192,6 +193,8 @@ internal static class NodeApplication
         services.AddSingleton<TimeProvider>(s => s.GetRequiredService<AgreedTime>());
         services.AddSingleton(OpenStorage);
         services.AddServiceCheck();
+        services.AddJobProblems("node", s => s.GetRequiredService<IOptions<NodeSettings>>().Value.Id);
+        services.AddSingleton<IJobHealthSource, StorageWork>();
         services.AddLag();
         services.AddSingleton<SplitBlockSupport>();
         services.AddSingleton(s => new WalStore(

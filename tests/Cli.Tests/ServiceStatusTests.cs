@@ -42,4 +42,18 @@ public sealed class ServiceStatusTests
         Assert.Equal((0, "All is well.", 0), (opening.ExitCode, opening.Lines[^1], old.ExitCode));
         Assert.EndsWith("not checked: the control plane is older than 0.4.0.", old.Lines[^1], StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_failing_job_of_the_gateway_is_shown_with_the_next_step()
+    {
+        await using var pair = await ScriptedPair.StartAsync();
+        ScriptedPair.Show(pair.A, "a", null, "ch");
+        ServiceProblem[] problems = [new(ServiceProblem.Job, "g", "It has expired.", "Renew it.")];
+        pair.GatewayOfA.Answer("/health", new { gatewayId = "g", problems });
+
+        var run = await pair.Operator.RunAsync("status", "--cluster", "a");
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Matches(@"It has expired\.\s+Renew it\.", run.Output);
+    }
 }

@@ -57,13 +57,15 @@ internal sealed record ClusterSight(
         var topology = cluster.GetAsync<TopologyView>("api/topology", cancellationToken);
         var tasks = cluster.GetAsync<CdcTasksView>("api/cdc-tasks", cancellationToken);
         var operations = OperationCommand.RunningAsync(cluster, cancellationToken);
-        await Task.WhenAll(configuration, topology, tasks, operations);
+        var gateway = GatewayVersion.ReadAsync(cluster, cancellationToken);
+        await Task.WhenAll(configuration, topology, tasks, operations, gateway);
         var mirror = MirrorAsync(cluster, await configuration, cancellationToken);
         var source = await OtherCluster.SourceAsync(cluster, await configuration, cancellationToken);
         IReadOnlyList<CdcTaskView> replication = [.. (await tasks).Tasks.Where(t => t.State != CdcTaskState.Ended)];
         var sight = new ClusterSight(cluster.Now, await configuration, await topology, replication, source, await operations, [])
         {
             Mirror = await mirror,
+            Gateway = await gateway,
             Service = service,
         };
         return sight with { Problems = Problem.In(sight) };

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Baton.Cli.Clusters;
 using Baton.Core.Api;
 using Baton.Core.Drill;
+using Baton.Core.Status;
 
 namespace Baton.Cli.Status;
 
@@ -9,7 +10,9 @@ namespace Baton.Cli.Status;
 /// <param name="GatewayId">Its id.</param>
 /// <param name="ProgramVersion">Null before 0.4.0.</param>
 /// <param name="Oidc">Null before 0.5.0.</param>
-internal sealed record GatewayHealth(string? GatewayId = null, string? ProgramVersion = null, OidcSummary? Oidc = null)
+/// <param name="Problems">Its jobs that are failing; null if none is, and before 0.5.0.</param>
+internal sealed record GatewayHealth(
+    string? GatewayId = null, string? ProgramVersion = null, OidcSummary? Oidc = null, IReadOnlyList<ServiceProblem>? Problems = null)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 

@@ -21,6 +21,7 @@ internal sealed record Problem(string What, string Fix)
         .. sight.Service.IsStorageDown ? OfStorageOutage(sight) : OfChannels(sight.Topology),
         .. OfRole(sight),
         .. sight.Service.IsStorageDown ? [] : OfNodes(sight).Concat(OfReplicas(sight.Topology)),
+        .. sight.Gateway?.Problems ?? [],
         .. OfMirroring(sight),
         .. OfReplication(sight),
         .. OfWitness(sight),

@@ -55,10 +55,7 @@ internal static class StatusCommand
     private static async Task<int> OnceAsync(Asked asked, CancellationToken cancellationToken)
     {
         var settleTime = asked.Parsed.GetValue(Watch) ? TimeSpan.Zero : ServiceStatus.SettleTime;
-        var reading = ClusterSight.LookAsync(asked.Cluster, settleTime, cancellationToken);
-        var gateway = GatewayVersion.ReadAsync(asked.Cluster, cancellationToken);
-        await Task.WhenAll(reading, gateway);
-        var sight = (await reading) with { Gateway = await gateway };
+        var sight = await ClusterSight.LookAsync(asked.Cluster, settleTime, cancellationToken);
         asked.Print(sight, () => Print(asked, sight));
         asked.Output.Flush();
         return sight.Problems.Count == 0 ? ExitCode.Clean : ExitCode.Wrong;

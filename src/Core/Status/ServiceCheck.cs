@@ -49,8 +49,8 @@ public sealed record ServiceCheck(
         var explained = others.Where(p => p.Kind == ServiceProblem.Channel).Select(p => p.Subject).ToHashSet(StringComparer.Ordinal);
         var all = others.Concat(NotOpened(explained)).Concat(Nodes.Where(n => n.Failure is not null).Select(Unreachable))
 
-            // Opening and joining need the storage. Listing them would blame the nodes.
-            .Where(p => !isStorageDown || p.Kind != ServiceProblem.Pending);
+            // Opening, joining and most jobs need the storage. Listing them would blame the nodes.
+            .Where(p => !isStorageDown || p.Kind is not (ServiceProblem.Pending or ServiceProblem.Job));
         var old = Nodes.Where(n => n is { Problems: null, Failure: null }).Select(n => n.NodeId).ToList();
         return new ServiceReport(
             [.. storage, .. all.GroupBy(p => p.Kind, StringComparer.Ordinal).SelectMany(kind => Summarize([.. kind]))],

@@ -2,7 +2,7 @@ namespace Baton.Core.Status;
 
 /// <summary>Something that a node or gateway knows it cannot serve now.</summary>
 /// <param name="Kind">One of this type's constants. It is text, so that a reader can show a kind of a later version.</param>
-/// <param name="Subject">The channel, topic, group, limit, node or storage service.</param>
+/// <param name="Subject">The channel, topic, group, limit, node, gateway or storage service.</param>
 /// <param name="Cause">What fails and why, as a sentence that names the subject.</param>
 /// <param name="Fix">The operator's next step, as a sentence.</param>
 public sealed record ServiceProblem(string Kind, string Subject, string Cause, string Fix)
@@ -21,6 +21,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
 
     /// <summary>A node that has not been failed over does not respond.</summary>
     public const string Node = "node";
+
+    /// <summary>Background work keeps failing or hangs. Clients may still be served.</summary>
+    public const string Job = "job";
 
     /// <summary>Normal for some seconds after a topic's creation or a node's failure, and a problem only if it stays.</summary>
     public const string Pending = "pending";

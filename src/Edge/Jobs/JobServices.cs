@@ -1,3 +1,5 @@
+using Baton.Edge.Metrics;
+using Baton.Edge.Status;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -14,5 +16,14 @@ public static class JobServices
         services.AddSingleton<IJobSource>(s => s.GetRequiredService<T>());
         services.TryAddSingleton<RunningJobs>();
         services.AddHostedService<JobRunner>();
+    }
+
+    /// <summary>Registers the <see cref="JobProblems"/> of a node or gateway, whose id <paramref name="id"/> reads.</summary>
+    public static void AddJobProblems(this IServiceCollection services, string program, Func<IServiceProvider, string> id)
+    {
+        services.AddSingleton<IJobHealthSource>(s => s.GetRequiredService<RunningJobs>());
+        services.AddSingleton(s =>
+            new JobProblems(s.GetServices<IJobHealthSource>(), s.GetRequiredService<MetricRegistry>(), program, id(s)));
+        services.AddSingleton<IProblemSource>(s => s.GetRequiredService<JobProblems>());
     }
 }

@@ -14,7 +14,7 @@ internal sealed class Reloading<T> : IDisposable
     private readonly Func<string[], T> _parse;
     private string[] _texts;
     private volatile T _current;
-    private string? _loggedFailure;
+    private volatile string? _failure;
     private ITimer? _timer;
 
     /// <summary>Reads the files, and throws what reading or <paramref name="parse"/> throws. Without files the value is constant.</summary>
@@ -26,6 +26,9 @@ internal sealed class Reloading<T> : IDisposable
     }
 
     public T Current => _current;
+
+    /// <summary>Why the files' present content is not in use; null if it is.</summary>
+    public string? Failure => _failure is { } reason ? $"{_paths[0]}: {reason}" : null;
 
     /// <summary>Starts polling.</summary>
     /// <param name="time">For the timer.</param>
@@ -53,12 +56,12 @@ internal sealed class Reloading<T> : IDisposable
         try
         {
             var failure = Reload(log, objection);
-            if (failure is not null && failure != _loggedFailure)
+            if (failure is not null && failure != _failure)
             {
                 log.LogWarning("Could not reload {File}, so its previous content stays in use: {Reason}", _paths[0], failure);
             }
 
-            _loggedFailure = failure;
+            _failure = failure;
         }
         finally
         {

@@ -23,6 +23,18 @@ public sealed class ServerCertificate : IDisposable
 
     internal SslStreamCertificateContext Current => _context.Current;
 
+    /// <summary>The certificate in use, and its intermediates.</summary>
+    internal X509Certificate2[] Chain
+    {
+        get
+        {
+            var context = Current;
+            return [context.TargetCertificate, .. context.IntermediateCertificates];
+        }
+    }
+
+    internal string? ReloadFailure => _context.Failure;
+
     /// <summary>Whether a client that connects to <paramref name="host"/> finds that name in the certificate.</summary>
     public bool Covers(string host) => Current.TargetCertificate.MatchesHostname(host);
 

@@ -68,8 +68,7 @@ public static class TlsServices
         {
             foreach (var certificate in certificates)
             {
-                var context = certificate.Current;
-                var expiry = context.IntermediateCertificates.Append(context.TargetCertificate).Min(c => c.Expiry());
+                var expiry = certificate.Chain.Min(c => c.Expiry());
                 yield return new Sample(expiry.ToUnixTimeSeconds(), certificate.Section == TlsSetting.Section ? "http" : "kafka");
             }
 

@@ -37,6 +37,10 @@ public sealed class TlsTrust : IDisposable
     /// <summary>When the first of the configured CAs expires; null if there is none.</summary>
     internal DateTimeOffset? Expiry => _authorities.Current.Min(c => (DateTimeOffset?)c.Expiry());
 
+    internal X509Certificate2Collection Authorities => _authorities.Current;
+
+    internal string? ReloadFailure => _authorities.Failure;
+
     /// <summary>The same as the settings <c>Tls:CaFile</c> and <c>Tls:ServerName</c>.</summary>
     /// <exception cref="InvalidSettingException">One is invalid.</exception>
     public static TlsTrust Of(string caFile, string serverName) =>

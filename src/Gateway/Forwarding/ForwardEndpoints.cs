@@ -1,7 +1,14 @@
+using System.Net;
+using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Status;
 using Baton.Edge.Audit;
 using Baton.Edge.Bodies;
+using Baton.Edge.Jobs;
+using Baton.Gateway.Access;
+using Baton.Gateway.Settings;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Forwarding;
 
@@ -33,7 +40,7 @@ internal static class ForwardEndpoints
 
         // Any node can say it, and their leader is asked first: all pages that are open ask one.
         routes.MapGet("/status/cluster", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
-        routes.MapGet("/status/service", ForwardSurveyAsync);
+        routes.MapGet("/status/service", CheckServiceAsync);
         routes.MapGet("/status/lag", ForwardSurveyAsync);
         routes.MapGet("/metrics/lag", ForwardSurveyAsync);
         routes.MapGet("/metadata/{**rest}", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
@@ -48,11 +55,34 @@ internal static class ForwardEndpoints
     private static Task ReadAsync(string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
         ForwardAsync(context, forwarder, channel, paths: context.Request.Query["salvage"] == "true" ? null : paths);
 
-    private static Task ForwardSurveyAsync(HttpContext context, Forwarder forwarder)
+    private static Task ForwardSurveyAsync(HttpContext context, Forwarder forwarder) =>
+        forwarder.ForwardAsync(SurveyOf(context), context.Response, context.RequestAborted);
+
+    private static ForwardedRequest SurveyOf(HttpContext context)
     {
         var (path, query) = (context.Request.Path.ToUriComponent(), context.Request.QueryString);
-        var request = new ForwardedRequest(HttpMethod.Get, null, path, query, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null));
-        return forwarder.ForwardAsync(request with { Slack = SurveyTime }, context.Response, context.RequestAborted);
+        return new ForwardedRequest(HttpMethod.Get, null, path, query, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null))
+        {
+            Slack = SurveyTime,
+        };
+    }
+
+    // Gateways do not register, so no node can report their jobs.
+    private static async Task CheckServiceAsync(
+        HttpContext context, Forwarder forwarder, JobProblems jobs, IOptions<GatewaySettings> settings)
+    {
+        var ct = context.RequestAborted;
+        var request = SurveyOf(context) with { UserAuthorization = context.UserAuthorization(), IsOfHttpClient = true };
+        using var answer = await forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
+        if (answer.Status != HttpStatusCode.OK || jobs.Problems().ToList() is not { Count: > 0 } own)
+        {
+            await answer.PassOnAsync(context.Response, ct);
+            return;
+        }
+
+        var report = JsonSerializer.Deserialize<ServiceReport>((await answer.BodyAsync(ct)).Span, BatonJson.Options)!;
+        context.Response.Headers.CacheControl = "no-store";
+        await context.Response.WriteAsJsonAsync(report with { Problems = [.. report.Problems, .. own] }, BatonJson.Options, ct);
     }
 
     // Goes to the leader of the first channel, which reports NotLeader for those that it does not lead.

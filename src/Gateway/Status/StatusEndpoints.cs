@@ -1,5 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Drill;
+using Baton.Core.Status;
+using Baton.Edge.Jobs;
 using Baton.Edge.Metrics;
 using Baton.Edge.Oidc;
 using Baton.Gateway.Access;
@@ -24,6 +26,9 @@ internal sealed record GatewayHealth(
 {
     /// <summary>Which access tokens it accepts; absent before 0.5.0.</summary>
     public OidcSummary? Oidc { get; init; }
+
+    /// <summary>Its jobs that are failing; absent if none is. They do not change the status, because it may still serve.</summary>
+    public IReadOnlyList<ServiceProblem>? Problems { get; init; }
 }
 
 /// <summary>Looking at a gateway changes nothing.</summary>
@@ -35,6 +40,9 @@ internal static class StatusEndpoints
     {
         // Load balancers ask by either.
         routes.MapMethods("/health", [HttpMethods.Get, HttpMethods.Head], Health).TakesAnyone();
+
+        // Defines its metric before the first scrape.
+        routes.ServiceProvider.GetRequiredService<JobProblems>();
         var scrape = routes.MapGet(MetricsPath, (MetricRegistry metrics, CancellationToken ct) => metrics.Scrape(ct));
         if (routes.ServiceProvider.GetRequiredService<IOptions<GatewaySettings>>().Value.AnonymousMetrics)
         {
@@ -65,7 +73,12 @@ internal static class StatusEndpoints
     }
 
     private static IResult Health(
-        IOptions<GatewaySettings> settings, RouteTable routes, HeldRequests held, AdvertisedBroker broker, TokenAuthenticator tokens)
+        IOptions<GatewaySettings> settings,
+        RouteTable routes,
+        HeldRequests held,
+        AdvertisedBroker broker,
+        TokenAuthenticator tokens,
+        JobProblems jobs)
     {
         var known = routes.Version >= 0;
         var kafka = broker.Door is null ? null : $"{broker.Host}:{broker.Port}";
@@ -74,6 +87,7 @@ internal static class StatusEndpoints
                 known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka, ProgramVersion.Number)
             {
                 Oidc = tokens.Summary,
+                Problems = jobs.PublicProblems().ToList() is { Count: > 0 } problems ? problems : null,
             },
             BatonJson.Options,
             statusCode: known ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable);

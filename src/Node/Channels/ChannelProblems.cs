@@ -19,7 +19,8 @@ internal sealed record ChannelFailure(Exception Cause, long Timestamp)
 
 /// <summary>The channels that this node should serve and cannot open, write or read.</summary>
 internal sealed class ChannelProblems(
-    ChannelTable channels, WalStore store, ICluster cluster, IOptions<NodeSettings> node, TimeProvider time) : IProblemSource
+    ChannelTable channels, WalStore store, ScannedDamage scanned, ICluster cluster, IOptions<NodeSettings> node, TimeProvider time)
+    : IProblemSource
 {
     /// <summary>A fence counts once it is older than this, and a failed storage call until then.</summary>
     private static readonly TimeSpan Recent = TimeSpan.FromSeconds(15);
@@ -40,6 +41,11 @@ internal sealed class ChannelProblems(
                 && (read.Cause is WalDamagedException || time.GetElapsedTime(read.Timestamp) <= Recent))
             {
                 yield return Problem(led.Name, $"read at LSN {read.Lsn}", new ChannelFailure(read.Cause, read.Timestamp));
+            }
+            else if (scanned.Of(led) is { } damage)
+            {
+                var cause = $"A scan has found damage in the log of channel {led.Name}: {damage.TrimEnd('.')}.";
+                yield return new ServiceProblem(ServiceProblem.Channel, led.Name, cause, $"Run `baton repair {led.Name}`.");
             }
         }
     }

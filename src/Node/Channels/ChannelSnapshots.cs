@@ -1,5 +1,6 @@
 using Baton.Core.Channels;
 using Baton.Core.Metadata;
+using Baton.Core.Status;
 using Baton.Core.Wal;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
@@ -30,6 +31,8 @@ internal sealed partial class ChannelSnapshots(
 
     /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
     private volatile UnlistedSnapshot? _unlisted;
+
+    public JobHealth Health => _worker.Health;
 
     /// <summary>Counts what the opening read towards the next snapshot, and offers the state to the journal.</summary>
     public void Begin(ChannelRecovery recovery)

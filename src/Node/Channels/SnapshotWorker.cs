@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Status;
 using Baton.Node.Status;
 using Baton.Storage.Wal;
 
@@ -39,6 +40,9 @@ internal sealed partial class SnapshotWorker(
     /// <summary>The least intervals of <see cref="Pace"/> between two snapshots, so that they add only 2% to the billed calls.</summary>
     private const int PacesBetween = 300;
 
+    /// <summary>After a failure, if the channel has not grown by enough before.</summary>
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMinutes(1);
+
     private readonly Lock _gate = new();
     private readonly CancellationTokenSource _stop = new();
     private Task _work = Task.CompletedTask;
@@ -48,6 +52,14 @@ internal sealed partial class SnapshotWorker(
     private long _lastAt = time.GetTimestamp();
     private long _records;
     private long _bytes;
+    private ITimer? _retry;
+
+    public JobHealth Health { get; } =
+        new("snapshot", "Check that the node may write and delete in the containers snapshots and wal. Failovers get slower.", time)
+        {
+            Channel = channel,
+            HungAfter = TimeSpan.FromMinutes(10),
+        };
 
     /// <summary>False where the journal's checkpoints keep the next opening short.</summary>
     public bool TakesEarly { get; init; } = true;
@@ -83,6 +95,7 @@ internal sealed partial class SnapshotWorker(
 
         await _stop.CancelAsync();
         await work;
+        CancelRetry();
         _stop.Dispose();
     }
 
@@ -97,7 +110,10 @@ internal sealed partial class SnapshotWorker(
             try
             {
                 using var turn = await turns.TakeAsync(_stop.Token);
+                CancelRetry();
+                Health.Began();
                 Taken(await take(_stop.Token));
+                Health.Succeeded();
             }
             catch (OperationCanceledException) when (_stop.IsCancellationRequested)
             {
@@ -112,8 +128,10 @@ internal sealed partial class SnapshotWorker(
             }
             catch (Exception e)
             {
+                LogFailed(log, Health.IsFailing ? LogLevel.Debug : LogLevel.Warning, e, channel, everyRecords);
+                Health.Failed(e);
+                _retry = time.CreateTimer(_ => Grown(everyRecords, 0), null, RetryAfter, Timeout.InfiniteTimeSpan);
                 metrics.SnapshotFailed();
-                LogFailed(log, e, channel, everyRecords);
             }
         }
     }
@@ -152,8 +170,11 @@ internal sealed partial class SnapshotWorker(
         }
     }
 
+    private void CancelRetry() => _retry?.Dispose();
+
     private void End()
     {
+        Health.Succeeded();
         lock (_gate)
         {
             _ended = true;
@@ -161,10 +182,9 @@ internal sealed partial class SnapshotWorker(
     }
 
     [LoggerMessage(
-        Level = LogLevel.Warning,
         Message = "Channel {Channel}: failed to take a snapshot or to trim the log before it; "
-            + "retrying after at most {EveryRecords} more records")]
-    private static partial void LogFailed(ILogger log, Exception exception, string channel, int everyRecords);
+            + "retrying in a minute, or after {EveryRecords} more records")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception exception, string channel, int everyRecords);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Channel {Channel}: no more snapshots at this term: {Reason}")]
     private static partial void LogEnded(ILogger log, string channel, string reason);

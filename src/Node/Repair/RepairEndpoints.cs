@@ -21,6 +21,7 @@ internal static class RepairEndpoints
 
     public static void AddRepair(this IServiceCollection services) => services
         .AddSingleton<IProblemSource, ChannelProblems>()
+        .AddSingleton<ScannedDamage>()
         .AddSingleton<MemoryRescue>()
         .AddSingleton<OpeningHolds>()
         .AddSingleton<RecordSources>()

@@ -26,6 +26,7 @@ internal sealed partial class RepairJobs(
     LogRepair logs,
     MemoryRescue rescue,
     OpeningHolds holds,
+    ScannedDamage scanned,
     ChannelTable channels,
     ICluster cluster,
     NodeVersions versions,
@@ -97,6 +98,7 @@ internal sealed partial class RepairJobs(
             if (await (await opening)(channel) is { } remains)
             {
                 var (plan, report) = await logs.ScanAsync(remains, ct);
+                scanned.Note(channel, report.Damage is [var first, ..] ? first : null);
 
                 // A closed channel needs a new term, even if its blob is back.
                 var closed = channels.Failures().FirstOrDefault(f => f.Channel == channel && f.Failure.IsDamage).Failure;

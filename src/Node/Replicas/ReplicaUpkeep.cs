@@ -30,5 +30,10 @@ internal sealed class ReplicaUpkeep(ReplicaStore store, ChannelTable channels) :
         }
 
         await store.MaintainAsync(run.Token);
+        if (!store.IsResponding)
+        {
+            // A reader's call hangs, although this run has got by.
+            throw new DiskTimeoutException();
+        }
     }
 }

@@ -81,20 +81,32 @@ internal sealed partial class LogCleaner(
 
     private async Task CleanAsync(LedChannel led, long sinceTxnId, bool isGranted, CancellationToken ct)
     {
+        var health = led.Cleanup.Health;
         try
         {
+            health.Began();
             await led.Transactions.ExpireProducersAsync(time.GetUtcNow().AddMilliseconds(-node.Value.ProducerIdExpirationMs), sinceTxnId);
             await (isGranted ? led.Cleanup.RunAsync(Policy, ct) : led.Cleanup.CheckAsync(Policy, ct));
+
+            // Work that waits for the budget has not been tried again.
+            health.Paused();
+            if (led.Cleanup.Waiting is null)
+            {
+                health.Succeeded();
+            }
         }
         catch (Exception e) when (ct.IsCancellationRequested
             || e is WalFencedException or ObjectDisposedException or ApiException { Error.Code: ApiErrorCode.NotLeader })
         {
+            health.Paused();
             LogStopped(log, led.Name, e.Message);
         }
         catch (Exception e)
         {
             metrics.CleanupFailed();
-            LogFailed(log, e, led.Name, (long)(_interval * BackoffIntervals).TotalMilliseconds);
+            var level = health.IsFailing ? LogLevel.Debug : LogLevel.Warning;
+            LogFailed(log, level, e, led.Name, (long)(_interval * BackoffIntervals).TotalMilliseconds);
+            health.Failed(e);
             await Task.Delay(_interval * BackoffIntervals, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
@@ -104,7 +116,6 @@ internal sealed partial class LogCleaner(
     [LoggerMessage(Level = LogLevel.Debug, Message = "Stopped cleaning channel {Channel}, and its next leader continues: {Reason}")]
     private static partial void LogStopped(ILogger log, string channel, string reason);
 
-    [LoggerMessage(
-        Level = LogLevel.Warning, Message = "Failed to apply retention or compaction to channel {Channel}; retrying in {BackoffMs} ms")]
-    private static partial void LogFailed(ILogger log, Exception exception, string channel, long backoffMs);
+    [LoggerMessage(Message = "Failed to apply retention or compaction to channel {Channel}; retrying in {BackoffMs} ms")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception exception, string channel, long backoffMs);
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Channels;
 using Baton.Core.Replication;
+using Baton.Core.Status;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Node.Broadcasts;
@@ -48,6 +49,14 @@ internal sealed partial class PartitionCleanup(
 
     /// <summary>What the last <see cref="CheckAsync"/> has left for the node's budget.</summary>
     public CleanupRequest? Waiting { get; private set; }
+
+    /// <summary>Kept by the <see cref="LogCleaner"/>. A run may wait for the compactions of all other partitions.</summary>
+    public JobHealth Health { get; } = new(
+        "retention-compaction", "Check that the node may write and delete blobs. Expired and deleted records stay stored.", around.Time)
+    {
+        Channel = led.Name,
+        HungAfter = TimeSpan.FromHours(6),
+    };
 
     /// <summary>Its compaction.</summary>
     public PartitionCompaction Compaction { get; } = new(led, machine, writer, store, around);

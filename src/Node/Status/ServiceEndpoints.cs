@@ -13,6 +13,7 @@ namespace Baton.Node.Status;
 /// <summary>What this node cannot serve, and what the cluster cannot.</summary>
 internal static class ServiceEndpoints
 {
+    /// <summary>Jobs have a metric of their own.</summary>
     private static readonly string[] Kinds =
         [ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Pending];
 

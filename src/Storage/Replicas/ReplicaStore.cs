@@ -54,6 +54,9 @@ public sealed partial class ReplicaStore(IReplicaDisk disk, ReplicaLogOptions op
         }
     }
 
+    /// <summary>No call of the disk is overdue.</summary>
+    public bool IsResponding => _calls.IsResponding;
+
     internal Lock Index { get; } = new();
 
     private bool IsOpen => _opening is { IsCompletedSuccessfully: true };

@@ -71,6 +71,15 @@ public sealed class ServiceCheckTests
         Assert.Equal(kind, Assert.Single(check.Report().Problems).Kind);
     }
 
+    [Fact]
+    public void A_failing_job_is_listed_unless_the_storage_is_down()
+    {
+        var job = new ServiceProblem(ServiceProblem.Job, "n1", "Job snapshot is failing.", "Check it.");
+
+        Assert.Equal([job], Check(problems: job).Report().Problems);
+        Assert.Equal([Throttled], (Check(problems: job) with { Storage = Throttled }).Report().Problems);
+    }
+
     private static ServiceCheck Check(long openTerm = 2, params ServiceProblem[] problems)
     {
         var state = new ClusterState(

@@ -1,7 +1,14 @@
+using Baton.Core.Metadata;
+using Baton.Core.Status;
 using Baton.Edge.Jobs;
 using Baton.Node.Tests.Harness;
+using Baton.Node.Tests.Metadata;
+using Baton.Node.Tests.Status;
+using Baton.Storage.Replicas;
+using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Jobs;
 
@@ -21,5 +28,87 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         Assert.Equal(
             ["replica-deletion", "replica-disk", "audit-trail", "membership"],
             node.Services.GetRequiredService<RunningJobs>().Loops.Take(4).Select(loop => loop.Job.Name));
+    }
+
+    [Fact]
+    public async Task A_new_job_that_fails_is_in_the_status_and_the_metrics_until_it_succeeds()
+    {
+        var job = new FailingJob();
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.StartAsync(fixture, plane, "n1", b => b.Services.AddSingleton(job).AddJobs<FailingJob>());
+
+        var problem = await ReportedAsync(node, "new");
+
+        Assert.Equal(new(ServiceProblem.Job, "n1", "Job new is failing on node n1: It is broken.", "Fix it."), problem);
+        Assert.Equal(1, PrometheusText.Parse(await node.Client.GetStringAsync("metrics")).Value("baton_job_failing", ("name", "new")));
+        job.IsBroken = false;
+        await ClearedAsync(node);
+    }
+
+    [Fact]
+    public async Task Retention_whose_deletes_are_refused_is_a_problem_until_they_pass()
+    {
+        var fault = new StorageFault { Kind = LogCallKind.Delete, Only = "t-0", Broken = true };
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
+        var node = await scene.AddConfiguredAsync(
+            "n1", b => b.Services.AddSingleton<ILogInterceptor>(fault), ("Wal:MaxAttempts", "1"), ("Node:CleanupIntervalMs", "20"));
+        await scene.KnownByAllAsync();
+        await CatalogueScene.WriteAsync(node, new CreateTopic("t", 1, 1, new Dictionary<string, string> { ["retention.ms"] = "1" }));
+        await node.AppendAsync("t-0", "one");
+
+        Assert.Contains("on node n1 for t-0: ", (await ReportedAsync(node, "retention-compaction")).Cause, StringComparison.Ordinal);
+
+        fault.Broken = false;
+        await ClearedAsync(node);
+    }
+
+    [Fact]
+    public async Task A_disk_that_hangs_is_a_problem_until_it_responds()
+    {
+        var responds = new TaskCompletionSource();
+        using var disk = new ModelReplicaDisk { Gate = responds.Task };
+        using var store = new ReplicaStore(disk, new ReplicaLogOptions(), new HastyTime(), NullLogger.Instance);
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var node = await TestNode.StartAsync(fixture, plane, "n1", b => b.Services.AddSingleton(store));
+
+        Assert.EndsWith("does not respond.", (await ReportedAsync(node, "replica-disk")).Cause, StringComparison.Ordinal);
+
+        responds.SetResult();
+        await ClearedAsync(node);
+    }
+
+    private static async Task<ServiceProblem> ReportedAsync(TestNode node, string job)
+    {
+        ServiceProblem? found = null;
+        await Eventually.HoldsAsync(async () => (found = (await ProblemsAsync(node)).Find(IsOfJob)) is not null, $"{job} is reported");
+        return found!;
+
+        bool IsOfJob(ServiceProblem problem) => problem.Cause.StartsWith($"Job {job} ", StringComparison.Ordinal);
+    }
+
+    private static Task ClearedAsync(TestNode node) => Eventually.HoldsAsync(async () => await ProblemsAsync(node) is [], "all is well");
+
+    private static Task<List<ServiceProblem>> ProblemsAsync(TestNode node) =>
+        TestNode.OkAsync<List<ServiceProblem>>(node.Client.GetAsync("status/problems"));
+
+    /// <summary>Timeouts take a tenth of their time.</summary>
+    private sealed class HastyTime : TimeProvider
+    {
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period) =>
+            base.CreateTimer(callback, state, dueTime > TimeSpan.Zero ? dueTime / 10 : dueTime, period);
+    }
+
+    private sealed class FailingJob : IJobSource
+    {
+        public bool IsBroken { get; set; } = true;
+
+        public IEnumerable<Job> Jobs() =>
+        [
+            new("new", "Fix it.", _ => IsBroken ? throw new IOException("It is broken.") : Task.CompletedTask)
+            {
+                Interval = TimeSpan.FromMilliseconds(10),
+                Grace = TimeSpan.Zero,
+            },
+        ];
     }
 }

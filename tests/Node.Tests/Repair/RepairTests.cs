@@ -35,6 +35,18 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
     }
 
     [Fact]
+    public async Task Damage_that_only_a_scan_has_found_is_reported_until_it_is_repaired()
+    {
+        await using var scene = await DamagedAsync();
+
+        await scene.ScanAsync("dry-run");
+        await RepairScene.RunAsync(scene.Leader, new RepairRequest("of-other-channels", Scan: ["other"]));
+
+        Assert.Equal($"Run `baton repair {Channel}`.", Assert.Single(scene.Problems).Fix);
+        await scene.RepairAsync();
+    }
+
+    [Fact]
     public async Task A_repair_gives_up_nothing_that_its_scan_has_not_reported()
     {
         await using var scene = await DamagedAsync();

@@ -73,6 +73,21 @@ public sealed class SnapshotWorkerTests : IDisposable
         await Eventually.HoldsAsync(() => Taken == 2, "it is tried again");
     }
 
+    [Fact]
+    public async Task A_failure_is_a_problem_until_the_retry_which_an_idle_channel_gets_after_a_minute()
+    {
+        var time = new FakeTimeProvider();
+        await using var worker = New(
+            _ => Interlocked.Increment(ref _taken) == 1 ? throw new IOException("refused") : Task.FromResult<long?>(1), time);
+        worker.Grown(100, 0);
+        await Eventually.HoldsAsync(() => Failures() == 1, "it has failed");
+        Assert.Equal("refused", worker.Health.Problem);
+
+        time.Advance(TimeSpan.FromMinutes(1));
+
+        await Eventually.HoldsAsync(() => worker.Health.Problem is null, "the retry has succeeded");
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]

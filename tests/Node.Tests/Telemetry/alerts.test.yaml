@@ -71,6 +71,10 @@ tests:
         values: 1x40
       - series: baton_service_problems{baton_cluster="b",kind="storage"}
         values: 0x40
+      - series: baton_job_failing{baton_cluster="a",name="spill"}
+        values: 1x40
+      - series: baton_job_failing{baton_cluster="b",name="spill"}
+        values: 0x40
       - series: baton_consumer_lag_seconds{baton_cluster="a",group="g",topic="t"}
         values: 400x40
       - series: baton_consumer_lag_seconds{baton_cluster="b",group="g",topic="t"}
@@ -104,6 +108,7 @@ tests:
           - { labels: '{alertname="BatonFailoverWaits", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonCertificateExpires", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonNotServing", baton_cluster="a"}', value: 1 }
+          - { labels: '{alertname="BatonJobFailing", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonConsumerBehind", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonLimitNear", baton_cluster="a"}', value: 1 }
           - { labels: '{alertname="BatonLimitRejects", baton_cluster="a"}', value: 2 }

@@ -201,8 +201,9 @@ function showVerdict(status) {
   const [grade, title] = isStorageDown ? ['bad', 'The storage account is failing']
     : channelCount === 0 ? ['quiet', 'There are no channels yet']
     : offlineCount > 0 ? ['bad', `${offlineCount} of ${count(channelCount, 'channel')} without a leader`]
-    : problems.some(p => p.kind !== 'pending') ? ['bad', 'Not everything is being served']
+    : problems.some(p => p.kind !== 'pending' && p.kind !== 'job') ? ['bad', 'Not everything is being served']
     : unmirrored.length > 0 ? ['bad', 'Not everything is being mirrored']
+    : problems.some(p => p.kind === 'job') ? ['part', 'Background work is failing']
     : problems.length > 0 ? ['part', 'Not everything is being served yet']
     : [rest.length > 0 ? 'part' : 'good', 'Every channel has a leader'];
   draw('verdict', { grade, title, rest, pause, unserved, unmirrored }, () => [

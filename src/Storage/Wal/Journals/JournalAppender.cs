@@ -1,4 +1,5 @@
 using System.Buffers;
+using Baton.Core.Status;
 using Baton.Core.Wal;
 using Microsoft.Extensions.Logging;
 
@@ -43,6 +44,8 @@ internal sealed class JournalAppender(long id, WalStore store)
 
     /// <inheritdoc cref="SegmentChoice.PrefersTable"/>
     public bool PrefersTable => _choice.PrefersTable;
+
+    public JobHealth LowLatencyHealth => _choice.Health;
 
     /// <summary>What the next block may hold beside its headers.</summary>
     public int MaxBodyBytes => PrefersTable ? SegmentChoice.MaxTableBodyBytes : store.Options.MaxBlockBodyBytes;

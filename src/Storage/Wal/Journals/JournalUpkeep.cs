@@ -1,3 +1,4 @@
+using Baton.Core.Status;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Journals;
@@ -10,6 +11,7 @@ internal sealed class JournalUpkeep
 {
     private const int CheckpointBlocks = 2_000;
     private const long CheckpointBytes = 64 * 1024 * 1024;
+    private const string Fix = "Check that the node may write and delete in the container wal. The journal grows meanwhile.";
 
     private static readonly TimeSpan Tick = TimeSpan.FromSeconds(1);
 
@@ -36,6 +38,7 @@ internal sealed class JournalUpkeep
     public JournalUpkeep(Journal journal, WalStore store)
     {
         (_journal, _store, _trimmedAt) = (journal, store, store.Time.GetTimestamp());
+        Health = new JobHealth("journal-trim", Fix, store.Time) { HungAfter = TimeSpan.FromMinutes(10) };
         Flushes = new JournalFlushes(journal, store, Wake);
         using (ExecutionContext.SuppressFlow())
         {
@@ -47,6 +50,9 @@ internal sealed class JournalUpkeep
     public Task Stopped { get; }
 
     public JournalFlushes Flushes { get; }
+
+    /// <summary>Of the checkpoints and trims.</summary>
+    public JobHealth Health { get; }
 
     private WalOptions Options => _store.Options;
 
@@ -231,19 +237,24 @@ internal sealed class JournalUpkeep
         }
 
         (_trimmedAt, _isTrimUrgent) = (_store.Time.GetTimestamp(), false);
+
+        // A trim that has failed may have changed the directory, and left the segments.
         var known = _store.Directory.Known;
-        return ReferenceEquals(TrimOf(checkpoint: null)(known), known) ? null : () => TrimAsync(null);
+        return !Health.IsFailing && ReferenceEquals(TrimOf(checkpoint: null)(known), known) ? null : () => TrimAsync(null);
     }
 
     private async Task TidyAsync(Func<Task> tidy)
     {
         try
         {
+            Health.Began();
             await tidy().ConfigureAwait(false);
+            Health.Succeeded();
         }
         catch (Exception failure)
         {
-            var level = _journal.Stop.IsCancellationRequested ? LogLevel.Debug : LogLevel.Warning;
+            var level = _journal.Stop.IsCancellationRequested || Health.IsFailing ? LogLevel.Debug : LogLevel.Warning;
+            Health.Failed(failure);
             _store.Logger.Log(
                 level, failure, "Failed to checkpoint or trim journal {Journal}; the next failover may take longer", _journal.Id);
             await Task.Delay(Rest, _store.Time, _journal.Stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

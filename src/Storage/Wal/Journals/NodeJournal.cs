@@ -1,3 +1,5 @@
+using Baton.Core.Status;
+
 namespace Baton.Storage.Wal.Journals;
 
 /// <summary>Opens channels in a node's journal: the one place where it is decided which journal may write a channel.</summary>
@@ -82,6 +84,15 @@ public sealed class NodeJournal(WalStore store, string owner, int opensAtOnce) :
         var request = new OpenRequest(channel, term, replay, withdrawn);
         Enqueue(request);
         return request.Opened.Task;
+    }
+
+    /// <summary>The work behind the acknowledgements: the spill, and the present journal's trims and low-latency mode.</summary>
+    public IEnumerable<JobHealth> Health()
+    {
+        JobHealth[] ofJournal = Current is { Stop.IsCancellationRequested: false } journal
+            ? [journal.Upkeep.Health, journal.Appender.LowLatencyHealth]
+            : [];
+        return store.Spill is { } spill ? [spill.Health, .. ofJournal] : ofJournal;
     }
 
     /// <summary>Keeps an idle journal from writing until <paramref name="append"/> returns, so that its appends share a block.</summary>

@@ -1,3 +1,4 @@
+using Baton.Core.Status;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Storage.Wal.Journals;
@@ -40,6 +41,13 @@ internal sealed class SegmentChoice(long journal, WalStore store)
     // The last absence because of a slow table.
     private (TimeSpan Length, TimeSpan EndsAt) _slowAbsence;
 
+    /// <summary>Fails when the table is left for a fault of its own. To leave it for a large block or a high load is no failure.</summary>
+    public JobHealth Health { get; } = new(
+        "low-latency", "Check the table WalJournals and its permissions. Writes go to blobs, and try the table again later.", store.Time)
+    {
+        ForgetAfter = 2 * MaxAbsence,
+    };
+
     /// <summary>The next block goes to the table, unless it gives a reason to leave.</summary>
     public bool PrefersTable => IsEnabled && Now >= _returnsAt;
 
@@ -65,7 +73,8 @@ internal sealed class SegmentChoice(long journal, WalStore store)
         var isTooLarge = prefersTable ? size > AzureTableSegments.MaxBlockBytes : entries.Any(e => e.Body.Length > MaxTableBodyBytes);
         if (isTooLarge || _bytes > BurstBytes)
         {
-            Leave(isTooLarge ? "a block is too large for a row" : "its load is too high for a table partition");
+            var reason = isTooLarge ? "a block is too large for a row" : "its load is too high for a table partition";
+            StayAway(reason, MinAbsence, failure: null);
             return false;
         }
 
@@ -84,6 +93,12 @@ internal sealed class SegmentChoice(long journal, WalStore store)
     /// <summary>An append to the table that began at <paramref name="beganAt"/> is durable.</summary>
     public void Appended(long beganAt)
     {
+        // The append that was retried until the table was left proves nothing.
+        if (PrefersTable)
+        {
+            Health.Succeeded();
+        }
+
         if (_latency.Add(beganAt) is not { } mean || mean <= store.JournalPace.Interval + BlobAppend)
         {
             return;
@@ -99,6 +114,12 @@ internal sealed class SegmentChoice(long journal, WalStore store)
     public void Leave(string reason, Exception? failure = null) => Leave(reason, MinAbsence, failure);
 
     private void Leave(string reason, TimeSpan absence, Exception? failure)
+    {
+        Health.Failed(failure is null ? reason : $"{reason}: {JobHealth.ReasonOf(failure)}");
+        StayAway(reason, absence, failure);
+    }
+
+    private void StayAway(string reason, TimeSpan absence, Exception? failure)
     {
         if (PrefersTable)
         {

@@ -1,3 +1,4 @@
+using Baton.Core.Status;
 using Baton.Core.Wal;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.Logging;
@@ -20,6 +21,10 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
     private readonly Dictionary<int, SpillFile> _files = [];
     private int _lastFile;
     private long? _failedAt;
+
+    /// <summary>Fails with any call, and succeeds with a write.</summary>
+    public JobHealth Health { get; } =
+        new("spill", $"Check the folder {FolderName} in 'Replicas:Folder'. Flushes are smaller and cost more meanwhile.", time);
 
     /// <summary>The space that the files take.</summary>
     public long UsedBytes
@@ -71,6 +76,7 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
 
         if (await TryAsync(_calls.RunAsync(Write)).ConfigureAwait(false))
         {
+            Health.Succeeded();
             return spilled;
         }
 
@@ -117,7 +123,30 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
     }
 
     /// <summary>Deletes the files that are not held, those of an earlier process too. Never fails.</summary>
-    internal Task SweepAsync() => TryAsync(_calls.RunAsync(Sweep));
+    internal async Task SweepAsync()
+    {
+        // The next spill may be days away, and status must not show a folder that has been fixed until then.
+        if (Health.IsFailing && BudgetBytes > 0 && await TryAsync(_calls.RunAsync(Probe)).ConfigureAwait(false))
+        {
+            Health.Succeeded();
+        }
+
+        await TryAsync(_calls.RunAsync(Sweep)).ConfigureAwait(false);
+    }
+
+    // Its file is not held, so the sweep deletes it.
+    private bool Probe()
+    {
+        int number;
+        lock (_gate)
+        {
+            number = ++_lastFile;
+        }
+
+        disk.Acquire();
+        disk.Write(number, 0, [new byte[1]]);
+        return true;
+    }
 
     private bool Sweep()
     {
@@ -157,7 +186,8 @@ public sealed class SpillFiles(IReplicaDisk disk, TimeProvider time, ILogger log
         catch (Exception failure)
         {
             // Of any type: a file size limit, for one, is an ArgumentOutOfRangeException.
-            var level = BudgetBytes > 0 ? LogLevel.Warning : LogLevel.Debug;
+            var level = Health.IsFailing ? LogLevel.Debug : LogLevel.Warning;
+            Health.Failed(failure);
             logger.Log(level, failure, "Failed to use 'Replicas:Folder' for unflushed records; flushing in smaller blocks for a minute");
             lock (_gate)
             {

@@ -23,6 +23,8 @@ internal sealed class JournalNode : IAsyncDisposable
 
     public JournalUpkeep Upkeep => Journal.Current!.Upkeep;
 
+    public string[] FailingJobs => [.. Journal.Health().Where(job => job.Problem is not null).Select(job => job.Name)];
+
     public async Task<LedLog> OpenAsync(string channel, long term, bool writesState = true)
     {
         var state = new LogState();

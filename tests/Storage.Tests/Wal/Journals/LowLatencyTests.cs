@@ -137,6 +137,7 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
         }
 
         Assert.Equal(stays, IsInTable(node));
+        Assert.Equal(stays ? [] : ["low-latency"], node.FailingJobs);
         Assert.Equal(10, (await node.OpenAsync("ch", 2)).State.Texts.Count);
     }
 
@@ -206,6 +207,22 @@ public sealed class LowLatencyTests(StorageFixture fixture) : IClassFixture<Stor
 
         Assert.Equal(["a"], (await node.OpenAsync("ch", 2)).State.Texts);
         Assert.Equal(1, _storage.Calls);
+    }
+
+    [Fact]
+    public async Task A_table_that_is_down_is_a_problem_until_a_write_returns_to_it()
+    {
+        _storage.Failures = int.MaxValue;
+        await using var node = NewNode(_storage);
+        var log = await node.OpenAsync("ch", 1);
+        await log.Append("a").Durable;
+        Assert.Equal(["low-latency"], node.FailingJobs);
+
+        _storage.Failures = 0;
+        node.Time.Advance(TimeSpan.FromMinutes(1));
+        await log.Append("b").Durable;
+
+        Assert.Empty(node.FailingJobs);
     }
 
     private static JournalNode NewNode(IWalStorage storage) =>

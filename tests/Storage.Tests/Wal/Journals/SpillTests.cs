@@ -80,6 +80,23 @@ public sealed class SpillTests
         }
     }
 
+    [Fact]
+    public async Task A_disk_that_fails_is_a_problem_until_it_works_although_nothing_more_is_spilled()
+    {
+        await using var node = NewNode();
+        var disk = node.Node.AddDisk();
+        disk.IsFull = true;
+        await FillAsync(10, 2 * KiB, await node.OpenAllAsync(1, Channels));
+        await node.Node.WaitAsync(() => node.Node.FailingJobs is ["spill"] && node.Node.Journal.UnflushedBytes < MiB / 2);
+
+        node.Node.Time.Advance(TimeSpan.FromMinutes(1));
+        await node.Node.Store.Spill!.SweepAsync();
+        Assert.Equal(["spill"], node.Node.FailingJobs);
+
+        disk.IsFull = false;
+        await node.Node.WaitAsync(() => node.Node.FailingJobs is [] && disk.Files.IsEmpty, step: TimeSpan.FromSeconds(10));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
