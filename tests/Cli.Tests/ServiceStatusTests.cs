@@ -1,6 +1,8 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Core.Status;
+using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cli.Tests;
@@ -55,5 +57,42 @@ public sealed class ServiceStatusTests
 
         Assert.Equal(1, run.ExitCode);
         Assert.Matches(@"It has expired\.\s+Renew it\.", run.Output);
+    }
+
+    [Theory]
+    [InlineData(null, 0, true)]
+    [InlineData(FollowState.CatchingUp, 5, true)]
+    [InlineData(FollowState.Disconnected, 5, false)]
+    [InlineData(FollowState.Diverged, 5, false)]
+    public async Task Status_waits_for_a_replica_that_is_catching_up_and_not_for_one_that_fell_out_of_sync(
+        FollowState? following, long flushedLsn, bool waits)
+    {
+        await using var pair = await ScriptedPair.StartAsync();
+        var reads = 0;
+        ShowReplica(pair, () => new("n2", ReplicaMode.Sync, reads++ < 2 ? default : ReplicaProgress.InSync, flushedLsn, following));
+
+        var run = await pair.Operator.RunAsync("status", "--cluster", "b");
+
+        Assert.StartsWith(waits ? "All is well." : "! 1 channel with an out-of-sync replica: ch.", run.Lines[^1], StringComparison.Ordinal);
+    }
+
+    [LongFact]
+    public async Task A_new_replica_that_stays_behind_is_a_problem()
+    {
+        await using var pair = await ScriptedPair.StartAsync();
+        ShowReplica(pair, () => new("n2", ReplicaMode.Sync, ReplicaProgress.CatchingUp, 0, FollowState.Following));
+
+        var run = await pair.Operator.RunAsync("status", "--cluster", "b");
+
+        Assert.StartsWith("! 1 channel with an out-of-sync replica: ch.", run.Lines[^1], StringComparison.Ordinal);
+    }
+
+    private static void ShowReplica(ScriptedPair pair, Func<ReplicaView> replica)
+    {
+        ScriptedPair.Show(pair.B, "b", null, "ch");
+        NodeView[] nodes = [new("n1", pair.B.Address, 1, Failed: false, null, 1, null)];
+        pair.B.Answers["/api/topology"] = () => Results.Json(
+            new TopologyView("b", 1, ClusterRole.Standalone, nodes, [new("ch", "n1", 1, [replica()], ChannelAvailability.Online)]),
+            BatonJson.Options);
     }
 }

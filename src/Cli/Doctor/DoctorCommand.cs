@@ -48,7 +48,7 @@ internal static class DoctorCommand
         ClusterApi cluster, int probeTimeoutSeconds, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         yield return OfSettings(cluster.Cluster);
-        var (sight, failure) = await TryAsync(() => ClusterSight.LookAsync(cluster, ServiceStatus.SettleTime, cancellationToken));
+        var (sight, failure) = await TryAsync(() => ClusterSight.SettledAsync(cluster, cancellationToken));
         if (sight is null)
         {
             yield return failure!;

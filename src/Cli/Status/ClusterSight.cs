@@ -36,13 +36,38 @@ internal sealed record ClusterSight(
     /// <summary>What it cannot serve.</summary>
     public required ServiceReport Service { get; init; }
 
+    /// <summary>The channels whose replicas are catching up and are no problem yet; null if there is none.</summary>
+    public IReadOnlyList<string>? CatchingUp { get; init; }
+
+    /// <summary>Waits for a failover or a new topic that is making progress, and returns the outcome.</summary>
+    public static async Task<ClusterSight> SettledAsync(ClusterApi cluster, CancellationToken ct)
+    {
+        var replicas = new ReplicaCatchUp();
+        var sight = await LookAsync(cluster, ServiceStatus.SettleTime, replicas, ct);
+        if (sight.CatchingUp is null || sight.Service.IsStorageDown)
+        {
+            return sight;
+        }
+
+        do
+        {
+            await Task.Delay(ServiceStatus.PollInterval, Machine.Time, ct);
+        }
+        while (replicas.Observe(await cluster.GetAsync<TopologyView>("api/topology", ct)).Count > 0);
+
+        return await LookAsync(cluster, ServiceStatus.SettleTime, replicas, ct);
+    }
+
     /// <summary>Checks the service first, which may wait for a failover, so that the rest shows the outcome.</summary>
-    public static async Task<ClusterSight> LookAsync(ClusterApi cluster, TimeSpan settleTime, CancellationToken cancellationToken)
+    public static async Task<ClusterSight> LookAsync(
+        ClusterApi cluster, TimeSpan settleTime, ReplicaCatchUp replicas, CancellationToken cancellationToken)
     {
         var service = await ServiceStatus.ReadAsync(cluster, settleTime, cancellationToken);
         try
         {
-            return await ReadAsync(cluster, service, cancellationToken);
+            var sight = await ReadAsync(cluster, service, cancellationToken);
+            sight = sight with { CatchingUp = replicas.Observe(sight.Topology) is { Count: > 0 } channels ? channels : null };
+            return sight with { Problems = Problem.In(sight) };
         }
         catch (NoAnswerException) when (service is { IsStorageDown: true, Problems: [var storage, ..] })
         {
@@ -62,13 +87,12 @@ internal sealed record ClusterSight(
         var mirror = MirrorAsync(cluster, await configuration, cancellationToken);
         var source = await OtherCluster.SourceAsync(cluster, await configuration, cancellationToken);
         IReadOnlyList<CdcTaskView> replication = [.. (await tasks).Tasks.Where(t => t.State != CdcTaskState.Ended)];
-        var sight = new ClusterSight(cluster.Now, await configuration, await topology, replication, source, await operations, [])
+        return new ClusterSight(cluster.Now, await configuration, await topology, replication, source, await operations, [])
         {
             Mirror = await mirror,
             Gateway = await gateway,
             Service = service,
         };
-        return sight with { Problems = Problem.In(sight) };
     }
 
     /// <summary>How many copies of a channel could lead it now.</summary>

@@ -20,7 +20,7 @@ internal sealed record Problem(string What, string Fix)
         .. sight.Service.Problems.Select(p => new Problem(p.Cause, p.Fix)),
         .. sight.Service.IsStorageDown ? OfStorageOutage(sight) : OfChannels(sight.Topology),
         .. OfRole(sight),
-        .. sight.Service.IsStorageDown ? [] : OfNodes(sight).Concat(OfReplicas(sight.Topology)),
+        .. sight.Service.IsStorageDown ? [] : OfNodes(sight).Concat(OfReplicas(sight)),
         .. sight.Gateway?.Problems ?? [],
         .. OfMirroring(sight),
         .. OfReplication(sight),
@@ -130,11 +130,12 @@ internal sealed record Problem(string What, string Fix)
         }
     }
 
-    private static IEnumerable<Problem> OfReplicas(TopologyView topology)
+    private static IEnumerable<Problem> OfReplicas(ClusterSight sight)
     {
-        var behind = topology.Channels
+        var behind = sight.Topology.Channels
             .Where(c => ClusterSight.Ready(c) < c.Replicas.Count(r => r.Leaving != true))
             .Select(c => c.Name)
+            .Except(sight.CatchingUp ?? [], StringComparer.Ordinal)
             .ToList();
         if (behind.Count > 0)
         {

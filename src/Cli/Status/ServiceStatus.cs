@@ -9,8 +9,10 @@ internal static class ServiceStatus
     /// <summary>How long a new topic or a failover may make no progress before its channels count as a problem.</summary>
     public static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(15);
 
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
+    /// <summary>How long they may take in all.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
+
+    public static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
 
     /// <summary>The first report with no problem or a definite one, or one unchanged for <paramref name="settleTime"/>.</summary>
     public static async Task<ServiceReport> ReadAsync(ClusterApi cluster, TimeSpan settleTime, CancellationToken ct)

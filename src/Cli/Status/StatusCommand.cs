@@ -30,13 +30,14 @@ internal static class StatusCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
-        var code = await OnceAsync(asked, cancellationToken);
+        var replicas = new ReplicaCatchUp();
+        var code = await OnceAsync(asked, replicas, cancellationToken);
         while (asked.Parsed.GetValue(Watch))
         {
             try
             {
                 await Task.Delay(Between, Machine.Time, cancellationToken);
-                code = await OnceAsync(asked, cancellationToken);
+                code = await OnceAsync(asked, replicas, cancellationToken);
             }
             catch (NoAnswerException e)
             {
@@ -52,10 +53,11 @@ internal static class StatusCommand
         return code;
     }
 
-    private static async Task<int> OnceAsync(Asked asked, CancellationToken cancellationToken)
+    private static async Task<int> OnceAsync(Asked asked, ReplicaCatchUp replicas, CancellationToken cancellationToken)
     {
-        var settleTime = asked.Parsed.GetValue(Watch) ? TimeSpan.Zero : ServiceStatus.SettleTime;
-        var sight = await ClusterSight.LookAsync(asked.Cluster, settleTime, cancellationToken);
+        var sight = asked.Parsed.GetValue(Watch)
+            ? await ClusterSight.LookAsync(asked.Cluster, TimeSpan.Zero, replicas, cancellationToken)
+            : await ClusterSight.SettledAsync(asked.Cluster, cancellationToken);
         asked.Print(sight, () => Print(asked, sight));
         asked.Output.Flush();
         return sight.Problems.Count == 0 ? ExitCode.Clean : ExitCode.Wrong;
@@ -92,6 +94,11 @@ internal static class StatusCommand
         {
             var undo = "After maintenance, run `baton drain NODE --undo`.";
             console.MarkupLine($"[yellow]Drained:[/] {Printable.Cell($"{InWords.Few(drained)}. {undo}")}");
+        }
+
+        if (sight.CatchingUp is { } catchingUp)
+        {
+            console.MarkupLine($"[yellow]Catching up:[/] {Printable.Cell($"replicas of {InWords.Few(catchingUp)}.")}");
         }
 
         foreach (var operation in sight.Operations.Take(MostOperations))
