@@ -1,4 +1,3 @@
-using System.Net.Http.Headers;
 using Azure.Core;
 using Baton.Edge.Access;
 using Baton.Edge.Answers;
@@ -11,6 +10,7 @@ using Baton.Edge.Limits;
 using Baton.Edge.Links;
 using Baton.Edge.Metrics;
 using Baton.Edge.Oidc;
+using Baton.Edge.Peers;
 using Baton.Edge.Queries;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
@@ -62,9 +62,6 @@ namespace Baton.Node;
 /// <summary>Puts a node together: settings, storage, membership, endpoints.</summary>
 internal static class NodeApplication
 {
-    /// <summary>Key of the client for calls to other nodes on behalf of the metadata.</summary>
-    public const string PeerHttp = "peers";
-
     /// <summary>A node that is ready to be started.</summary>
     /// <param name="args">Settings from the command line, over those of the environment.</param>
     /// <param name="configure">Last word on settings and services, for tests.</param>
@@ -213,12 +210,11 @@ internal static class NodeApplication
         services.AddSingleton<NodeMetrics>();
         services.AddSingleton<RequestMetrics>();
         services.AddSingleton(s => new ControlPlaneClient(
-            Http(s, new ControlPlaneDates(s.GetRequiredService<AgreedTime>(), Connections(s))),
+            ConnectToControlPlane(s),
             s.GetRequiredService<IOptions<NodeSettings>>(),
             s.GetRequiredService<IOptions<ClusterSettings>>(),
             s.GetRequiredService<IOptions<ControlPlaneSettings>>(),
-            s.GetRequiredService<NodeMetrics>(),
-            s.GetRequiredService<TimeProvider>()));
+            s.GetRequiredService<NodeMetrics>()));
         services.AddSingleton<ClusterTables>();
         services.AddSingleton<ICluster>(s => s.GetRequiredService<ClusterTables>());
         services.AddSingleton(s => new StatusReader(
@@ -271,13 +267,11 @@ internal static class NodeApplication
         services.AddLinkHandler<ProduceHandler>(LinkApi.Produce, Caller.Client);
         services.AddSingleton<ILinks>(s =>
         {
-            var cluster = s.GetRequiredService<IOptions<ClusterSettings>>().Value;
             var follow = s.GetRequiredService<IOptions<FollowSettings>>().Value;
-            var peers = s.GetRequiredKeyedService<HttpClient>(PeerHttp);
             var (ping, silence) = (TimeSpan.FromMilliseconds(follow.FeedIdleMs), TimeSpan.FromMilliseconds(follow.SilenceMs));
             return new LinkPool(
-                (request, ct) => peers.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct),
-                new LinkPoolOptions(cluster.Secret, () => cluster.Id, ping, silence),
+                s.GetRequiredService<OwnNodes>(),
+                new LinkPoolOptions(ping, silence),
                 s.GetRequiredService<TimeProvider>(),
                 s.GetRequiredService<ILogger<LinkPool>>());
         });
@@ -348,7 +342,6 @@ internal static class NodeApplication
         services.AddSingleton<CleanupLimits>();
         services.AddJobs<LogCleaner>();
         services.AddSingleton<MetadataMetrics>();
-        services.AddSingleton<PeerAnswers>();
         services.AddSingleton<MetadataLeader>();
         services.AddSingleton<ForwardStamps>();
         services.AddSingleton<TopicInitializer>();
@@ -365,8 +358,7 @@ internal static class NodeApplication
         services.AddOidc();
         services.AddSingleton<UserAccess>();
 
-        services.AddKeyedSingleton(PeerHttp, (s, _) =>
-            Http(s, s.GetRequiredService<Connector>().CreateHandler(new ConnectionOptions { ConnectTimeout = TimeSpan.FromSeconds(2) })));
+        services.AddSingleton(ConnectToNodes);
         services.AddSingleton<ForwardingLoop>();
         services.AddSingleton<MetadataForwarder>();
         services.AddSingleton<PartitionForwarder>();
@@ -415,15 +407,25 @@ internal static class NodeApplication
         }
     }
 
-    private static HttpMessageHandler Connections(IServiceProvider services) =>
-        services.GetRequiredService<Connector>().CreateHandler(new ConnectionOptions { UsesProxy = true, FollowsRedirects = true });
-
-    /// <summary>A client that says which node calls: who reads another's log sees it there. Each call has a limit of its own.</summary>
-    private static HttpClient Http(IServiceProvider services, HttpMessageHandler handler)
+    private static OwnNodes ConnectToNodes(IServiceProvider services)
     {
-        var http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
-        var id = services.GetRequiredService<IOptions<NodeSettings>>().Value.Id;
-        http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("baton-node", id));
-        return http;
+        var cluster = services.GetRequiredService<IOptions<ClusterSettings>>().Value;
+        var options = new ConnectionOptions { ConnectTimeout = TimeSpan.FromSeconds(2) };
+        var connections = services.GetRequiredService<Connector>().CreateHandler(options);
+        return new OwnNodes(ClientOfThisNode(services, connections), cluster.Secret, () => cluster.Id);
     }
+
+    private static PeerClient ConnectToControlPlane(IServiceProvider services)
+    {
+        var options = new ConnectionOptions { UsesProxy = true, FollowsRedirects = true };
+        var connections = services.GetRequiredService<Connector>().CreateHandler(options);
+        return ClientOfThisNode(services, new ControlPlaneDates(services.GetRequiredService<AgreedTime>(), connections));
+    }
+
+    // The user agent shows in the other server's log which node has called.
+    private static PeerClient ClientOfThisNode(IServiceProvider services, HttpMessageHandler connections) =>
+        new(connections, services.GetRequiredService<TimeProvider>())
+        {
+            UserAgent = $"baton-node/{services.GetRequiredService<IOptions<NodeSettings>>().Value.Id}",
+        };
 }

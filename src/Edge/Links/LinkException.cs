@@ -27,8 +27,4 @@ public sealed class LinkException(LinkFault fault, string message, Exception? ca
 {
     /// <summary>Why.</summary>
     public LinkFault Fault => fault;
-
-    /// <summary><paramref name="other"/> has responded at the address of <paramref name="node"/>.</summary>
-    public static LinkException Stranger(LinkPeer node, string other) =>
-        new(LinkFault.Stranger, $"the address of node {node.NodeId} is served by {other}");
 }

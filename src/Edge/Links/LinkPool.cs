@@ -1,25 +1,20 @@
 using System.Net;
-using Baton.Edge.Access;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Edge.Links;
 
 /// <summary>How a process links to nodes.</summary>
-/// <param name="Secret">Decides which APIs it may call.</param>
-/// <param name="ClusterId">The nodes' cluster; null while it is unknown.</param>
 /// <param name="PingInterval">How often it pings.</param>
 /// <param name="Silence">How long a node may be silent, also before it accepts the link.</param>
-public sealed record LinkPoolOptions(string? Secret, Func<string?> ClusterId, TimeSpan PingInterval, TimeSpan Silence)
+public sealed record LinkPoolOptions(TimeSpan PingInterval, TimeSpan Silence)
 {
     /// <summary>What it asks nodes for.</summary>
     public string Protocol { get; init; } = LinkPool.Protocol;
 }
 
 /// <summary>One link to each node, opened by an HTTP upgrade when it is first needed. Retries and backoff are the callers'.</summary>
-public sealed partial class LinkPool(
-    Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage>> send, LinkPoolOptions options, TimeProvider time, ILogger log)
-    : ILinks, IDisposable
+public sealed partial class LinkPool(OwnNodes nodes, LinkPoolOptions options, TimeProvider time, ILogger log) : ILinks, IDisposable
 {
     /// <summary>The node's route.</summary>
     public const string Path = "/link";
@@ -61,18 +56,21 @@ public sealed partial class LinkPool(
     {
         ArgumentNullException.ThrowIfNull(node);
         using var limit = new CancellationTokenSource(options.Silence, time);
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node.Endpoint.AsFolder(), $".{path}"));
-        request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {options.Secret}");
+        var peer = nodes.Node(node.NodeId, node.Endpoint);
+        using var request = peer.CreateRequest(HttpMethod.Get, path);
         request.Headers.TryAddWithoutValidation("Connection", "Upgrade");
         request.Headers.TryAddWithoutValidation("Upgrade", protocol);
         HttpResponseMessage? response = null;
         try
         {
-            response = await send(request, limit.Token);
-            var other = await AnswerOrigin.StrangerAsync(response, node.Endpoint, node.NodeId, options.ClusterId(), send, limit.Token);
-            return other is not null ? throw LinkException.Stranger(node, other)
-                : response.StatusCode == HttpStatusCode.SwitchingProtocols ? await response.Content.ReadAsStreamAsync(limit.Token)
+            response = await peer.SendAsync(request, limit.Token);
+            return response.StatusCode == HttpStatusCode.SwitchingProtocols
+                ? await response.Content.ReadAsStreamAsync(limit.Token)
                 : throw new LinkException(LinkFault.Declined, $"it responded {(int)response.StatusCode} to GET {path}");
+        }
+        catch (StrangerException e)
+        {
+            throw new LinkException(LinkFault.Stranger, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException or ObjectDisposedException)
         {

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Time;
 using Baton.Core.Witness;
 using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
 using Microsoft.Extensions.Options;
@@ -22,7 +22,8 @@ public sealed class FailureMessages : IDisposable
 
     private readonly TimeProvider _time;
     private readonly IMessageQueues? _queues;
-    private readonly HttpClient _http;
+    private readonly PeerClient _client;
+    private readonly Peer _controlPlane;
     private readonly string _apiPath;
 
     /// <summary>Sends by <paramref name="queues"/> where there are any.</summary>
@@ -32,9 +33,9 @@ public sealed class FailureMessages : IDisposable
         ArgumentNullException.ThrowIfNull(controlPlane);
         ArgumentNullException.ThrowIfNull(connector);
         (_time, _queues) = (time, queues);
-        _http = connector.CreateClient(new ConnectionOptions { ConnectTimeout = CallTimeout, UsesProxy = true, FollowsRedirects = true });
-        _http.BaseAddress = controlPlane.Value.Url!.AsFolder();
-        controlPlane.Value.Authorize(_http);
+        var options = new ConnectionOptions { ConnectTimeout = CallTimeout, UsesProxy = true, FollowsRedirects = true };
+        _client = new PeerClient(connector.CreateHandler(options), time);
+        _controlPlane = _client.ControlPlane(controlPlane.Value);
         _apiPath = controlPlane.Value.ApiPath;
     }
 
@@ -118,37 +119,22 @@ public sealed class FailureMessages : IDisposable
         _queues is not null ? EnqueueAsync(_queues, report, cancellationToken) : PostAsync("witness/reports", report, cancellationToken);
 
     /// <inheritdoc/>
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _client.Dispose();
 
-    private async Task PostAsync<T>(string route, T report, CancellationToken cancellationToken)
+    private async Task PostAsync(string route, object report, CancellationToken cancellationToken)
     {
-        // Buffered, so that a Content-Length goes out: the Functions host loses chunked bodies.
-        using var body = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(report, BatonJson.Options));
-        body.Headers.ContentType = new("application/json");
         try
         {
-            var path = new Uri($"{_apiPath}/{route}", UriKind.Relative);
-            using var limit = new Deadline(CallTimeout, _time, cancellationToken);
-            using var answer = await _http.PostAsync(path, body, limit.Token);
-            if (!answer.IsSuccessStatusCode)
-            {
-                throw NotTaken($"it responded {(int)answer.StatusCode}");
-            }
+            var response = await _controlPlane.CallAsync(PeerRequest.Post($"{_apiPath}/{route}", report, CallTimeout), cancellationToken);
+            response.EnsureSuccess();
         }
-        catch (HttpRequestException e)
+        catch (PeerCallException e)
         {
-            throw NotTaken(e.Message);
-        }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
-        {
-            throw NotTaken("the request timed out");
+            throw new ApiException(ApiErrorCode.Unavailable, $"the report was not accepted: {e.Message}");
         }
     }
 
     private static string Text(UrgentFailoverMessage message) => JsonSerializer.Serialize(message, BatonJson.Options);
 
     private static ApiException Invalid(string detail) => new(ApiErrorCode.InvalidArgument, detail);
-
-    private static ApiException NotTaken(string detail) =>
-        new(ApiErrorCode.Unavailable, $"the control plane did not accept the report: {detail}");
 }

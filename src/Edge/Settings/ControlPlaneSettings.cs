@@ -1,4 +1,3 @@
-using System.Net.Http.Headers;
 using Baton.Edge.Connections;
 using Microsoft.Extensions.Options;
 
@@ -9,8 +8,6 @@ public sealed class ControlPlaneSettings
 {
     /// <summary>Configuration section.</summary>
     public const string Section = "ControlPlane";
-
-    private string? _gatewaySecret;
 
     /// <summary>Base address of the function app.</summary>
     public Uri? Url { get; set; }
@@ -23,27 +20,15 @@ public sealed class ControlPlaneSettings
 
     /// <summary>Why the process has no credential; null where it has one.</summary>
     internal string? MissingCredential => Key.Length > 0 || UsesGatewaySecret ? null
-        : _gatewaySecret is null ? "ControlPlane:Key is empty: give a function key of the control plane."
+        : GatewaySecret is null ? "ControlPlane:Key is empty: give a function key of the control plane."
         : "ControlPlane:Key is empty, and so is Cluster:GatewaySecret: give the control plane's gateway secret.";
 
-    private bool UsesGatewaySecret => Key.Length == 0 && _gatewaySecret is { Length: > 0 };
+    internal string? GatewaySecret { get; private set; }
+
+    internal bool UsesGatewaySecret => Key.Length == 0 && GatewaySecret is { Length: > 0 };
 
     /// <summary>Makes these the settings of a gateway, which sends <paramref name="secret"/> if it has no <see cref="Key"/>.</summary>
-    public void UseGatewaySecret(string secret) => _gatewaySecret = secret;
-
-    /// <summary>Has <paramref name="http"/> send this process's credential with every request.</summary>
-    public void Authorize(HttpClient http)
-    {
-        ArgumentNullException.ThrowIfNull(http);
-        if (UsesGatewaySecret)
-        {
-            http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", _gatewaySecret);
-        }
-        else
-        {
-            http.DefaultRequestHeaders.Add("x-functions-key", Key);
-        }
-    }
+    public void UseGatewaySecret(string secret) => GatewaySecret = secret;
 }
 
 /// <summary>Checks <see cref="ControlPlaneSettings"/>.</summary>

@@ -99,7 +99,7 @@ internal sealed partial class UserCache(
         var (began, wait) = (time.GetTimestamp(), leader is null ? FollowerWait : LeaderWait);
         try
         {
-            var view = await nodes.UsersAsync(asked.Leader!, routes.ClusterId, _view.Lsn, wait, end.Token);
+            var view = await nodes.UsersAsync(asked.Leader!, _view.Lsn, wait, end.Token);
             if (!Take(view) && time.GetElapsedTime(began) < wait / 2)
             {
                 run.BackOff();

@@ -3,7 +3,6 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Answers;
-using Baton.Edge.Connections;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Gateway.Forwarding;
@@ -71,11 +70,11 @@ internal sealed class HttpFetchSession(LinkPeer node, NodeConnections nodes, Tim
 
     private async Task<(ChannelRead[] Reads, int NeededBytes)> PostAsync(FetchRequest fetch, long roomBytes, CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(node.Endpoint.AsFolder(), "channels/fetch"));
-        request.Headers.TryAddWithoutValidation("Authorization", nodes.Authorization);
+        var peer = nodes.Http(node);
+        using var request = peer.CreateRequest(HttpMethod.Post, "channels/fetch");
         request.Content =
             new RepeatableBody(JsonSerializer.SerializeToUtf8Bytes(fetch, BatonJson.Options), "application/json").ForAttempt();
-        using var response = await nodes.SendAsync(node, request, ct);
+        using var response = await peer.SendAsync(request, ct);
         if (!response.IsSuccessStatusCode)
         {
             var problem = await response.Content.ReadFromJsonAsync<Problem>(BatonJson.Options, ct);

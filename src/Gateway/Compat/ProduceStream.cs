@@ -4,8 +4,8 @@ using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Edge.Compat;
-using Baton.Edge.Connections;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Edge.Produce;
 using Baton.Gateway.Forwarding;
 
@@ -75,18 +75,22 @@ internal sealed class ProduceStream
             return new(null, Problem.From(new(code, $"node {_node.NodeId} takes one batch at a time, and no transactions")));
         }
 
-        var address = new Uri(_node.Endpoint.AsFolder(), $"channels/{header.Channel}/messages");
-        using var request = new HttpRequestMessage(HttpMethod.Post, address) { Content = new ReadOnlyMemoryContent(batch) };
+        var peer = _nodes.Http(_node);
+        using var request = peer.CreateRequest(HttpMethod.Post, $"channels/{header.Channel}/messages");
+        request.Content = new ReadOnlyMemoryContent(batch);
         request.Content.Headers.ContentType = new(KafkaBatch.MediaType);
-        request.Headers.TryAddWithoutValidation("Authorization", _nodes.Authorization);
         request.Headers.Add(BatonHeaders.Term, header.Term > 0 ? [$"{header.Term}"] : []);
         request.Headers.Add(BatonHeaders.Producer, header.Stamp is { } stamp ? [stamp.ToHeader()] : []);
         try
         {
-            using var response = await _nodes.SendAsync(_node, request, ct);
+            using var response = await peer.SendAsync(request, ct);
             return response.IsSuccessStatusCode
                 ? new(await response.Content.ReadFromJsonAsync<AppendResponse>(BatonJson.Options, ct))
                 : new(null, await response.Content.ReadFromJsonAsync<Problem>(BatonJson.Options, ct));
+        }
+        catch (StrangerException e)
+        {
+            throw new LinkException(LinkFault.Stranger, e.Message);
         }
         catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
         {

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Baton.Edge.Connections;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 
 namespace Baton.Gateway.Forwarding;
 
@@ -15,7 +16,7 @@ internal static class AttemptFault
         HttpRequestException { InnerException: LinkException } or LinkException { Fault: LinkFault.NotConnected } =>
             Of(fault.InnerException!, nodeId),
         OperationCanceledException => AttemptResult.Of(RetryReason.ConnectTimeout, $"no connection to node {nodeId}: timed out"),
-        LinkException { Fault: LinkFault.Stranger } => AttemptResult.Of(RetryReason.Stranger, fault.Message),
+        StrangerException or LinkException { Fault: LinkFault.Stranger } => AttemptResult.Of(RetryReason.Stranger, fault.Message),
         LinkException { Fault: LinkFault.Abandoned } =>
             AttemptResult.Of(RetryReason.AttemptTimeout, $"the request to node {nodeId} timed out: {fault.Message}"),
         LinkException { Fault: LinkFault.Invalid or LinkFault.Declined } => Unreadable(nodeId),

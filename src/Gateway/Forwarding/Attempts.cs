@@ -3,6 +3,7 @@ using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -93,11 +94,12 @@ internal sealed class Attempts(
         HttpResponseMessage? response = null;
         try
         {
-            using var message = Message(request, stamp, leader, waitLeft, isFirst);
-            using var tracked = monitor.Track(leader.NodeId);
             var peer = NodeConnections.PeerOf(leader);
+            var http = nodes.Http(peer);
+            using var message = Message(request, http, stamp, leader, waitLeft, isFirst);
+            using var tracked = monitor.Track(leader.NodeId);
             response = (request.IsOfHttpClient ? null : await HttpCalls.SendAsync(nodes.Links, peer, message, attempt.Token))
-                ?? await nodes.SendAsync(peer, message, attempt.Token);
+                ?? await http.SendAsync(message, attempt.Token);
             tracked.Responded();
             var answer = await NodeAnswer.ReadAsync(response, memory, attempt, _timeout, time);
             if (answer.Status is not (HttpStatusCode.MisdirectedRequest or HttpStatusCode.ServiceUnavailable))
@@ -138,14 +140,13 @@ internal sealed class Attempts(
         }
     }
 
-    private HttpRequestMessage Message(ForwardedRequest request, string? stamp, RouteEntry leader, TimeSpan waitLeft, bool isFirst)
+    private static HttpRequestMessage Message(
+        ForwardedRequest request, Peer node, string? stamp, RouteEntry leader, TimeSpan waitLeft, bool isFirst)
     {
-        var address = string.Concat(leader.Endpoint.AbsoluteUri.TrimEnd('/'), request.Target(waitLeft, isFirst));
-        var message = new HttpRequestMessage(request.Method, new Uri(address, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }))
-        {
-            Content = request.Body.ForAttempt(),
-        };
-        message.Headers.TryAddWithoutValidation("Authorization", request.UserAuthorization ?? nodes.Authorization);
+        var peer = request.UserAuthorization is { } user ? node.OnBehalfOf(user) : node;
+        var verbatim = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
+        var message = peer.CreateRequest(request.Method, request.Target(waitLeft, isFirst), verbatim);
+        message.Content = request.Body.ForAttempt();
         request.Author?.AddTo(message);
         if (leader.Term > 0)
         {

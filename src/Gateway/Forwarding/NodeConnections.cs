@@ -1,7 +1,7 @@
 using Baton.Core.Api;
-using Baton.Edge.Access;
 using Baton.Edge.Connections;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
@@ -11,8 +11,7 @@ namespace Baton.Gateway.Forwarding;
 /// <summary>This gateway's connections to the nodes: one link to each for all Kafka clients, and a pool for HTTP clients.</summary>
 internal sealed class NodeConnections : IDisposable
 {
-    private readonly HttpMessageInvoker _http;
-    private readonly RouteTable _routes;
+    private readonly OwnNodes _nodes;
 
     public NodeConnections(
         RouteTable routes,
@@ -22,52 +21,35 @@ internal sealed class NodeConnections : IDisposable
         TimeProvider time,
         ILogger<LinkPool> log)
     {
-        (_routes, Authorization) = (routes, $"Bearer {cluster.Value.SecretForNodes}");
-        _http = new HttpMessageInvoker(connector.CreateHandler(new ConnectionOptions
+        var connections = connector.CreateHandler(new ConnectionOptions
         {
             ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.ConnectTimeoutMs),
             TimesHandshake = false,
             Lifetime = TimeSpan.FromMinutes(10),
             Forwards = true,
-        }));
+        });
+        _nodes = new OwnNodes(new PeerClient(connections, time), cluster.Value.SecretForNodes, () => routes.ClusterId);
         Time = time;
         Silence = TimeSpan.FromMilliseconds(Math.Max(4_000, settings.Value.ConnectTimeoutMs + settings.Value.AttemptTimeoutMs));
-        var options = new LinkPoolOptions(cluster.Value.SecretForNodes, () => routes.ClusterId, TimeSpan.FromSeconds(1), Silence);
-        Links = new LinkPool(_http.SendAsync, options with { Protocol = LinkPool.GatewayProtocol }, time, log);
+        var options = new LinkPoolOptions(TimeSpan.FromSeconds(1), Silence) { Protocol = LinkPool.GatewayProtocol };
+        Links = new LinkPool(_nodes, options, time, log);
     }
 
     public LinkPool Links { get; }
 
     public TimeProvider Time { get; }
 
-    /// <summary>The header with this gateway's secret.</summary>
-    public string Authorization { get; }
-
     /// <summary>After this a link is replaced: its connection may be dead while the node lives.</summary>
     public TimeSpan Silence { get; }
 
     public static LinkPeer PeerOf(RouteEntry node) => new(node.NodeId, node.Endpoint, node.Incarnation);
 
-    /// <summary>Sends a request over HTTP, and returns when the response's headers have arrived.</summary>
-    /// <exception cref="LinkException">Another server has responded.</exception>
-    public async Task<HttpResponseMessage> SendAsync(LinkPeer node, HttpRequestMessage request, CancellationToken ct)
-    {
-        var response = await _http.SendAsync(request, ct);
-        try
-        {
-            var other = await AnswerOrigin.StrangerAsync(response, node.Endpoint, node.NodeId, _routes.ClusterId, _http.SendAsync, ct);
-            return other is null ? response : throw LinkException.Stranger(node, other);
-        }
-        catch
-        {
-            response.Dispose();
-            throw;
-        }
-    }
+    /// <summary>The node over HTTP, with this gateway's secret.</summary>
+    public Peer Http(LinkPeer node) => _nodes.Node(node.NodeId, node.Endpoint);
 
     public void Dispose()
     {
         Links.Dispose();
-        _http.Dispose();
+        _nodes.Dispose();
     }
 }

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Retries;
 using Baton.Edge.Jobs;
+using Baton.Edge.Peers;
 using Baton.Edge.Telemetry;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Status;
@@ -117,7 +118,7 @@ internal sealed partial class RouteFollower(
         try
         {
             var route = node is not null
-                ? await client.OfNodeAsync(node, routes.ClusterId, since, looks ? LookWait : PollWait, looks, end.Token)
+                ? await client.OfNodeAsync(node, since, looks ? LookWait : PollWait, looks, end.Token)
                 : await client.OfControlPlaneAsync(since < 0 || looks ? null : since, PollWait, end.Token);
             if (route?.Version < since)
             {
@@ -140,7 +141,7 @@ internal sealed partial class RouteFollower(
         {
             return null;
         }
-        catch (RouteException e)
+        catch (PeerCallException e)
         {
             metrics.Polled("failed", node is not null);
             return e.Message;

@@ -51,8 +51,7 @@ internal sealed partial class CdcRunner : IAsyncDisposable
     private CdcRunner(CdcTaskView task, CdcSource source, CdcSurroundings around)
     {
         (_task, _source, _around) = (task, source, around);
-        _target = new TargetClient(
-            around.Http, task, source.ClusterId, TimeSpan.FromMilliseconds(around.Settings.RequestTimeoutMs), around.Time);
+        _target = new TargetClient(around.Http, task, source.ClusterId, TimeSpan.FromMilliseconds(around.Settings.RequestTimeoutMs));
         _terms = new DeliveryTerms(source.ClusterId, task.TargetCluster, task.ConfigLsn);
         _movedAt = around.Time.GetTimestamp();
         _work = Task.Run(() => RunAsync(_stop.Token));

@@ -1,23 +1,24 @@
 using System.Net;
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Core.Time;
 using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Cdc;
 
 /// <summary>HTTP to other clusters. No proxy, no cookies, and no redirects: a token goes to the address that the configuration gives, and to the nodes that are named there.</summary>
-internal sealed class TargetHttp(IOptions<CdcSettings> settings, Connector connector) : IDisposable
+internal sealed class TargetHttp(IOptions<CdcSettings> settings, Connector connector, TimeProvider time) : IDisposable
 {
     /// <summary>Bytes of an answer; the routes of a thousand channels take a tenth of it.</summary>
     private const int MaxAnswerBytes = 4 * 1024 * 1024;
 
-    /// <summary>The client. Every call has a limit of its own.</summary>
-    public HttpClient Client { get; } = connector.CreateClient(
-        new ConnectionOptions { ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.RequestTimeoutMs) }, MaxAnswerBytes);
+    public PeerClient Client { get; } = new(
+        connector.CreateHandler(new ConnectionOptions { ConnectTimeout = TimeSpan.FromMilliseconds(settings.Value.RequestTimeoutMs) }),
+        time)
+    {
+        MaxResponseBytes = MaxAnswerBytes,
+    };
 
     public void Dispose() => Client.Dispose();
 }
@@ -27,8 +28,7 @@ internal sealed class TargetHttp(IOptions<CdcSettings> settings, Connector conne
 /// <param name="task">What is sent, to whom.</param>
 /// <param name="clusterId">This cluster.</param>
 /// <param name="timeout">What one call may take.</param>
-/// <param name="time">The clock of the timeout.</param>
-internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clusterId, TimeSpan timeout, TimeProvider time)
+internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clusterId, TimeSpan timeout)
 {
     /// <summary>How often one request follows a hint to another node before the route is asked again.</summary>
     private const int MaxHops = 2;
@@ -50,11 +50,10 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         }
 
         var request = new ReplicateRequest(clusterId, task.Channel, records) { Followed = followed };
-        var body = JsonSerializer.SerializeToUtf8Bytes(request, BatonJson.Options);
         TargetAnswer answer;
         for (var hops = 0; ; hops++)
         {
-            (answer, var hint) = await PostAsync(_leader!, body, records.Count, ct);
+            (answer, var hint) = await PostAsync(_leader!, request, records.Count, ct);
             if (hint is null || hint == _leader || hops == MaxHops)
             {
                 break;
@@ -79,18 +78,17 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         }
 
         var problem = await CallAsync(
-            HttpMethod.Get,
-            new Uri(address, "api/replication/route"),
-            null,
-            async (answer, token) =>
+            address,
+            PeerRequest.Get("api/replication/route", timeout),
+            response =>
             {
-                if (answer.StatusCode != HttpStatusCode.OK)
+                if (response.Status != HttpStatusCode.OK)
                 {
-                    return (await ClassifyAsync(answer, token)).Answer;
+                    return Classify(address, response).Answer;
                 }
 
-                var route = await answer.Content.ReadFromJsonAsync<RouteView>(BatonJson.Options, token);
-                if (route?.Channels is null || !route.Channels.TryGetValue(task.TargetChannel, out var entry) || entry is not { Endpoint.IsAbsoluteUri: true })
+                var route = response.Read<RouteView>();
+                if (route.Channels is null || !route.Channels.TryGetValue(task.TargetChannel, out var entry) || entry is not { Endpoint.IsAbsoluteUri: true })
                 {
                     return TargetAnswer.Retry(
                         "no_leader", $"cluster {task.TargetCluster} reports no leader for channel {task.TargetChannel}");
@@ -110,57 +108,47 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         return problem;
     }
 
-    private async Task<(TargetAnswer Answer, Uri? Hint)> PostAsync(Uri leader, byte[] body, int records, CancellationToken ct)
+    private async Task<(TargetAnswer Answer, Uri? Hint)> PostAsync(Uri leader, ReplicateRequest request, int records, CancellationToken ct)
     {
         Uri? hint = null;
         var answer = await CallAsync(
-            HttpMethod.Post,
-            new Uri(leader.AsFolder(), $"channels/{task.TargetChannel}/replicate"),
-            body,
-            async (answer, token) =>
+            leader,
+            PeerRequest.Post($"channels/{task.TargetChannel}/replicate", request, timeout),
+            response =>
             {
-                if (answer.StatusCode == HttpStatusCode.OK)
+                if (response.Status == HttpStatusCode.OK)
                 {
-                    return await answer.Content.ReadFromJsonAsync<ReplicateResponse>(BatonJson.Options, token) is { } response && response.Appended + response.Ignored == records
-                        ? TargetAnswer.Taken(response)
+                    return response.Read<ReplicateResponse>() is var taken && taken.Appended + taken.Ignored == records
+                        ? TargetAnswer.Taken(taken)
                         : TargetAnswer.Retry(
                             "nonsense", $"the response of {leader.Authority} does not account for the {records} records sent");
                 }
 
-                (var problem, hint) = await ClassifyAsync(answer, token);
+                (var problem, hint) = Classify(leader, response);
                 return problem;
             },
             ct);
         return (answer!, hint);
     }
 
-    private async Task<TargetAnswer?> CallAsync(HttpMethod method, Uri address, byte[]? body, Func<HttpResponseMessage, CancellationToken, Task<TargetAnswer?>> read, CancellationToken ct)
+    private async Task<TargetAnswer?> CallAsync(
+        Uri address, PeerRequest request, Func<PeerResponse, TargetAnswer?> read, CancellationToken ct)
     {
-        using var limit = new Deadline(timeout, time, ct);
-        using var request = new HttpRequestMessage(method, address);
         try
         {
-            request.Headers.Authorization = string.IsNullOrEmpty(task.Token) ? null : new AuthenticationHeaderValue("Bearer", task.Token);
-            if (body is not null)
-            {
-                request.Content = new ByteArrayContent(body);
-                request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-            }
-
-            using var answer = await http.Client.SendAsync(request, limit.Token);
-            return await read(answer, limit.Token);
+            return read(await http.Client.OtherCluster(address, task.Token).CallAsync(request, ct));
         }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        catch (PeerCallException e) when (e.Fault == PeerFault.TimedOut)
         {
             return TargetAnswer.Retry("timeout", $"no response from {address.Authority} within {timeout.TotalMilliseconds} ms");
         }
-        catch (HttpRequestException e)
+        catch (PeerCallException e)
         {
-            return TargetAnswer.Retry("unreachable", $"{address.Authority} cannot be reached: {e.Message}");
+            return TargetAnswer.Retry(e.Fault == PeerFault.Unreachable ? "unreachable" : "nonsense", e.Message);
         }
-        catch (Exception e) when (e is JsonException or InvalidOperationException or IOException or NotSupportedException)
+        catch (NotSupportedException)
         {
-            return TargetAnswer.Retry("nonsense", $"{address.Authority} sent an invalid response");
+            return TargetAnswer.Retry("nonsense", $"the address of the leader at {address.Authority} is neither http nor https");
         }
         catch (FormatException)
         {
@@ -169,10 +157,10 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         }
     }
 
-    private async Task<(TargetAnswer Answer, Uri? Hint)> ClassifyAsync(HttpResponseMessage answer, CancellationToken ct)
+    private (TargetAnswer Answer, Uri? Hint) Classify(Uri address, PeerResponse response)
     {
-        var (status, problem) = ((int)answer.StatusCode, await ProblemOfAsync(answer, ct));
-        var reason = $"{answer.RequestMessage!.RequestUri!.Authority} responded {status}: {Short(problem?.Detail ?? "no detail")}";
+        var (status, problem) = ((int)response.Status, response.ReadProblem());
+        var reason = $"{address.Authority} responded {status}: {Short(problem?.Detail ?? "no detail")}";
         return (status switch
         {
             401 or 403 => TargetAnswer.Refused("unauthorized", $"{reason} (the token of cluster {task.TargetCluster} in the configuration must be its Cluster:ReplicationSecret)"),
@@ -180,8 +168,8 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
             409 => TargetAnswer.Refused("refused", reason),
             421 => TargetAnswer.Retry("not_leader", reason),
             408 => TargetAnswer.Retry("timeout", reason),
-            429 => TargetAnswer.Retry("overloaded", reason, AfterOf(answer)),
-            >= 500 => TargetAnswer.Retry("unavailable", reason, AfterOf(answer)),
+            429 => TargetAnswer.Retry("overloaded", reason, response.RetryAfter),
+            >= 500 => TargetAnswer.Retry("unavailable", reason, response.RetryAfter),
             _ => TargetAnswer.Wrong(reason),
         }, status == 421 && problem?.Leader?.Endpoint is { IsAbsoluteUri: true } hint ? hint : null);
     }
@@ -191,20 +179,6 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
         string.Equals(departure.By, task.TargetCluster, StringComparison.Ordinal)
         && string.Equals(departure.From.ClusterId, clusterId, StringComparison.Ordinal)
         && string.Equals(departure.From.Channel, task.Channel, StringComparison.Ordinal);
-
-    private static async Task<Problem?> ProblemOfAsync(HttpResponseMessage answer, CancellationToken ct)
-    {
-        try
-        {
-            return await answer.Content.ReadFromJsonAsync<Problem>(BatonJson.Options, ct);
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            return null;
-        }
-    }
-
-    private static TimeSpan? AfterOf(HttpResponseMessage answer) => answer.Headers.RetryAfter?.Delta;
 
     private static string Short(string text) => text.Length <= MaxReasonLength ? text : text[..MaxReasonLength];
 

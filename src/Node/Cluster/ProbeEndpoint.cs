@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Detection;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Baton.Edge.Queries;
 using Baton.Node.Access;
 using Baton.Node.Answers;
@@ -23,7 +23,7 @@ internal static class ProbeEndpoint
         ICluster cluster,
         Membership membership,
         WaitingReaders readers,
-        [FromKeyedServices(NodeApplication.PeerHttp)] HttpClient http,
+        OwnNodes nodes,
         TimeProvider time)
     {
         var query = context.Request.Query;
@@ -41,15 +41,15 @@ internal static class ProbeEndpoint
             && (incarnation == 0 || incarnation == node.Incarnation)
             && PingWitness.WitnessTimeout(TimeSpan.FromMilliseconds(asked), membership.Watch.PingTimeoutMs, state.Channels.Count)
                 is { } timeout
-            ? await PingAsync(http, node.Endpoint, timeout, time, context.RequestAborted)
+            ? await PingAsync(nodes, node.Endpoint, timeout, time, context.RequestAborted)
             : ProbeResult.Unknown;
         return Results.Json(new ProbeResponse(result), BatonJson.Options);
     }
 
-    private static async Task<ProbeResult> PingAsync(HttpClient http, Uri node, TimeSpan timeout, TimeProvider time, CancellationToken ct)
+    private static async Task<ProbeResult> PingAsync(OwnNodes nodes, Uri node, TimeSpan timeout, TimeProvider time, CancellationToken ct)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var pinging = NodePing.SendAsync(http, node, end.Token);
+        var pinging = nodes.PingAsync(node, end.Token);
 
         // Taken after the call, which is slow the first time.
         var began = time.GetTimestamp();

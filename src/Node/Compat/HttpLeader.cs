@@ -1,10 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Net.Http.Headers;
 using System.Threading.Channels;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Time;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Storage.Wal;
@@ -14,8 +13,7 @@ namespace Baton.Node.Compat;
 
 /// <summary>The logs of a released leader that has only a feed for each channel. It has no journal, so queries go to storage.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore holds no handle.")]
-internal sealed class HttpLeader(Uri leader, HttpClient http, string? secret, WalStore store, FollowSettings settings, TimeProvider time)
-    : ILeaderLogs
+internal sealed class HttpLeader(Peer leader, WalStore store, FollowSettings settings, TimeProvider time) : ILeaderLogs
 {
     private readonly SemaphoreSlim _storageReads = new(4);
     private readonly TaskCompletionSource _unreachable = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -119,8 +117,8 @@ internal sealed class HttpLeader(Uri leader, HttpClient http, string? secret, Wa
 
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, HttpContent? content, CancellationToken ct)
     {
-        using var request = new HttpRequestMessage(method, new Uri(leader.AsFolder(), $"channels/{path}")) { Content = content };
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", secret);
-        return await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
+        using var request = leader.CreateRequest(method, $"channels/{path}");
+        request.Content = content;
+        return await leader.SendAsync(request, ct);
     }
 }

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.WebSockets;
 using Baton.Core.Wal;
-using Baton.Edge.Connections;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Node.Replicas;
 using Baton.Node.Replicas.Feed;
 using Baton.Node.Settings;
@@ -13,12 +13,7 @@ namespace Baton.Node.Compat;
 
 /// <summary>Follows a leader before 0.4.0: the <see cref="FeedHandler"/> runs on this node, and calls that leader's routes.</summary>
 internal sealed class ReleasedLeaders(
-    [FromKeyedServices(NodeApplication.PeerHttp)] HttpClient http,
-    WalStore store,
-    IOptions<NodeSettings> node,
-    IOptions<ClusterSettings> cluster,
-    IOptions<FollowSettings> settings,
-    TimeProvider time)
+    OwnNodes nodes, WalStore store, IOptions<NodeSettings> node, IOptions<FollowSettings> settings, TimeProvider time)
 {
     /// <summary>The leader may have been upgraded since it declined the link. After this long, the link is tried again.</summary>
     private static readonly TimeSpan UpgradedFor = TimeSpan.FromSeconds(10);
@@ -26,23 +21,20 @@ internal sealed class ReleasedLeaders(
     /// <summary>A <see cref="LinkFallback"/>.</summary>
     public async Task<ILink> ConnectAsync(Uri leader, CancellationToken ct)
     {
-        var address = new UriBuilder(new Uri(leader.AsFolder(), $"feeds?replica={node.Value.Id}"))
-        {
-            Scheme = leader.Scheme == Uri.UriSchemeHttps ? Uri.UriSchemeWss : Uri.UriSchemeWs,
-        };
+        var peer = nodes.Node(nodeId: "", leader).CheckingOriginOf(statuses: []);
         var socket = new ClientWebSocket { Options = { KeepAliveInterval = TimeSpan.Zero, CollectHttpResponseDetails = true } };
-        socket.Options.SetRequestHeader("Authorization", $"Bearer {cluster.Value.Secret}");
         ct.Register(socket.Dispose);
         try
         {
-            await socket.ConnectAsync(address.Uri, http, ct).WaitAsync(TimeSpan.FromMilliseconds(settings.Value.SilenceMs), time, ct);
+            await peer.ConnectAsync(socket, $"feeds?replica={node.Value.Id}", ct)
+                .WaitAsync(TimeSpan.FromMilliseconds(settings.Value.SilenceMs), time, ct);
             var logs = new SocketLeader(new FeedSocket(socket, WalBatchCodec.MaxSizeBytes, settings.Value, time));
             var lifetime = socket.HttpResponseHeaders!.ContainsKey(FeedSocket.LinkHeader) ? UpgradedFor : Timeout.InfiniteTimeSpan;
             return new LocalLink(new FeedHandler(logs, settings, time), logs.RunAsync(ct).WaitAsync(lifetime, time, ct));
         }
         catch (WebSocketException) when (socket.HttpStatusCode == HttpStatusCode.NotFound)
         {
-            var logs = new HttpLeader(leader, http, cluster.Value.Secret, store, settings.Value, time);
+            var logs = new HttpLeader(peer, store, settings.Value, time);
             return new LocalLink(new FeedHandler(logs, settings, time), logs.Unreachable.WaitAsync(ct));
         }
         catch (Exception e) when (e is WebSocketException or TimeoutException)

@@ -1,10 +1,7 @@
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Core.Time;
-using Baton.Edge.Connections;
 using Baton.Edge.Jobs;
+using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
@@ -16,16 +13,14 @@ namespace Baton.Node.Metadata;
 /// is counted, told, and the copy is made anew from the log.
 /// </summary>
 internal sealed partial class AntiEntropy(
-    [FromKeyedServices(NodeApplication.PeerHttp)] HttpClient http,
+    OwnNodes nodes,
     MetadataCopy copy,
     MetadataLeader leader,
     MetadataFollower follower,
     ChannelTable channels,
     MetadataMetrics metrics,
-    IOptions<ClusterSettings> cluster,
     IOptions<NodeSettings> node,
     IOptions<MetadataSettings> settings,
-    TimeProvider time,
     ILogger<AntiEntropy> log) : IJobSource
 {
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(10);
@@ -78,15 +73,13 @@ internal sealed partial class AntiEntropy(
 
     private async Task<MetadataStatus?> AskAsync(LeaderHint known, CancellationToken ct)
     {
-        using var limit = new Deadline(CallTimeout, time, ct);
         try
         {
-            using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(known.Endpoint.AsFolder(), "metadata/status?hash=true"));
-            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret);
-            using var answer = await http.SendAsync(request, limit.Token);
-            return answer.IsSuccessStatusCode ? await answer.Content.ReadFromJsonAsync<MetadataStatus>(BatonJson.Options, limit.Token) : null;
+            var request = PeerRequest.Get("metadata/status?hash=true", CallTimeout);
+            var response = await nodes.Node(known.NodeId, known.Endpoint).CallAsync(request, ct);
+            return response.IsSuccess ? response.Read<MetadataStatus>() : null;
         }
-        catch (Exception e) when (e is HttpRequestException or JsonException or InvalidOperationException || (e is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (PeerCallException e)
         {
             LogNotCompared(log, known.NodeId, e.Message);
             return null;

@@ -1,11 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
@@ -31,7 +28,7 @@ internal sealed partial class DeletedChannels(
     ControlPlaneClient controlPlane,
     ICluster cluster,
     MetadataCopy copy,
-    PeerAnswers peers,
+    OwnNodes peers,
     IOptions<ClusterSettings> settings,
     IOptions<MetadataSettings> metadata,
     TimeProvider time,
@@ -138,7 +135,7 @@ internal sealed partial class DeletedChannels(
             });
             return problem;
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (PeerCallException)
         {
             return $"node {node.NodeId}, which leads a partition, does not respond";
         }
@@ -146,13 +143,8 @@ internal sealed partial class DeletedChannels(
 
     private async Task<HttpStatusCode> SendAsync(NodeView node, ChannelView channel, string action, object body, CancellationToken ct)
     {
-        using var limit = new Deadline(CallTimeout, time, ct);
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(node.Endpoint.AsFolder(), $"channels/{channel.Name}/{action}"));
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
-        request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options));
-        request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        using var response = await peers.SendAsync(request, new LeaderHint(node.NodeId, node.Endpoint, channel.Term), limit.Token);
-        return response.StatusCode;
+        var request = PeerRequest.Post($"channels/{channel.Name}/{action}", body, CallTimeout);
+        return (await peers.Node(node.NodeId, node.Endpoint).CallAsync(request, ct)).Status;
     }
 
     private async Task<DeletedTopicChannels> DeleteAsync(LedChannel led, ChannelView[] channels, CancellationToken ct)

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Audit;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 
 namespace Baton.Node.Metadata;
 
@@ -53,15 +53,15 @@ internal sealed record ForwardedRequest(HttpMethod Method, string Target, string
 
     /// <summary>The request to a leader.</summary>
     /// <param name="to">The leader.</param>
+    /// <param name="term">Its term.</param>
     /// <param name="nodeId">This node.</param>
     /// <param name="stamp">A stamp for one that has none.</param>
-    public HttpRequestMessage To(LeaderHint to, string nodeId, string? stamp)
+    public HttpRequestMessage To(Peer to, long term, string nodeId, string? stamp)
     {
-        var message = new HttpRequestMessage(Method, new Uri(to.Endpoint.AsFolder(), $".{Target}"));
-        message.Headers.TryAddWithoutValidation("Authorization", Authorization);
+        var message = to.OnBehalfOf(Authorization).CreateRequest(Method, Target);
         message.Headers.TryAddWithoutValidation(BatonHeaders.Forwarded, nodeId);
         Author?.AddTo(message);
-        message.Headers.TryAddWithoutValidation(BatonHeaders.Term, to.Term.ToString(CultureInfo.InvariantCulture));
+        message.Headers.TryAddWithoutValidation(BatonHeaders.Term, term.ToString(CultureInfo.InvariantCulture));
         if (TopicId != 0)
         {
             message.Headers.TryAddWithoutValidation(BatonHeaders.TopicId, TopicId.ToString(CultureInfo.InvariantCulture));

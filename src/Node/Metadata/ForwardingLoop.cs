@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Time;
+using Baton.Edge.Peers;
 using Baton.Edge.Producers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -36,7 +37,7 @@ internal sealed record ForwardTarget(string Channel, Func<LeaderHint?> Leader, F
 /// its sender's or this node's, so a retry gets the first response.
 /// </summary>
 internal sealed class ForwardingLoop(
-    PeerAnswers peers,
+    OwnNodes peers,
     PeerMonitor monitor,
     ChannelTable channels,
     StateFollower follower,
@@ -147,8 +148,9 @@ internal sealed class ForwardingLoop(
         target.Sending?.Invoke();
         try
         {
-            using var message = request.To(to, node.Value.Id, stamp);
-            using var response = await peers.SendAsync(message, to, attempt.Token);
+            var peer = peers.Node(to.NodeId, to.Endpoint);
+            using var message = request.To(peer, to.Term, node.Value.Id, stamp);
+            using var response = await peer.SendAsync(message, attempt.Token);
             var answer = await ForwardedAnswer.ReadAsync(response, attempt.Token);
             switch (response.StatusCode)
             {

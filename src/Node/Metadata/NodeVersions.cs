@@ -1,10 +1,7 @@
 using System.Net;
-using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Core.Time;
-using Baton.Edge.Connections;
-using Baton.Node.Leadership;
+using Baton.Edge.Peers;
 using Baton.Node.Settings;
 using Microsoft.Extensions.Options;
 
@@ -14,8 +11,7 @@ namespace Baton.Node.Metadata;
 /// Keeps a command out of the metadata log while a node is running that does not know it. Such a node would stop applying the log at that
 /// command. It is recognized by its 404 for a route that came with the same release.
 /// </summary>
-internal sealed class NodeVersions(
-    MetadataCopy copy, PeerAnswers peers, IOptions<ClusterSettings> cluster, IOptions<NodeSettings> self, TimeProvider time)
+internal sealed class NodeVersions(MetadataCopy copy, OwnNodes peers, IOptions<NodeSettings> self)
 {
     private const int ProbesInFlight = 32;
 
@@ -44,13 +40,10 @@ internal sealed class NodeVersions(
 
     private async Task<ApiError?> ProbeAsync(MetadataNode node, string feature, string route, CancellationToken ct)
     {
-        using var limit = new Deadline(ProbeTimeout, time, ct);
-        using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node.Endpoint.AsFolder(), route));
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", cluster.Value.Secret);
         try
         {
-            using var response = await peers.SendAsync(request, new LeaderHint(node.NodeId, node.Endpoint, 0), limit.Token);
-            return response.StatusCode switch
+            var response = await peers.Node(node.NodeId, node.Endpoint).CallAsync(PeerRequest.Get(route, ProbeTimeout), ct);
+            return response.Status switch
             {
                 HttpStatusCode.OK or HttpStatusCode.NotModified => null,
                 HttpStatusCode.NotFound => ApiError.Conflict(
@@ -58,9 +51,9 @@ internal sealed class NodeVersions(
                 var status => Unchecked($"it responded {(int)status}"),
             };
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (PeerCallException e)
         {
-            return Unchecked(e is OperationCanceledException ? "it did not respond in time" : e.Message);
+            return Unchecked(e.Message);
         }
 
         ApiError Unchecked(string reason) => new(

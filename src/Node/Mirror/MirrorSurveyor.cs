@@ -1,11 +1,9 @@
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Time;
 using Baton.Core.Witness;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
@@ -21,10 +19,9 @@ internal sealed class MirrorSurveyor(
     MetadataCopy copy,
     ICluster cluster,
     MirrorRole role,
-    PeerAnswers nodes,
+    OwnNodes nodes,
     PeerClusters peers,
     SecondaryTokens tokens,
-    IOptions<ClusterSettings> settings,
     IOptions<NodeSettings> self,
     TimeProvider time,
     ILogger<MirrorSurveyor> log)
@@ -132,21 +129,18 @@ internal sealed class MirrorSurveyor(
 
     private async Task<NodeMirrorStatus?> OfNodeAsync(LeaderHint node, long version, CancellationToken ct)
     {
-        using var limit = new Deadline(NodeTimeout, time, ct);
         try
         {
             if (node.NodeId == self.Value.Id)
             {
+                using var limit = new Deadline(NodeTimeout, time, ct);
                 return await OfThisNodeAsync(version, limit.Token).WaitAsync(limit.Token);
             }
 
-            using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(node.Endpoint.AsFolder(), $"mirror/node?version={version}"));
-            request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
-            using var response = await nodes.SendAsync(request, node, limit.Token);
-            return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<NodeMirrorStatus>(BatonJson.Options, limit.Token);
+            var request = PeerRequest.Get($"mirror/node?version={version}", NodeTimeout);
+            return (await nodes.Node(node.NodeId, node.Endpoint).CallAsync(request, ct)).Read<NodeMirrorStatus>();
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or JsonException or OperationCanceledException
-            && !ct.IsCancellationRequested)
+        catch (Exception e) when (e is PeerCallException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             log.LogInformation(
                 "Failed to get the mirror status of node {NodeId}; the cluster status reports it as unchecked: {Reason}",

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using System.Net;
-using System.Net.Http.Headers;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 
 namespace Baton.Node.Mirror;
 
@@ -35,9 +35,6 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
     /// <summary>What a call that carries records or all metadata may take.</summary>
     public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
-    /// <summary>The metadata at its limits.</summary>
-    private const int MaxResponseBytes = 512 * 1024 * 1024;
-
     /// <summary>An idle control plane in Azure takes up to this long to start.</summary>
     private static readonly TimeSpan ControlPlaneTimeout = TimeSpan.FromSeconds(30);
 
@@ -46,7 +43,7 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
     private readonly ConcurrentDictionary<string, KnownNodes> _known = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _respondedAt = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, MirrorPeer> _unauthorized = new(StringComparer.Ordinal);
-    private readonly HttpClient _http = connector.CreateClient(new ConnectionOptions { ConnectTimeout = ShortTimeout }, MaxResponseBytes);
+    private readonly PeerClient _client = new(connector.CreateHandler(new ConnectionOptions { ConnectTimeout = ShortTimeout }), time);
 
     /// <summary>How long ago any node of a cluster responded, even with an error; null if none has.</summary>
     public TimeSpan? SilenceOf(string clusterId) => _respondedAt.TryGetValue(clusterId, out var at) ? time.GetElapsedTime(at) : null;
@@ -120,19 +117,22 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
     /// <summary>A call whose response is JSON; a GET where there is no <paramref name="body"/>.</summary>
     /// <exception cref="PeerException">It failed.</exception>
     public async Task<T> CallAsync<T>(MirrorPeer peer, Uri node, string path, object? body, TimeSpan timeout, CancellationToken ct) =>
-        Parse<T>(peer, await SendAsync(peer, new Uri(node.AsFolder(), path), isNode: true, body, timeout, ct));
+        Parse<T>(peer, (await SendAsync(peer, node, isNode: true, RequestOf(path, body, timeout), ct)).Span);
 
     /// <summary>One fetch: its head, and the batches of all parts.</summary>
     /// <exception cref="PeerException">It failed.</exception>
     public async Task<(MirrorFetchHead Head, ReadOnlyMemory<byte> Batches)> FetchAsync(
         MirrorPeer peer, Uri node, MirrorFetchRequest request, CancellationToken ct)
     {
-        var response = await SendAsync(peer, new Uri(node.AsFolder(), "mirror/fetch"), isNode: true, request, LongTimeout, ct);
-        var batchesAt = sizeof(int) + System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(response);
-        return (Parse<MirrorFetchHead>(peer, response.AsSpan(sizeof(int)..batchesAt)), response.AsMemory(batchesAt));
+        var response = await SendAsync(peer, node, isNode: true, PeerRequest.Post("mirror/fetch", request, LongTimeout), ct);
+        var batchesAt = sizeof(int) + System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(response.Span);
+        return (Parse<MirrorFetchHead>(peer, response.Span[sizeof(int)..batchesAt]), response[batchesAt..]);
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _client.Dispose();
+
+    private static PeerRequest RequestOf(string path, object? body, TimeSpan timeout) =>
+        body is null ? PeerRequest.Get(path, timeout) : PeerRequest.Post(path, body, timeout);
 
     private static T Parse<T>(MirrorPeer peer, ReadOnlySpan<byte> json)
     {
@@ -153,67 +153,54 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
     // Shared by all who wait for it, so no caller's token ends it.
     private async Task<IReadOnlyList<Uri>> NodesAsync(MirrorPeer peer)
     {
-        if (!Uri.TryCreate($"{ClusterAddress.Normal(peer.Uri)}/api/replication/route", UriKind.Absolute, out var address)
-            || !address.IsHttp())
+        if (!Uri.TryCreate(ClusterAddress.Normal(peer.Uri), UriKind.Absolute, out var address) || !address.IsHttp())
         {
             throw new PeerException($"the uri of cluster {peer.ClusterId} is neither http nor https");
         }
 
-        var route =
-            Parse<RouteView>(peer, await SendAsync(peer, address, isNode: false, null, ControlPlaneTimeout, CancellationToken.None));
+        var request = PeerRequest.Get("api/replication/route", ControlPlaneTimeout);
+        var route = Parse<RouteView>(peer, (await SendAsync(peer, address, isNode: false, request, CancellationToken.None)).Span);
         return [.. route.Channels.Values.Concat(route.Others ?? []).Select(e => e.Endpoint).Distinct()];
     }
 
-    private async Task<byte[]> SendAsync(MirrorPeer peer, Uri address, bool isNode, object? body, TimeSpan timeout, CancellationToken ct)
+    private async Task<ReadOnlyMemory<byte>> SendAsync(MirrorPeer peer, Uri address, bool isNode, PeerRequest request, CancellationToken ct)
     {
-        using var limit = new Deadline(timeout, time, ct);
-        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, address);
-        if (!string.IsNullOrEmpty(peer.Token) && !request.Headers.TryAddWithoutValidation("Authorization", $"Bearer {peer.Token.Trim()}"))
+        PeerResponse response;
+        try
+        {
+            response = await _client.OtherCluster(address, peer.Token?.Trim()).CallAsync(request, ct);
+        }
+        catch (PeerCallException e)
+        {
+            throw new PeerException(e.Message, e);
+        }
+        catch (FormatException)
         {
             throw new PeerException($"the token of cluster {peer.ClusterId} cannot be sent in a header");
         }
 
-        if (body is not null)
+        if (isNode)
         {
-            request.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(body, BatonJson.Options));
-            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+            _respondedAt[peer.ClusterId] = response.Node.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal)
+                ? time.GetTimestamp()
+                : throw new PeerException($"{address.Authority} is not a node of cluster {peer.ClusterId}");
         }
 
-        try
+        if (response.Status == HttpStatusCode.Unauthorized)
         {
-            using var response = await _http.SendAsync(request, limit.Token);
-            var content = await response.Content.ReadAsByteArrayAsync(limit.Token);
-            var name = response.Headers.NonValidated.TryGetValues(BatonHeaders.Node, out var given) ? given.ToString() : "";
-            if (isNode)
-            {
-                _respondedAt[peer.ClusterId] = name.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal)
-                    ? time.GetTimestamp()
-                    : throw new PeerException($"{address.Authority} is not a node of cluster {peer.ClusterId}");
-            }
+            _unauthorized[peer.ClusterId] = peer;
+        }
+        else if (isNode && response.IsSuccess)
+        {
+            _unauthorized.TryRemove(peer.ClusterId, out _);
+        }
 
-            if (response.StatusCode == HttpStatusCode.Unauthorized)
-            {
-                _unauthorized[peer.ClusterId] = peer;
-            }
-            else if (isNode && response.IsSuccessStatusCode)
-            {
-                _unauthorized.TryRemove(peer.ClusterId, out _);
-            }
-
-            return response.IsSuccessStatusCode ? content : throw Refusal(peer, address, (int)response.StatusCode, content);
-        }
-        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
-        {
-            throw new PeerException($"{address.Authority} did not respond in time", e);
-        }
-        catch (HttpRequestException e)
-        {
-            throw new PeerException($"{address.Authority} cannot be reached: {e.Message}", e);
-        }
+        return response.IsSuccess ? response.Body : throw Refusal(peer, address, response);
     }
 
-    private static PeerException Refusal(MirrorPeer peer, Uri address, int status, byte[] content)
+    private static PeerException Refusal(MirrorPeer peer, Uri address, PeerResponse response)
     {
+        var status = (int)response.Status;
         if (status == StatusCodes.Status401Unauthorized)
         {
             return new PeerException($"the token of cluster {peer.ClusterId} in the configuration must be its Cluster:ReplicationSecret")
@@ -224,20 +211,17 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
         }
 
         var isNotFound = status == StatusCodes.Status404NotFound;
-        try
+        if (response.ReadProblem() is not { } problem)
         {
-            var problem = Parse<Problem>(peer, content);
-            return new PeerException($"{address.Authority} responded {status}: {problem.Detail}")
-            {
-                IsNotFound = isNotFound,
-                IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
-                    && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
-            };
+            return new PeerException($"{address.Authority} responded {status}") { IsNotFound = isNotFound };
         }
-        catch (PeerException e)
+
+        return new PeerException($"{address.Authority} responded {status}: {problem.Detail}")
         {
-            return new($"{address.Authority} responded {status}", e) { IsNotFound = isNotFound };
-        }
+            IsNotFound = isNotFound,
+            IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
+                && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
+        };
     }
 
     /// <summary>The nodes of one cluster, those that failed last.</summary>

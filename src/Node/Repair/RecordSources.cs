@@ -1,14 +1,9 @@
-using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Repair;
-using Baton.Core.Time;
-using Baton.Edge.Connections;
+using Baton.Edge.Peers;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
 using Baton.Node.Mirror;
-using Baton.Node.Settings;
-using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Repair;
 
@@ -19,8 +14,7 @@ namespace Baton.Node.Repair;
 internal sealed record RecordSource(string Name, bool IsReplica, Func<long, LogEnd, CancellationToken, Task<CopiedRecord[]>> ReadAsync);
 
 /// <summary>Finds the places from which a channel's records can be restored.</summary>
-internal sealed class RecordSources(
-    ICluster cluster, PeerAnswers nodes, PeerClusters peers, MirrorRole role, IOptions<ClusterSettings> settings, TimeProvider time)
+internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerClusters peers, MirrorRole role)
 {
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(20);
 
@@ -51,18 +45,14 @@ internal sealed class RecordSources(
             throw new PeerException("it is down");
         }
 
-        using var limit = new Deadline(ReadTimeout, time, ct);
-        using var request = new HttpRequestMessage(HttpMethod.Post, new Uri(node.Endpoint.AsFolder(), $"replicas/{channel}/records"));
-        request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
-        request.Content = JsonContent.Create(range, options: BatonJson.Options);
         try
         {
-            using var response = await nodes.SendAsync(request, new LeaderHint(node.NodeId, node.Endpoint, 0), limit.Token);
-            return await response.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<CopiedRecord[]>(BatonJson.Options, limit.Token) ?? [];
+            var request = PeerRequest.Post($"replicas/{channel}/records", range, ReadTimeout);
+            return (await nodes.Node(node.NodeId, node.Endpoint).CallAsync(request, ct)).Read<CopiedRecord[]>();
         }
-        catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException && !ct.IsCancellationRequested)
+        catch (PeerCallException e)
         {
-            throw new PeerException(e is OperationCanceledException ? "it did not respond in time" : e.Message, e);
+            throw new PeerException(e.Message, e);
         }
     }
 

@@ -1,17 +1,12 @@
-using System.Net.Http.Headers;
-using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Time;
 using Baton.Core.Transactions;
-using Baton.Edge.Connections;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
-using Baton.Node.Settings;
 using Baton.Storage.Wal.Journals;
-using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Transactions;
 
@@ -22,9 +17,8 @@ internal sealed class PartitionCalls(
     ICluster cluster,
     NodeJournal journal,
     ILinks links,
-    PeerAnswers peers,
+    OwnNodes peers,
     PeerMonitor monitor,
-    IOptions<ClusterSettings> settings,
     TimeProvider time)
 {
     public const string Path = "transactions/partitions";
@@ -118,36 +112,22 @@ internal sealed class PartitionCalls(
 
     private async Task<PartitionsResponse> SendAsync(LeaderHint to, PartitionsRequest request, CancellationToken ct)
     {
-        using var limit = new Deadline(AttemptTimeout, time, ct);
-        using var message = new HttpRequestMessage(HttpMethod.Post, new Uri(to.Endpoint.AsFolder(), Path));
-        message.Headers.Authorization = new AuthenticationHeaderValue("Bearer", settings.Value.Secret);
-        message.Content = new ByteArrayContent(JsonSerializer.SerializeToUtf8Bytes(request, BatonJson.Options));
-        message.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        try
+        var call = PeerRequest.Post(Path, request, AttemptTimeout) with
         {
             // Without an id, it shares the link of the replicas. Any node of the cluster serves only the channels that it leads.
-            using var response = await HttpCalls.SendAsync(links, new(NodeId: "", to.Endpoint), message, limit.Token)
-                ?? await peers.SendAsync(message, to, limit.Token);
-            return response.IsSuccessStatusCode
-                ? (await response.Content.ReadFromJsonAsync<PartitionsResponse>(BatonJson.Options, limit.Token))!
-                : Failed($"it responded {(int)response.StatusCode}");
+            OverLink = (message, end) => HttpCalls.SendAsync(links, new(NodeId: "", to.Endpoint), message, end),
+        };
+        try
+        {
+            return (await peers.Node(to.NodeId, to.Endpoint).CallAsync(call, ct)).Read<PartitionsResponse>();
         }
-        catch (HttpRequestException e)
+        catch (PeerCallException e)
         {
             monitor.CallFailed(request.Channels[0], to, e);
-            return Failed(e.Message);
+            return new PartitionsResponse(
+                new Dictionary<string, PartitionTransactions>(StringComparer.Ordinal),
+                new Dictionary<string, string>(StringComparer.Ordinal) { [request.Channels[0]] = e.Message });
         }
-        catch (Exception e) when (e is IOException or JsonException or OperationCanceledException && !ct.IsCancellationRequested)
-        {
-            return Failed(e is OperationCanceledException ? "it did not respond in time" : e.Message);
-        }
-
-        PartitionsResponse Failed(string why) => new(
-            new Dictionary<string, PartitionTransactions>(StringComparer.Ordinal),
-            new Dictionary<string, string>(StringComparer.Ordinal)
-            {
-                [request.Channels[0]] = $"the call to node {to.NodeId} failed: {why}",
-            });
     }
 
     // Transactions that wait for the same failover share one read.

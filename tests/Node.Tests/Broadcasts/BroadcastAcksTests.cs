@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Wal;
+using Baton.Edge.Peers;
 using Baton.Edge.Settings;
 using Baton.Node.Broadcasts;
 using Baton.Node.Leadership;
@@ -127,12 +128,11 @@ public sealed class BroadcastAcksTests
         private int _underWay;
 
         public Scene() => _client = new ControlPlaneClient(
-            new HttpClient(this),
+            new PeerClient(this, TimeProvider.System),
             Options.Create(new NodeSettings { Id = "node-1", ControlPlaneTimeoutMs = 60_000 }),
             Options.Create(new ClusterSettings { Id = "a", Secret = "secret-of-the-test" }),
             Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" }),
-            TestMetrics.OfNode(),
-            TimeProvider.System);
+            TestMetrics.OfNode());
 
         public ConcurrentQueue<long> Sent { get; } = new();
 

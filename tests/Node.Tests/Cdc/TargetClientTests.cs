@@ -129,8 +129,8 @@ public sealed class TargetClientTests
     [InlineData("http://127.0.0.1:1", "a\r\nb", "wrong")]
     public async Task An_address_or_token_that_does_not_do_is_said(string uri, string token, string kind)
     {
-        using var http = new TargetHttp(Options.Create(new CdcSettings()), Direct);
-        var answer = await new TargetClient(http, Cluster.Task(uri) with { Token = token }, "a", TimeSpan.FromSeconds(30), TimeProvider.System)
+        using var http = new TargetHttp(Options.Create(new CdcSettings()), Direct, TimeProvider.System);
+        var answer = await new TargetClient(http, Cluster.Task(uri) with { Token = token }, "a", TimeSpan.FromSeconds(30))
             .ReplicateAsync([], null, CancellationToken.None);
         Assert.Equal(kind, answer.Kind);
         Assert.DoesNotContain(token, answer.Reason, StringComparison.Ordinal);
@@ -143,7 +143,7 @@ public sealed class TargetClientTests
     private sealed class Cluster : IAsyncDisposable
     {
         private readonly WebApplication _app;
-        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), Direct);
+        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), Direct, TimeProvider.System);
         private TargetClient? _client;
 
         private Cluster(WebApplication app) => _app = app;
@@ -179,7 +179,7 @@ public sealed class TargetClientTests
         }
 
         public Task<TargetAnswer> AskAsync() =>
-            (_client ??= new TargetClient(_http, Task(Address.ToString()), "a", TimeSpan.FromSeconds(30), TimeProvider.System))
+            (_client ??= new TargetClient(_http, Task(Address.ToString()), "a", TimeSpan.FromSeconds(30)))
                 .ReplicateAsync([], null, CancellationToken.None);
 
         public async ValueTask DisposeAsync()

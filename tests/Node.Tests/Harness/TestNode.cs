@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Storage.Wal;
@@ -27,6 +28,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     private readonly WebApplication _app;
     private readonly TempFolder _replicas;
+    private readonly OwnNodes _nodes;
 
     private TestNode(WebApplication app, string id, TempFolder replicas)
     {
@@ -37,11 +39,9 @@ internal sealed class TestNode : IAsyncDisposable
         Control = NewClient(address, ControlSecret);
         Anonymous = NewClient(address, null);
         Peer = new LinkPeer(id, address);
+        _nodes = new OwnNodes(new PeerClient(new SocketsHttpHandler { UseProxy = false }, TimeProvider.System), ClientSecret, () => null);
         Links = new LinkPool(
-            (request, ct) => Anonymous.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct),
-            new LinkPoolOptions(ClientSecret, () => null, TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(2)),
-            TimeProvider.System,
-            NullLogger.Instance);
+            _nodes, new LinkPoolOptions(TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(2)), TimeProvider.System, NullLogger.Instance);
     }
 
     public LinkPeer Peer { get; }
@@ -216,6 +216,7 @@ internal sealed class TestNode : IAsyncDisposable
         await _app.StopAsync();
         await _app.DisposeAsync();
         Links.Dispose();
+        _nodes.Dispose();
         Client.Dispose();
         Control.Dispose();
         Anonymous.Dispose();

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 
@@ -8,16 +9,12 @@ namespace Baton.Simulation.Tests.DataPath;
 /// <summary>The gateways' links to the nodes. All clients of a gateway share them.</summary>
 internal sealed class GatewayLinks(World world)
 {
-    private static readonly LinkPoolOptions Options = new("secret", () => null, Actor.Ticks(50), Actor.Ticks(150));
+    private static readonly LinkPoolOptions Options = new(Actor.Ticks(50), Actor.Ticks(150));
 
     private readonly Dictionary<Actor, LinkPool> _pools = world.Gateways.ToDictionary(gateway => gateway, gateway =>
     {
-        var http = LinkDialer.ClientOf(world, gateway);
-        return new LinkPool(
-            (request, ct) => http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct),
-            Options,
-            gateway,
-            new NodeLog(world, gateway.Name));
+        var nodes = new OwnNodes(LinkDialer.ClientOf(world, gateway), "secret", () => null);
+        return new LinkPool(nodes, Options, gateway, new NodeLog(world, gateway.Name));
     });
 
     /// <summary>One attempt, which is cancelled at its timeout. Null if it fails.</summary>

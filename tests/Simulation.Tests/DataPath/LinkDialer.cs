@@ -2,6 +2,7 @@ using System.Net;
 using Baton.Core.Api;
 using Baton.Edge.Access;
 using Baton.Edge.Links;
+using Baton.Edge.Peers;
 using Baton.Simulation.Tests.Runtime;
 
 namespace Baton.Simulation.Tests.DataPath;
@@ -9,8 +10,7 @@ namespace Baton.Simulation.Tests.DataPath;
 /// <summary>All the HTTP that the simulation has: the upgrade by which a process opens a link.</summary>
 internal sealed class LinkDialer(World world, Actor caller) : HttpMessageHandler
 {
-    public static HttpClient ClientOf(World world, Actor caller) =>
-        new(new LinkDialer(world, caller)) { Timeout = Timeout.InfiniteTimeSpan };
+    public static PeerClient ClientOf(World world, Actor caller) => new(new LinkDialer(world, caller), caller);
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using Baton.Edge.Hosting;
+using Baton.Edge.Peers;
 using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
@@ -67,7 +68,7 @@ internal static class NodeServices
         services.PerNode<IPeerRoles>((_, node) => new PeerRoles(node));
         services.PerNode<ILoggerFactory>((world, node) => new NodeLog(world, node.Id));
         services.PerNode((world, node) => LinkDialer.ClientOf(world, node.Actor));
-        services.AddKeyedScoped(NodeApplication.PeerHttp, (s, _) => s.GetRequiredService<HttpClient>());
+        services.PerNode((world, node) => new OwnNodes(LinkDialer.ClientOf(world, node.Actor), "secret", () => node.Region.Id));
         services.AddScoped<ControlPlaneClient>().AddScoped<FailureMessages>().AddScoped(typeof(ILogger<>), typeof(Logger<>));
         services.AddSingleton(TlsTrust.Public).AddSingleton<IMeterFactory, NoMeters>();
     }

@@ -1,8 +1,7 @@
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
-using Baton.Core.Time;
 using Baton.Edge.Jobs;
+using Baton.Edge.Peers;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
@@ -78,16 +77,15 @@ internal sealed partial class ClusterWatch(
 
     private async Task<(string? Silent, MirrorHealth? Health)> PollAsync(RouteEntry node, CancellationToken stopping)
     {
-        using var limit = new Deadline(TimeSpan.FromMilliseconds(gateway.Value.AttemptTimeoutMs), time, stopping);
+        var timeout = TimeSpan.FromMilliseconds(gateway.Value.AttemptTimeoutMs);
         try
         {
-            return (null, await nodes.GetAsync<MirrorHealth>(node, routes.ClusterId, "mirror/health", limit.Token));
+            return (null, await nodes.GetAsync<MirrorHealth>(node, "mirror/health", timeout, stopping));
         }
         catch (Exception e) when (!stopping.IsCancellationRequested)
         {
             // RouteFollower warns of nodes that do not respond.
-            var isExpected = e is RouteException or HttpRequestException or IOException or JsonException or OperationCanceledException;
-            LogSilent(log, isExpected ? LogLevel.Debug : LogLevel.Error, node.NodeId, e.Message);
+            LogSilent(log, e is PeerCallException ? LogLevel.Debug : LogLevel.Error, node.NodeId, e.Message);
             return (node.NodeId, null);
         }
     }

@@ -1,0 +1,18 @@
+namespace Baton.Edge.Peers;
+
+/// <summary>One call to a <see cref="Peer"/>.</summary>
+/// <param name="Method">Its method.</param>
+/// <param name="Path">Its path and query, below the peer's address.</param>
+/// <param name="Body">Sent as JSON, unless null.</param>
+/// <param name="Timeout">For all of it, from connecting to the last byte of the response.</param>
+public sealed record PeerRequest(HttpMethod Method, string Path, object? Body, TimeSpan Timeout)
+{
+    /// <summary>Is tried first. It returns null if the peer has no link, and the request then goes over HTTP.</summary>
+    public Func<HttpRequestMessage, CancellationToken, Task<HttpResponseMessage?>>? OverLink { get; init; }
+
+    /// <summary>A GET.</summary>
+    public static PeerRequest Get(string path, TimeSpan timeout) => new(HttpMethod.Get, path, Body: null, timeout);
+
+    /// <summary>A POST.</summary>
+    public static PeerRequest Post(string path, object body, TimeSpan timeout) => new(HttpMethod.Post, path, body, timeout);
+}
