@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using Azure.Core.Pipeline;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -13,11 +14,12 @@ namespace Baton.Testing;
 /// </summary>
 public sealed class ModelAccounts : IAsyncLifetime
 {
-    private static readonly ConcurrentDictionary<string, ModelAccount> Served = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, ModelAccount> ByName = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, ModelAccount> ByConnectionString = new(StringComparer.Ordinal);
     private static readonly Lazy<Task<Uri>> Server = new(() => Task.Run(StartAsync));
     private static int _created;
 
-    private readonly ConcurrentBag<string> _names = [];
+    private readonly ConcurrentBag<string> _connectionStrings = [];
     private Uri? _address;
 
     /// <summary>The connection string of an account that nobody has used.</summary>
@@ -25,18 +27,28 @@ public sealed class ModelAccounts : IAsyncLifetime
     {
         var address = _address ?? throw new InvalidOperationException("The fixture has not started.");
         var account = new ModelAccount($"test{Interlocked.Increment(ref _created):D4}", TimeProvider.System);
-        Served[account.Name] = account;
-        _names.Add(account.Name);
-        return account.ConnectionString(address, address);
+        var connectionString = account.ConnectionString(address, address);
+        ByName[account.Name] = ByConnectionString[connectionString] = account;
+        _connectionStrings.Add(connectionString);
+        return connectionString;
     }
+
+    /// <summary>A cheaper way to an account of <see cref="NewAccount"/>, without a socket. Null for a proxy's or any other.</summary>
+    public static HttpPipelineTransport? TransportTo(string connectionString) =>
+        ByConnectionString.TryGetValue(connectionString, out var account)
+            ? new HttpClientTransport(new ModelAccountHandler(account))
+            : null;
 
     public async Task InitializeAsync() => _address = await Server.Value;
 
     public Task DisposeAsync()
     {
-        foreach (var name in _names)
+        foreach (var connectionString in _connectionStrings)
         {
-            Served.TryRemove(name, out _);
+            if (ByConnectionString.TryRemove(connectionString, out var account))
+            {
+                ByName.TryRemove(account.Name, out _);
+            }
         }
 
         return Task.CompletedTask;
@@ -61,7 +73,7 @@ public sealed class ModelAccounts : IAsyncLifetime
 
     private static async Task ServeAsync(HttpContext context)
     {
-        if (!Served.TryGetValue(context.Request.Path.Value!.Split('/')[1], out var account))
+        if (!ByName.TryGetValue(context.Request.Path.Value!.Split('/')[1], out var account))
         {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
             return;

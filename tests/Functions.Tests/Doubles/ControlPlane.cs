@@ -118,6 +118,7 @@ internal sealed class ControlPlane : IAsyncDisposable
             new StorageOptions { ConnectionString = account },
             o =>
             {
+                o.Transport = ModelAccounts.TransportTo(account) ?? o.Transport;
                 o.AddPolicy(storage, HttpPipelinePosition.PerRetry);
                 if (time is StorageTime heard)
                 {
