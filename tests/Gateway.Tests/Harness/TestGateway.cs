@@ -62,7 +62,7 @@ internal sealed class TestGateway : IAsyncDisposable
             values[key] = value;
         }
 
-        var app = GatewayApplication.Build([], builder =>
+        var app = GatewayApplication.Build(["--hostBuilder:reloadConfigOnChange=false"], builder =>
         {
             builder.Logging.ClearProviders();
             builder.Services.AddSingleton(time);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Globalization;
@@ -219,7 +220,12 @@ internal sealed class KafkaScene : IAsyncDisposable
             var length = new byte[sizeof(int)];
             BinaryPrimitives.WriteInt32LittleEndian(length, head.Length);
             context.Response.ContentLength = length.Length + head.Length + found.Sum(f => f.Batches.Length);
-            await context.Response.Body.WriteAsync((byte[])[.. length, .. head, .. found.SelectMany(f => f.Batches)]);
+            foreach (var part in found.Select(f => f.Batches).Prepend(head).Prepend(length))
+            {
+                context.Response.BodyWriter.Write(part);
+            }
+
+            await context.Response.BodyWriter.FlushAsync();
             return;
         }
     }

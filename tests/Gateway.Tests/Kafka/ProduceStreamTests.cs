@@ -86,6 +86,9 @@ public sealed class ProduceStreamTests : IAsyncLifetime
 
         await AssertWrittenOnceAsync(30);
         Assert.Empty(_scene.Plane.Reports);
+
+        // Or the node would wait half a minute for the silent stream before it stops.
+        _durable.TrySetResult();
     }
 
     [Fact]

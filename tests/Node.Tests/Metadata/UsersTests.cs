@@ -24,14 +24,18 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         var written = await CatalogueScene.WriteAsync(follower, Put("ann"), Grant("ann"));
 
         var expected = new UsersView(written.LastLsn, [new("ann", Put("ann").Verifiers)], Grant("ann").Acls);
-        Assert.Equivalent(expected, await waiting, strict: true);
+
+        // The read may wake between the two commands.
+        Assert.Equivalent(expected.Users, (await waiting).Users, strict: true);
+        await scene.EqualAsync();
+        Assert.Equivalent(expected, await ReadAsync(follower), strict: true);
         await CatalogueScene.WriteAsync(follower, new CreateConsumerGroup("other"));
         using var unchanged = await follower.Client.GetAsync($"metadata/users?since={written.LastLsn}&waitMs=1");
         Assert.Equal(HttpStatusCode.NotModified, unchanged.StatusCode);
         await TestNode.ProblemAsync(follower.Anonymous.GetAsync("metadata/users"), ApiErrorCode.Unauthorized);
         await scene.EqualAsync();
         await scene.LoseAsync(leader.Id);
-        Assert.Equivalent(await waiting, await ReadAsync(follower), strict: true);
+        Assert.Equivalent(expected, await ReadAsync(follower), strict: true);
     }
 
     [Fact]

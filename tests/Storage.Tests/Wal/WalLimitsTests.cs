@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Baton.Storage.Tests.Wal;
 
 /// <summary>The service's limits, with the log's own settings: it rolls before it meets them.</summary>
-public sealed class WalLimitsTests(StorageFixture fixture) : IClassFixture<StorageFixture>
+public sealed class WalLimitsTests(AzuriteStorageFixture azurite) : IClassFixture<AzuriteStorageFixture>
 {
     private const int LargeAppends = 70;
     private const long MaxSegmentBytes = 256L * 1024 * 1024;
@@ -69,12 +69,12 @@ public sealed class WalLimitsTests(StorageFixture fixture) : IClassFixture<Stora
     [Fact]
     public async Task The_real_service_takes_a_segment_of_256_MiB_and_the_next_one()
     {
-        var container = fixture.Open().Blobs.GetBlobContainerClient("wal");
+        var container = azurite.Open().Blobs.GetBlobContainerClient("wal");
         try
         {
-            var store = await fixture.NewWalAsync(new WalOptions());
+            var store = await azurite.NewWalAsync(new WalOptions());
             await AppendLargeAsync(store);
-            await AssertSegmentsFollowAsync(await fixture.NewWalAsync(), segments: 2);
+            await AssertSegmentsFollowAsync(await azurite.NewWalAsync(), segments: 2);
 
             // Over the seam; all of it is read on the model.
             await AssertLargeAsync(store, fromLsn: 62);

@@ -89,9 +89,17 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
     {
         // Two manifest calls each, and reads after conflicts: every choice of whose call comes next.
         var (pinWon, trimWon) = (0, 0);
+        var tried = new List<(int Order, int Choices)>();
         for (var order = 0; order < 256; order++)
         {
-            var (pinned, firstLsn) = Race(pinnedLsn, order);
+            // Each bit is a choice. A race that was over after a few of them has stood for all orders that begin the same.
+            if (tried.Exists(t => t.Order == order % (1L << t.Choices)))
+            {
+                continue;
+            }
+
+            var (pinned, firstLsn, choices) = Race(pinnedLsn, order);
+            tried.Add((order, choices));
             Assert.True(pinned == firstLsn <= pinnedLsn, $"order {order}: pinned {pinned}, first LSN {firstLsn}");
             Assert.Equal(pinned ? pinnedLsn : 5, firstLsn);
             (pinWon, trimWon) = (pinWon + (pinned ? 1 : 0), trimWon + (pinned ? 0 : 1));
@@ -100,7 +108,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
         Assert.True(pinWon > 0 && trimWon > 0, $"{pinWon} pins and {trimWon} trims won");
     }
 
-    private static (bool Pinned, long FirstLsn) Race(long pinnedLsn, int order)
+    private static (bool Pinned, long FirstLsn, int Choices) Race(long pinnedLsn, int order)
     {
         var model = new ModelWalStorage();
         var direct = new WalStore(model.Direct(), KeepNothing, TimeProvider.System, NullLoggerFactory.Instance);
@@ -131,6 +139,7 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
                 // It was told that it came too late.
             }
         });
+        var choices = 0;
         while (model.Settle() is { Count: > 0 } waiting)
         {
             // The copy of the snapshot has no part in the race.
@@ -140,11 +149,10 @@ public sealed class WalPinTests(StorageFixture fixture) : IClassFixture<StorageF
                 continue;
             }
 
-            model.Take(waiting[(order & 1) % waiting.Count], 0, Fate.Done);
-            order >>= 1;
+            model.Take(waiting[waiting.Count == 1 ? 0 : (order >> choices++) & 1], 0, Fate.Done);
         }
 
-        return (pinned, direct.ReadManifestAsync("ch", CancellationToken.None).GetAwaiter().GetResult()!.FirstLsn);
+        return (pinned, direct.ReadManifestAsync("ch", CancellationToken.None).GetAwaiter().GetResult()!.FirstLsn, choices);
     }
 
     private Task<WalWriter> FillAsync(WalStore store) => FillAsync(store, _channel);
