@@ -29,15 +29,27 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
     [GeneratedRegex(@"^seed (?<seed>\d+) failed", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex FailedSeed { get; }
 
-    [Fact]
-    public Task No_seed_breaks_an_invariant() => RunSeedsAsync(ExpectedEvents.Split(','));
+    private static int Seeds => Setting("BATON_SEEDS") ?? Sampled.Count(200, all: 20_000);
 
     [Fact]
-    public Task No_seed_with_a_witness_breaks_an_invariant_whichever_links_are_cut() => RunSeedsAsync(
+    public Task No_seed_breaks_an_invariant() => RunSeedsAsync(Seeds);
+
+    [Fact]
+    public Task No_seed_with_a_witness_breaks_an_invariant_whichever_links_are_cut() => RunSeedsAsync(Seeds, "witness");
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public async Task Two_thousand_seeds_break_no_invariant_and_have_every_kind_of_event() =>
+        AssertEvents(ExpectedEvents.Split(','), await RunSeedsAsync(2_000));
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public async Task Two_thousand_seeds_with_a_witness_break_no_invariant_and_have_every_kind_of_event_and_cut() => AssertEvents(
         [.. ExpectedWitnessEvents.Split(','), .. Enumerable.Range(0, WitnessWorld.LinkSubsets).Select(subset => $"links {subset}")],
-        "witness");
+        await RunSeedsAsync(2_000, "witness"));
 
-    [Fact]
+    [LongFact]
+    [Trait("Gate", "true")]
     public async Task Each_planted_fault_breaks_the_invariant_that_guards_against_it()
     {
         var shares = Plant.All.Index().GroupBy(p => p.Index % Environment.ProcessorCount, p => p.Item.Fault.ToString());
@@ -68,9 +80,12 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
         Assert.Equal(traces[0][traces[0].IndexOf("0 seed: 6,", StringComparison.Ordinal)..], traces[1]);
     }
 
-    private async Task RunSeedsAsync(string[] expectedEvents, params string[] scenario)
+    private static void AssertEvents(string[] kinds, string text) =>
+        Assert.All(kinds, kind => Assert.Contains($"{kind}=", text, StringComparison.Ordinal));
+
+    private async Task<string> RunSeedsAsync(int count, params string[] scenario)
     {
-        var (first, count) = (Setting("BATON_SEED") ?? 0, Setting("BATON_SEEDS") ?? Sampled.Count(2_000, all: 20_000));
+        var first = Setting("BATON_SEED") ?? 0;
         var shares = Enumerable.Range(first, count).Chunk((count + Environment.ProcessorCount - 1) / Environment.ProcessorCount);
 
         var text = string.Concat(await Task.WhenAll(shares.Select(seeds => RunAsync(["run", seeds[0], seeds.Length, .. scenario]))));
@@ -83,8 +98,7 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
             Assert.Fail($"{text}Replay: dotnet run --project tests/Simulation.Tests -- {string.Join(' ', replay)}\n{trace}");
         }
 
-        // Fewer seeds may lack the rare events.
-        Assert.All(count >= 2_000 ? expectedEvents : [], kind => Assert.Contains($"{kind}=", text, StringComparison.Ordinal));
+        return text;
     }
 
     private static int? Setting(string name) =>

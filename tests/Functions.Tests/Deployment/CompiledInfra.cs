@@ -4,23 +4,8 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Deployment;
-
-/// <summary>A test that needs the Bicep compiler.</summary>
-internal sealed class BicepFactAttribute : FactAttribute
-{
-    public BicepFactAttribute(bool isLong = false)
-    {
-        IsLong = isLong;
-        Skip = CompiledInfra.Compiler is null ? "infra/ is not tested here: its Bicep compiler is restored on Linux x64 only."
-            : isLong && !Sampled.All ? LongFactAttribute.Reason
-            : null;
-    }
-
-    public bool IsLong { get; }
-}
 
 /// <summary>A template of <c>infra/</c>, compiled and linted, and what a deployment of it would create.</summary>
 internal sealed partial class CompiledInfra

@@ -17,7 +17,7 @@ public sealed class DeploymentCheckTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task The_check_passes_repeatedly_on_a_primary_and_on_its_secondary_and_fails_without_nodes()
     {
         await using var machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);

@@ -51,7 +51,7 @@ public sealed class ImageTests : IAsyncLifetime
         AssertReadyToRun(Path.Combine(_folder, "app"));
     }
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task Node_and_gateway_serve_from_their_images_with_Azures_settings_probes_and_signals()
     {
         BuiltImage[] images = [await BuiltImage.BuildAsync("node", _folder), await BuiltImage.BuildAsync("gateway", _folder)];

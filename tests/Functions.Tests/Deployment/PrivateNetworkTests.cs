@@ -147,7 +147,7 @@ public sealed class PrivateNetworkTests
         });
     }
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task Once_connected_a_cluster_is_provisioned_without_the_other_two_regions()
     {
         var second = await AzdEnvironment.PrivateSecond.Value;
@@ -157,7 +157,7 @@ public sealed class PrivateNetworkTests
         Assert.DoesNotContain(second.Values["BATON_WITNESS_ID"], again, StringComparison.Ordinal);
     }
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task A_public_cluster_resolves_a_private_second_one_so_that_it_can_move_there()
     {
         var first = await AzdEnvironment.Plain.Value;
@@ -168,7 +168,7 @@ public sealed class PrivateNetworkTests
             second.Resources($"{Zones}/A"), record => Address(record).Contains(Group(first.Main), StringComparison.Ordinal));
     }
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task A_public_second_cluster_for_a_private_one_is_refused() => await AssertRefusedAsync(
         "is the network of a private cluster. Set it to true.", (await AzdEnvironment.Private.Value).SecondAsync());
 
@@ -177,12 +177,12 @@ public sealed class PrivateNetworkTests
         "is true, but this cluster was provisioned as public.",
         (await AzdEnvironment.Plain.Value).UpAgainAsync(("BATON_PRIVATE_NETWORK", "true")));
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task Making_a_provisioned_cluster_public_is_refused() => await AssertRefusedAsync(
         "is false, but this cluster was provisioned as private.",
         (await AzdEnvironment.Private.Value).UpAgainAsync(("BATON_PRIVATE_NETWORK", "false")));
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task A_witness_id_that_cannot_be_applied_is_refused()
     {
         var id = Id(await AzdEnvironment.Witness.Value, Accounts);
@@ -193,7 +193,7 @@ public sealed class PrivateNetworkTests
             (await AzdEnvironment.Private.Value).UpAgainAsync(("BATON_WITNESS_ID", "https://witness.invalid/witness/pair.json")));
     }
 
-    [BicepFact(isLong: true)]
+    [BicepFact(isNightly: true)]
     public async Task A_private_witness_can_be_opened_again()
     {
         var account = Assert.Single((await AzdEnvironment.WitnessAsync("BATON_PRIVATE_NETWORK", "false")).Resources(Accounts));

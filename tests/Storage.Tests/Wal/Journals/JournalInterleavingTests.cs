@@ -17,7 +17,22 @@ public sealed class JournalInterleavingTests
     public void Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
     {
         var given = Environment.GetEnvironmentVariable("BATON_SCHEDULES");
-        var schedules = int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(400, all: 2_000);
+        Run(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(100, all: 2_000));
+    }
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public void Four_hundred_schedules_keep_acknowledged_records_and_show_no_fenced_one() => Run(400);
+
+    [Theory]
+    [MemberData(nameof(Faults))]
+    public void The_model_finds_a_planted_fault(PlantedFault fault) =>
+        Assert.Contains(
+            Enumerable.Range(0, MaxSeedsToFindAFault),
+            seed => Record.Exception(new JournalSchedule(seed, fault).Execute) is not (null or TimeoutException));
+
+    private static void Run(int schedules)
+    {
         var (acknowledged, refused, deleted, inTable) = (0, 0, 0, 0);
         for (var seed = 0; seed < schedules; seed++)
         {
@@ -38,11 +53,4 @@ public sealed class JournalInterleavingTests
             $"{schedules} schedules acknowledged {acknowledged} appends; {refused} fenced one, and {deleted} deleted a segment");
         Assert.InRange(inTable, schedules / 4, schedules / 2);
     }
-
-    [Theory]
-    [MemberData(nameof(Faults))]
-    public void The_model_finds_a_planted_fault(PlantedFault fault) =>
-        Assert.Contains(
-            Enumerable.Range(0, MaxSeedsToFindAFault),
-            seed => Record.Exception(new JournalSchedule(seed, fault).Execute) is not (null or TimeoutException));
 }
