@@ -25,7 +25,7 @@ internal static class Program
                 return await RunAsync(Number(first), Number(count));
             case ["shrink", var seed, .. var events]:
                 var failed = await FailedLife.OfAsync(PlanOf(seed, events));
-                Console.WriteLine(failed is null ? "It passes." : await failed.ShrinkAsync(MaxShrinkLives));
+                Console.WriteLine(failed is null ? "It passes." : await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
                 return failed is null ? 0 : 1;
             case [var command and ("trace" or "debug"), var seed, .. var events]:
                 return await TraceAsync(PlanOf(seed, events), command == "debug" ? LogLevel.Debug : LogLevel.Information);
@@ -51,7 +51,7 @@ internal static class Program
             {
                 failures++;
                 Report("FAILED");
-                Console.WriteLine(failed);
+                Console.WriteLine(await failed.ReportAsync());
             }
         }
 

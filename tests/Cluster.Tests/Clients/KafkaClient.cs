@@ -61,6 +61,8 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
 
     public string Name => name;
 
+    public bool IsPinned => options.PinnedTo is not null;
+
     public TimeSpan RequestTimeout => options.RequestTimeout;
 
     /// <summary>The cached metadata of all topics.</summary>

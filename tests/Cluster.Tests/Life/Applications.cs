@@ -123,7 +123,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
             while (!producer.HasFailed)
             {
                 await ThinkAsync(client, 1_500);
-                var (topic, index) = topics.PickPartition();
+                var (topic, index) = client.IsPinned ? (Topics.Orders, 0) : topics.PickPartition();
                 if (producer.Backlog(topic, index) < MaxBacklog && !producer.HasFailed)
                 {
                     cluster.Clock.Watch(SendAsync(client, producer, ledger.Send(name, isIdempotent, topic, index)));

@@ -49,10 +49,16 @@ internal sealed record FailedLife(LifePlan Plan, ViolationException Violation, I
         return shortest;
     }
 
-    public override string ToString() => $"""
-        {Violation.Message}
-        {Plan}
-        To repeat it with its log:
-          dotnet run --project tests/Cluster.Tests -- trace {Plan.Seed} {string.Join(',', Plan.Events.Select(e => e.Number))}
-        """;
+    /// <summary>Saves the log, since the next run of the same life may go differently, and describes the failure.</summary>
+    public async Task<string> ReportAsync()
+    {
+        var file = Path.Combine(Directory.CreateTempSubdirectory("baton-life-").FullName, $"{Plan.Seed}.log");
+        await File.WriteAllLinesAsync(file, Log);
+        return $"""
+            {Violation.Message}
+            {Plan}
+            Its log is {file}. To repeat it:
+              dotnet run --project tests/Cluster.Tests -- trace {Plan.Seed} {string.Join(',', Plan.Events.Select(e => e.Number))}
+            """;
+    }
 }

@@ -74,15 +74,15 @@ internal sealed record LifeEvent(int Number, EventKind Kind, bool AtSecondary, i
 }
 
 /// <summary>Everything that a seed decides before a life begins.</summary>
-internal sealed record LifePlan(int Seed, Shape Shape, bool SpreadsLeaders, IReadOnlyList<LifeEvent> Events)
+internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Settings, IReadOnlyList<LifeEvent> Events)
 {
-    public const int DefaultLength = 12;
+    /// <summary>How many events are drawn. A <see cref="EventKind.Settle"/> follows them.</summary>
+    public const int Length = 12;
 
     /// <summary>
-    /// Draws <paramref name="length"/> events, and has them happen twice. Each life has only a few kinds of events, so that those meet each
-    /// other often.
+    /// Draws the events, and has them happen twice. Each life has only a few kinds of events, so that those meet each other often.
     /// </summary>
-    public static LifePlan Draw(int seed, int length = DefaultLength)
+    public static LifePlan Draw(int seed)
     {
         var random = new Random(seed);
         var shape = (Shape)(seed % 4);
@@ -93,15 +93,15 @@ internal sealed record LifePlan(int Seed, Shape Shape, bool SpreadsLeaders, IRea
             kinds.AddRange(random.GetItems([EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion], 2));
         }
 
-        var events = Enumerable.Range(0, length).Select(_ => DrawEvent(random, kinds[random.Next(kinds.Count)])).ToList();
+        var events = Enumerable.Range(0, Length).Select(_ => DrawEvent(random, kinds[random.Next(kinds.Count)])).ToList();
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
-        return new(seed, shape, random.Next(4) == 0, [.. events.Concat(events).Select((drawn, number) => drawn with { Number = number })]);
+        string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
+        return new(seed, shape, settings, [.. events.Concat(events).Select((drawn, number) => drawn with { Number = number })]);
     }
 
     public LifePlan Only(IEnumerable<int> numbers) => this with { Events = [.. Events.IntersectBy(numbers, e => e.Number)] };
 
-    public override string ToString() =>
-        $"seed {Seed}, {Shape}, leaders {(SpreadsLeaders ? "spread" : "together")}:\n{string.Join('\n', Events)}";
+    public override string ToString() => $"seed {Seed}, {string.Join(", ", [$"{Shape}", .. Settings])}:\n{string.Join('\n', Events)}";
 
     private static LifeEvent DrawEvent(Random random, EventKind kind)
     {

@@ -49,7 +49,7 @@ internal sealed class LifeRun
         {
             Seed = plan.Seed,
             Regions = plan.Shape == Shape.OneRegion ? 1 : 2,
-            Settings = plan.SpreadsLeaders ? ["Placement:LeaderPolicy=Spread"] : [],
+            Settings = plan.Settings,
             Timeout = RecoveryTimeout * (plan.Events.Count + 2),
             OnLog = log,
             LogLevel = level,

@@ -125,7 +125,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     private async Task CreateAsync(string name)
     {
-        _partitions.TryAdd(name, 3);
+        _partitions.TryAdd(name, name is Orders or Copy ? 2 : 1);
         if (await _admin.CreateTopicAsync(name, _partitions[name], ConfigsOf(name)) is { } id)
         {
             _tenures[name] = new Tenure(id);
@@ -139,7 +139,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     private async Task GrowAsync(string name)
     {
-        var partitions = Math.Min(_partitions[name] + 3, MaxPartitions);
+        var partitions = Math.Min((2 * _partitions[name]) + 1, MaxPartitions);
         await _admin.GrowTopicAsync(name, partitions);
         _partitions[name] = partitions;
     }

@@ -1,0 +1,56 @@
+using System.Globalization;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Testing;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>Lives of each shape. <c>BATON_SEED</c> moves the first seed.</summary>
+public sealed class LifeTests
+{
+    /// <summary>A test that runs for too long counts as hung. The program's <c>shrink</c> tries more.</summary>
+    private const int MaxShrinkLives = 8;
+
+    private static readonly int FirstSeed =
+        int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : 0;
+
+    public static TheoryData<int> NightlySeeds { get; } = [.. Enumerable.Range(4, 60)];
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(3)]
+    public Task The_beginning_of_a_life_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2]));
+
+    [LongTheory]
+    [Trait("Gate", "true")]
+    [InlineData(0)]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task A_life_of_each_shape_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed));
+
+    [LongTheory]
+    [MemberData(nameof(NightlySeeds))]
+    public Task Many_lives_keep_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed));
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public async Task A_life_that_loses_messages_fails_and_is_reported_with_the_one_event_that_it_needs()
+    {
+        // The applications expect their messages to stay. Only the long wait lets this retention take one.
+        var brief = new LifeEvent(0, EventKind.Replay, AtSecondary: false, 0, TimeSpan.Zero, Wait: TimeSpan.FromSeconds(1));
+        LifeEvent[] events = [brief, brief with { Number = 1, Wait = TimeSpan.FromSeconds(90) }, brief with { Number = 2 }];
+
+        var failed = await FailedLife.OfAsync(new LifePlan(0, Shape.OneRegion, ["Wal:RetainMs=60000"], events));
+
+        Assert.Equal(Promise.NothingLost, failed?.Violation.Promise);
+        Assert.Equal([events[1]], (await failed!.ShrinkAsync(MaxShrinkLives)).Plan.Events);
+    }
+
+    private static async Task AssertKeptAsync(LifePlan plan)
+    {
+        if (await FailedLife.OfAsync(plan) is { } failed)
+        {
+            Assert.Fail(await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
+        }
+    }
+}
