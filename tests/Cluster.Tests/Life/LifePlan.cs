@@ -22,6 +22,8 @@ internal enum EventKind
 {
     /// <summary>Faults end, and everything is checked.</summary>
     Settle,
+
+    // These are routine.
     CreateOrGrowTopic,
     DeleteTopic,
     RecreateTopic,
@@ -30,8 +32,10 @@ internal enum EventKind
     AddMember,
     StopMember,
     KillMember,
-    PauseClient,
     Replay,
+
+    // These disturb.
+    PauseClient,
     RollingRestart,
     KillNode,
     KillAllNodes,
@@ -69,15 +73,17 @@ internal sealed record LifeEvent(int Number, EventKind Kind, bool AtSecondary, i
 {
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture,
-        $"{Number,3} {Kind} {Choice} at the {(AtSecondary ? "secondary" : "primary")} for {Duration.TotalSeconds:0.#} s, "
-        + $"then {Wait.TotalSeconds:0.#} s");
+        $"{Number,3} {Kind} {Choice}{(AtSecondary ? " at the secondary" : "")} for {Duration.TotalSeconds:0.#} s, "
+        + $"then wait {Wait.TotalSeconds:0.#} s");
 }
 
 /// <summary>Everything that a seed decides before a life begins.</summary>
 internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Settings, IReadOnlyList<LifeEvent> Events)
 {
     /// <summary>How many events are drawn. A <see cref="EventKind.Settle"/> follows them.</summary>
-    public const int Length = 12;
+    public const int Length = 18;
+
+    public static EventKind[] RegionFaults { get; } = [EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion];
 
     /// <summary>
     /// Draws the events, and has them happen twice. Each life has only a few kinds of events, so that those meet each other often.
@@ -86,14 +92,18 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     {
         var random = new Random(seed);
         var shape = (Shape)(seed % 4);
-        var possible = Enum.GetValues<EventKind>().Where(kind => shape != Shape.OneRegion || kind < EventKind.CutRegionsApart).ToArray();
-        List<EventKind> kinds = [EventKind.Settle, .. random.GetItems(possible, 6)];
+        var possible = Enum.GetValues<EventKind>().Where(kind => shape != Shape.OneRegion || kind < EventKind.CutRegionsApart).ToList();
+        var routine = random.GetItems(possible.FindAll(IsRoutine).ToArray(), 5);
+        List<EventKind> disturbances = [EventKind.Settle, .. random.GetItems(possible.Where(kind => kind > EventKind.Replay).ToArray(), 4)];
         if (shape != Shape.OneRegion)
         {
-            kinds.AddRange(random.GetItems([EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion], 2));
+            disturbances.AddRange(random.GetItems(RegionFaults, 2));
         }
 
-        var events = Enumerable.Range(0, Length).Select(_ => DrawEvent(random, kinds[random.Next(kinds.Count)])).ToList();
+        var events = Enumerable.Range(0, Length)
+            .Select(_ => random.Next(2) == 0 ? routine[random.Next(routine.Length)] : disturbances[random.Next(disturbances.Count)])
+            .Select(kind => DrawEvent(random, kind))
+            .ToList();
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
         return new(seed, shape, settings, [.. events.Concat(events).Select((drawn, number) => drawn with { Number = number })]);
@@ -103,9 +113,19 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
 
     public override string ToString() => $"seed {Seed}, {string.Join(", ", [$"{Shape}", .. Settings])}:\n{string.Join('\n', Events)}";
 
+    private static bool IsRoutine(EventKind kind) => kind is > EventKind.Settle and <= EventKind.Replay;
+
     private static LifeEvent DrawEvent(Random random, EventKind kind)
     {
-        var duration = TimeSpan.FromMilliseconds(random.Next(3) == 0 ? random.Next(200, 5_000) : random.Next(5_000, 45_000));
+        var (atSecondary, choice) = (random.Next(4) == 0, random.Next(2) == 0 ? 0 : random.Next(6));
+        if (IsRoutine(kind))
+        {
+            return new LifeEvent(0, kind, AtSecondary: false, choice, TimeSpan.Zero, TimeSpan.FromMilliseconds(random.Next(3_000)));
+        }
+
+        // Most faults of a region last until its peer has been promoted.
+        var isBrief = random.Next(RegionFaults.Contains(kind) ? 8 : 2) == 0;
+        var duration = TimeSpan.FromMilliseconds(isBrief ? random.Next(200, 15_000) : random.Next(15_000, 35_000));
 
         // The next event comes at once, during this one, or around its end.
         var wait = random.Next(3) switch
@@ -114,6 +134,6 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
             1 => duration * random.NextDouble(),
             _ => duration + TimeSpan.FromMilliseconds(random.Next(10_000)),
         };
-        return new LifeEvent(0, kind, random.Next(4) == 0, random.Next(2) == 0 ? 0 : random.Next(6), duration, wait);
+        return new LifeEvent(0, kind, atSecondary, choice, duration, wait);
     }
 }

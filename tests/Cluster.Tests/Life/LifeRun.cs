@@ -121,7 +121,7 @@ internal sealed class LifeRun
         }
 
         Faults.Inject(_cluster, region, fault);
-        if (fault.Kind is EventKind.LoseRegion or EventKind.PauseRegion or EventKind.IsolateRegion && _pair is not null)
+        if (LifePlan.RegionFaults.Contains(fault.Kind) && _pair is not null)
         {
             Enqueue(ref _operator, () => _pair.PromoteAsync(region, end));
         }

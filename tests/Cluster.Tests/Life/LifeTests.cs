@@ -18,7 +18,7 @@ public sealed class LifeTests
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public Task The_beginning_of_a_life_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2]));
+    public Task The_beginning_of_a_life_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2, 3]));
 
     [LongTheory]
     [Trait("Gate", "true")]

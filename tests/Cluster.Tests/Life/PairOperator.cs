@@ -10,7 +10,7 @@ internal sealed class PairOperator(TestCluster cluster, Shape shape, Ledger ledg
     private static readonly TimeSpan Hesitation = TimeSpan.FromSeconds(3);
 
     /// <summary>A primary that returns before the promotion has begun would be replaced while it is in use.</summary>
-    private static readonly TimeSpan PromotionTime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan PromotionTime = TimeSpan.FromSeconds(10);
 
     /// <summary>With a witness, a pair needs an operator only at first and after a detach.</summary>
     private bool _isManual = true;
