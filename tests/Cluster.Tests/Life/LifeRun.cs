@@ -17,6 +17,9 @@ internal sealed class LifeRun
     /// <summary>Longer than a client's own timeouts, which status cannot see.</summary>
     private static readonly TimeSpan UnexplainedStall = TimeSpan.FromSeconds(100);
 
+    /// <summary>As in Kafka, Metadata responses may be behind a change for a moment.</summary>
+    private static readonly TimeSpan MetadataLag = TimeSpan.FromSeconds(30);
+
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
@@ -222,7 +225,18 @@ internal sealed class LifeRun
     {
         var client = new KafkaClient(_cluster, "auditor", new ClientOptions { PinnedTo = primary });
         var present = (await client.RetryAsync(client.MetadataAsync)).Topics;
-        _topics.Audit(present);
+        for (var deadline = _cluster.Now + MetadataLag; _topics.Compare(present) is { } difference;)
+        {
+            if (_cluster.Now > deadline)
+            {
+                throw new ViolationException(Promise.NothingLost, difference);
+            }
+
+            await client.BackOffAsync(new IOException(difference), failures: 5);
+            present = (await client.RetryAsync(client.MetadataAsync)).Topics;
+        }
+
+        _topics.Learn(present);
 
         // The copy first, so that it is a beginning of its input.
         var logs = new Dictionary<(string Topic, int Index), Polled>();

@@ -1,6 +1,5 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
-using Baton.Cluster.Tests.Runtime;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Life;
@@ -49,12 +48,12 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
         return (topic, cluster.Random.Next(_partitions[topic]));
     }
 
-    public Tenure? TenureOf(string name) => ledger.HasLoss && _changed.Contains(name) ? null : _tenures.GetValueOrDefault(name);
+    public Tenure? TenureOf(string name) => IsInDoubt(name) ? null : _tenures.GetValueOrDefault(name);
 
     public async Task ChangeAsync(LifeEvent change)
     {
         var name = Changing[change.Choice % Changing.Length];
-        if (_unknown.Contains(name) || (ledger.HasLoss && _changed.Contains(name)))
+        if (IsInDoubt(name))
         {
             return;
         }
@@ -74,23 +73,28 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
         });
     }
 
-    /// <summary>Checks that the topics are those that the administrator has left, and learns what a loss has made of them.</summary>
-    public void Audit(IReadOnlyList<TopicMetadata> present)
+    /// <summary>How the topics differ from those that the administrator has left; null if they do not.</summary>
+    public string? Compare(IReadOnlyList<TopicMetadata> present)
     {
-        foreach (var (name, partitions) in _partitions.ToList())
+        foreach (var (name, partitions) in _partitions.Where(entry => !IsInDoubt(entry.Key)))
         {
             var (topic, tenure) = (present.FirstOrDefault(t => t.Name == name), _tenures.GetValueOrDefault(name));
-            if (_unknown.Contains(name) || (ledger.HasLoss && _changed.Contains(name)))
+            if (topic?.TopicId != tenure?.TopicId || topic?.Partitions.Count < partitions)
             {
-                Learn(name, topic, tenure);
+                return $"topic {name} should be {tenure?.TopicId} with {partitions} partitions, "
+                    + $"and is {topic?.TopicId} with {topic?.Partitions.Count}";
             }
-            else if (topic?.TopicId != tenure?.TopicId || topic?.Partitions.Count < partitions)
-            {
-                throw new ViolationException(
-                    Promise.NothingLost,
-                    $"topic {name} should be {tenure?.TopicId} with {partitions} partitions, and is {topic?.TopicId} "
-                    + $"with {topic?.Partitions.Count}");
-            }
+        }
+
+        return null;
+    }
+
+    /// <summary>Learns what has become of the topics that were in doubt.</summary>
+    public void Learn(IReadOnlyList<TopicMetadata> present)
+    {
+        foreach (var name in _partitions.Keys.Where(IsInDoubt).ToList())
+        {
+            Learn(name, present.FirstOrDefault(t => t.Name == name));
         }
 
         foreach (var id in _deleted.Values)
@@ -109,10 +113,11 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
         _ => [],
     };
 
-    private void Learn(string name, TopicMetadata? topic, Tenure? before)
+    private bool IsInDoubt(string name) => _unknown.Contains(name) || (ledger.HasLoss && _changed.Contains(name));
+
+    private void Learn(string name, TopicMetadata? topic)
     {
-        _tenures.Remove(name);
-        if (before is not null)
+        if (_tenures.Remove(name, out var before))
         {
             ledger.WriteOff(before.TopicId);
         }
@@ -142,12 +147,20 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
         var partitions = Math.Min((2 * _partitions[name]) + 1, MaxPartitions);
         await _admin.GrowTopicAsync(name, partitions);
         _partitions[name] = partitions;
+        cluster.Log.Write("admin", $"grew {name} to {partitions}");
     }
 
-    // Whether it has worked shows at the next audit, where a restored topic has its old id and must have its old messages.
+    // A restored topic has its old id, and so must have its old messages.
     private async Task RestoreAsync(string name)
     {
-        _unknown.Add(name);
-        await cluster.Operator.RunAsync($"topics restore {name} -c {ledger.Acknowledging}");
+        var restored = await cluster.Operator.RunAsync($"topics restore {name} -c {ledger.Acknowledging}");
+        if (restored.Succeeded && _deleted.TryGetValue(name, out var id))
+        {
+            _tenures[name] = new Tenure(id);
+        }
+        else
+        {
+            _unknown.Add(name);
+        }
     }
 }
