@@ -63,10 +63,8 @@ internal sealed partial class LedChannel
         Writer writer, Func<Moment, Prepared<TAnswer>> prepare, Func<IReadOnlyList<WalRecord>, ApiError?>? check = null)
         where TAnswer : class
     {
-        Prepared<TAnswer> prepared;
-        Task durable;
-        await EnterAsync();
-        try
+        Prepared<TAnswer> prepared = null!;
+        await SettledAsync(await WriteLockedAsync(async () =>
         {
             if (writer != Writer.Cluster && await AdmitAsync() == ChannelKind.Plain && writer == Writer.Client
                 && _machine.CheckClient(_around.Heard.Now) is { } violation)
@@ -85,14 +83,8 @@ internal sealed partial class LedChannel
                 prepared = prepare(_around.Now);
             }
 
-            durable = await PutAsync(prepared);
-        }
-        finally
-        {
-            _exclusive.Release();
-        }
-
-        await SettledAsync(durable);
+            return await PutAsync(prepared);
+        }));
         return prepared.Answer!;
     }
 
@@ -102,11 +94,20 @@ internal sealed partial class LedChannel
         await EnterAsync();
         try
         {
-            return await write();
+            try
+            {
+                return await write();
+            }
+            finally
+            {
+                _exclusive.Release();
+            }
         }
-        finally
+        catch (ApiException e) when (e.Error.Code is ApiErrorCode.Conflict or ApiErrorCode.NotFound or ApiErrorCode.DuplicateSequence)
         {
-            _exclusive.Release();
+            // A client that retries takes these for the success of its first attempt, whose records may only be queued.
+            await SettledAsync(Tail);
+            throw;
         }
     }
 
