@@ -12,7 +12,7 @@ internal static class Program
     private const int MaxShrinkLives = 40;
 
     private const string Usage = """
-        run FIRST COUNT          lives from that seed on; prints each failure with its events
+        run FIRST COUNT [STEP]   lives from that seed on; prints each failure with its events. Every fourth seed has the same shape
         shrink SEED [EVENTS]     the shortest sequence of a failing life's events that is found
         trace SEED [EVENTS]      one life with its log; debug for more. EVENTS are numbers, as in 0,3,7
         """;
@@ -21,8 +21,8 @@ internal static class Program
     {
         switch (args)
         {
-            case ["run", var first, var count]:
-                return await RunAsync(Number(first), Number(count));
+            case ["run", var first, var count, .. var step]:
+                return await RunAsync(Number(first), Number(count), step is [var given] ? Number(given) : 1);
             case ["shrink", var seed, .. var events]:
                 var failed = await FailedLife.OfAsync(PlanOf(seed, events));
                 Console.WriteLine(failed is null ? "It passes." : await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
@@ -40,10 +40,10 @@ internal static class Program
     private static LifePlan PlanOf(string seed, string[] events) =>
         events is [var numbers] ? LifePlan.Draw(Number(seed)).Only(numbers.Split(',').Select(Number)) : LifePlan.Draw(Number(seed));
 
-    private static async Task<int> RunAsync(int first, int count)
+    private static async Task<int> RunAsync(int first, int count, int step)
     {
         var failures = 0;
-        foreach (var plan in Enumerable.Range(first, count).Select(seed => LifePlan.Draw(seed)))
+        foreach (var plan in Enumerable.Range(0, count).Select(i => LifePlan.Draw(first + (i * step))))
         {
             var watch = Stopwatch.StartNew();
             void Report(string summary) => Console.WriteLine($"{plan.Seed} {plan.Shape}: {summary}, in {watch.Elapsed.TotalSeconds:F0} s");
