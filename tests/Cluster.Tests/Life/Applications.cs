@@ -19,6 +19,8 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
     /// <summary>For each application that must keep up: when the newest order that it has finished was sent.</summary>
     private readonly Dictionary<string, TimeSpan> _progress = new(StringComparer.Ordinal);
+    private TaskCompletionSource _nextRush = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TimeSpan _rushUntil;
     private int _started;
 
     public void Start()
@@ -43,6 +45,14 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
     /// <summary>Those that have finished no order that was sent after <paramref name="time"/>.</summary>
     public List<string> Behind(TimeSpan time) => [.. _progress.Where(entry => entry.Value < time).Select(entry => entry.Key)];
+
+    /// <summary>Has the producers write twenty times as fast for a while. Events should meet requests in flight, which are costly.</summary>
+    public void Rush(TimeSpan duration)
+    {
+        _rushUntil = cluster.Now + duration;
+        _nextRush.SetResult();
+        _nextRush = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
 
     public void AddMember()
     {
@@ -122,7 +132,10 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
             var name = $"{client.Name}.{_started++}";
             while (!producer.HasFailed)
             {
-                await ThinkAsync(client, 1_500);
+                await Task.WhenAny(ThinkAsync(client, cluster.Now < _rushUntil ? 150 : 3_000), _nextRush.Task);
+
+                // A client that is paused does not notice the rush.
+                await client.Process.SleepAsync(TimeSpan.FromMilliseconds(1));
                 var (topic, index) = client.IsPinned ? (Topics.Orders, 0) : topics.PickPartition();
                 if (producer.Backlog(topic, index) < MaxBacklog && !producer.HasFailed)
                 {

@@ -87,8 +87,10 @@ internal sealed class LifeRun
         await CheckAsync();
     }
 
-    private Task StartAsync(LifeEvent next)
+    private async Task StartAsync(LifeEvent next)
     {
+        _applications.Rush(TimeSpan.FromSeconds(1));
+        await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
         var region = next.AtSecondary && _pair is not null ? _cluster.PeerOf(_ledger.Acknowledging) : _ledger.Acknowledging;
         Action start = next.Kind switch
         {
@@ -105,7 +107,7 @@ internal sealed class LifeRun
             _ => () => Break(region, next),
         };
         start();
-        return _cluster.AdvanceAsync(next.Wait);
+        await _cluster.AdvanceAsync(next.Wait);
     }
 
     private void Break(Region region, LifeEvent fault)
