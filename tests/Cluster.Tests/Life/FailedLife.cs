@@ -53,7 +53,7 @@ internal sealed record FailedLife(LifePlan Plan, ViolationException Violation, I
     public async Task<string> ReportAsync()
     {
         var file = Path.Combine(Directory.CreateTempSubdirectory("baton-life-").FullName, $"{Plan.Seed}.log");
-        await File.WriteAllLinesAsync(file, Log);
+        await File.WriteAllLinesAsync(file, [.. Log, Violation.Message]);
         return $"""
             {Violation.Message}
             {Plan}
