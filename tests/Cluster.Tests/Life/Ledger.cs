@@ -26,6 +26,7 @@ internal sealed class Ledger(TestCluster cluster)
     private readonly Dictionary<(Partition, long Offset), Fact> _byOffset = [];
     private readonly Dictionary<Partition, List<Fact>> _facts = [];
     private readonly Dictionary<Partition, Fact> _highestAck = [];
+    private readonly Dictionary<Guid, TimeSpan> _producersForgottenAt = [];
     private readonly HashSet<Region> _lost = [];
     private TimeSpan _securedUntil;
 
@@ -90,6 +91,9 @@ internal sealed class Ledger(TestCluster cluster)
 
     /// <summary>What <paramref name="region"/> has said since the last audit may be lost.</summary>
     public void Excuse(Region region) => _lost.Add(region);
+
+    /// <summary>A topic has forgotten its producers, so what they have sent until now may be written again.</summary>
+    public void ForgetProducers(Guid topicId) => _producersForgottenAt[topicId] = cluster.Now;
 
     /// <summary>Compares a partition's whole log with what clients were told before <paramref name="until"/>.</summary>
     public void Audit(Polled log, TimeSpan until)
@@ -161,7 +165,8 @@ internal sealed class Ledger(TestCluster cluster)
     private void CheckOrder(Polled log)
     {
         var last = new Dictionary<string, Message>(StringComparer.Ordinal);
-        foreach (var message in log.Messages)
+        var since = _producersForgottenAt.GetValueOrDefault(log.Partition.TopicId);
+        foreach (var message in log.Messages.Where(message => this[message].At >= since))
         {
             if (this[message].IdempotentProducer is not { } producer)
             {
