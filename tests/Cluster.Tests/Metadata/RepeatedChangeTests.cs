@@ -1,6 +1,8 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Platform;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Metadata;
 
@@ -43,5 +45,25 @@ public sealed class RepeatedChangeTests
                 "grow" => admin.GrowTopicAsync("orders", 3),
                 _ => admin.DeleteTopicAsync(id!.Value),
             };
+        });
+
+    [Fact]
+    public Task A_replaced_primary_does_not_confirm_a_deletion_that_only_it_has() =>
+        TestCluster.RunAsync(new() { Regions = 2, Nodes = 1, Gateways = 1 }, async cluster =>
+        {
+            await cluster.Operator.InsistAsync("attach b -c a --yes");
+            await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
+            var client = new KafkaClient(cluster, "admin", new ClientOptions { PinnedTo = cluster.A });
+            var id = await new AdminClient(client).CreateTopicAsync("orders", 1);
+            var delete = new DeleteTopicsRequest([new(null, id!.Value)], [], TimeoutMs: 2_000);
+            cluster.Network.Cut((from, to) => (from.Region, to.Region) is ("a", "b") or ("b", "a"), TimeSpan.FromSeconds(20));
+            Assert.Equal(KafkaError.RequestTimedOut, (await client.CallControllerAsync<DeleteTopicsResponse>(delete)).Topics[0].Error);
+
+            await cluster.Operator.InsistAsync("promote --force -c b --yes");
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+            var repeated = client.CallControllerAsync<DeleteTopicsResponse>(delete with { TimeoutMs = 20_000 });
+            await cluster.Operator.InsistAsync("attach a -c b --yes");
+
+            Assert.Contains((await repeated).Topics[0].Error, (KafkaError[])[KafkaError.NotController, KafkaError.RequestTimedOut]);
         });
 }

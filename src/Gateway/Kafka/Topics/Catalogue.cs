@@ -2,11 +2,12 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
+using Baton.Gateway.Kafka.Mirror;
 
 namespace Baton.Gateway.Kafka.Topics;
 
 /// <summary>The cluster's catalogue.</summary>
-internal sealed class Catalogue(LeaderCalls leader, TimeProvider time)
+internal sealed class Catalogue(LeaderCalls leader, Brokers brokers, TimeProvider time)
 {
     /// <summary>A node waits this long by default for the leaders of new partitions: <c>Metadata:ForwardTimeoutMs</c>.</summary>
     private static readonly TimeSpan Placement = TimeSpan.FromSeconds(10);
@@ -15,7 +16,7 @@ internal sealed class Catalogue(LeaderCalls leader, TimeProvider time)
     private static readonly TimeSpan MirrorPoll = TimeSpan.FromMilliseconds(100);
 
     /// <summary>The same calls, each held for <paramref name="hold"/> instead of <c>Gateway:HoldMs</c>.</summary>
-    public Catalogue Within(TimeSpan hold) => new(leader.Within(hold, Placement), time);
+    public Catalogue Within(TimeSpan hold) => new(leader.Within(hold, Placement), brokers, time);
 
     /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
     /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
@@ -46,20 +47,30 @@ internal sealed class Catalogue(LeaderCalls leader, TimeProvider time)
     /// Under RPO 0, waits until the secondaries have the present metadata. A request that finds nothing to change calls it: it may be the
     /// retry of one that timed out, and its client takes the response for a success.
     /// </summary>
-    /// <exception cref="ApiException">As above.</exception>
+    /// <exception cref="ApiException">As above; or this cluster was replaced, and its metadata may have changes that are lost.</exception>
     public async Task ConfirmAsync(CancellationToken ct)
     {
-        var (began, lsn) = (time.GetTimestamp(), (long?)null);
-        while (await EmptyPageAsync(ct) is { MirroredLsn: { } mirroredLsn } page && mirroredLsn < (lsn ??= page.Lsn))
+        var (began, before) = (time.GetTimestamp(), brokers.Known);
+        var page = await EmptyPageAsync(ct);
+        var awaitedLsn = page?.MirroredLsn is null ? (long?)null : page.Lsn;
+        while (page?.MirroredLsn < awaitedLsn && time.GetElapsedTime(began) < MirrorTimeout)
         {
-            if (time.GetElapsedTime(began) >= MirrorTimeout)
-            {
-                throw new ApiException(
-                    ApiErrorCode.Unavailable,
-                    "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`.");
-            }
-
             await Task.Delay(MirrorPoll, time, ct);
+            page = await EmptyPageAsync(ct);
+        }
+
+        var now = await brokers.ReadAsync(ct);
+        if (!now.IsPrimary && (now.Role.IsSuperseded || before is { IsPrimary: true } or { Role.IsSuperseded: true }))
+        {
+            throw MirrorAccess.ToPrimary(now.Role.Primary, "is the primary").ToException();
+        }
+
+        // Also if RPO 0 has ended meanwhile: the reason may be a promotion that this gateway has not heard of.
+        if (awaitedLsn is not null && !(page?.MirroredLsn >= awaitedLsn))
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`.");
         }
     }
 
