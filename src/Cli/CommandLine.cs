@@ -85,7 +85,7 @@ internal static class CommandLine
         var invocation = new InvocationConfiguration { EnableDefaultExceptionHandler = false };
         if (ports is not null)
         {
-            (invocation.Output, invocation.Error, invocation.ProcessTerminationTimeout) = (ports.Output, ports.Output, null);
+            (invocation.Output, invocation.Error, invocation.ProcessTerminationTimeout) = (ports.Output, ports.Error, null);
         }
 
         return await parsed.InvokeAsync(invocation);

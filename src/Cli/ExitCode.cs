@@ -70,7 +70,7 @@ internal static class ExitCode
     }
 
     /// <summary>Tells the operator something that is no part of the output.</summary>
-    public static Task SayAsync(string text) => (Machine.Output ?? Console.Error).WriteLineAsync(KeysInText.Hide(text));
+    public static Task SayAsync(string text) => Machine.Error.WriteLineAsync(KeysInText.Hide(text));
 
     // The innermost cause names the address that refused; only its first line is meant for people.
     private static string Cause(Exception failure)

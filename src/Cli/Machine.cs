@@ -6,8 +6,10 @@ namespace Baton.Cli;
 /// <param name="Time">The clock.</param>
 /// <param name="Transport">The network.</param>
 /// <param name="Variable">The environment's variables.</param>
-/// <param name="Output">Gets the output and the errors.</param>
-internal sealed record MachinePorts(TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output);
+/// <param name="Output">Standard output.</param>
+/// <param name="Error">Standard error.</param>
+internal sealed record MachinePorts(
+    TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output, TextWriter Error);
 
 /// <summary>What the running command takes from its machine. Commands are static, so it flows with their calls.</summary>
 internal static class Machine
@@ -18,8 +20,10 @@ internal static class Machine
 
     public static ITransport Transport => Ports.Value?.Transport ?? new TcpTransport();
 
-    /// <summary>Null for the process' own streams.</summary>
+    /// <summary>Null for the process' own stream.</summary>
     public static TextWriter? Output => Ports.Value?.Output;
+
+    public static TextWriter Error => Ports.Value?.Error ?? Console.Error;
 
     public static string? Variable(string name) =>
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);

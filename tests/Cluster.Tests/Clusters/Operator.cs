@@ -7,9 +7,16 @@ using Baton.Core.Api;
 
 namespace Baton.Cluster.Tests.Clusters;
 
-/// <summary>How a command ended.</summary>
-internal sealed record CommandResult(int ExitCode, string Output)
+/// <summary>How a command ended, with its standard output and standard error.</summary>
+internal sealed record CommandResult(int ExitCode, string Printed, string Error)
 {
+    /// <summary>Both streams.</summary>
+    public string Output => $"{Printed}\n{Error}".Trim('\n');
+
+    /// <summary>The printed lines, with single spaces between the cells of a table.</summary>
+    public string[] Rows =>
+        [.. Printed.Split('\n').Where(line => line != "").Select(line => string.Join(' ', line.Split(' ').Where(cell => cell != "")))];
+
     public bool Succeeded => ExitCode == 0;
 }
 
@@ -26,7 +33,9 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     public async Task<CommandResult> RunAsync(string command)
     {
         using var output = new StringWriter();
-        var result = new CommandResult(await CommandLine.RunAsync(command.Split(' '), PortsWith(output)), output.ToString().TrimEnd());
+        using var error = new StringWriter();
+        var exitCode = await CommandLine.RunAsync(command.Split(' '), PortsWith(output, error));
+        var result = new CommandResult(exitCode, output.ToString().TrimEnd(), error.ToString().TrimEnd());
         cluster.Log.Write(_process.Host, $"baton {command}: {result.ExitCode}: {Summarize(result.Output)}");
         return result;
     }
@@ -66,7 +75,7 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     public async Task<T?> GetAsync<T>(Region region, string path)
         where T : class
     {
-        Machine.Use(PortsWith(TextWriter.Null));
+        Machine.Use(PortsWith(TextWriter.Null, TextWriter.Null));
         using var api = new ClusterApi(NamedCluster.Of(region.Id));
         try
         {
@@ -88,7 +97,8 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         return output.StartsWith('{') ? "{…}" : string.Join(" ", problems.Length > 0 ? problems : lines[^1..]);
     }
 
-    private MachinePorts PortsWith(TextWriter output) => new(_process, cluster.Network.TransportOf(_process), Variable, output);
+    private MachinePorts PortsWith(TextWriter output, TextWriter error) =>
+        new(_process, cluster.Network.TransportOf(_process), Variable, output, error);
 
     private string? Variable(string name) => name == ClusterProfiles.PathVariable ? Path.Combine(_folder.FullName, "config.json") : null;
 }
