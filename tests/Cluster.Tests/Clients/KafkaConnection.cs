@@ -44,12 +44,12 @@ internal sealed class KafkaConnection : IDisposable
         return connection;
     }
 
-    /// <summary>Sends the request before it returns, in the API's highest version.</summary>
-    public async Task<TResponse> CallAsync<TResponse>(object request, TimeSpan timeout)
+    /// <summary>Sends the request before it returns, by default in the API's highest version.</summary>
+    public async Task<TResponse> CallAsync<TResponse>(object request, TimeSpan timeout, short? version = null)
     {
         var api = KafkaApi.All.First(a => a.Request == request.GetType());
-        api = api with { BodyVersion = api.Highest };
-        var tags = api.Highest >= api.Flexible ? 1 : 0;
+        api = api with { BodyVersion = version ?? api.Highest };
+        var tags = api.BodyVersion >= api.Flexible ? 1 : 0;
         var response = new TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
@@ -95,7 +95,7 @@ internal sealed class KafkaConnection : IDisposable
         byte[] frame = [.. new byte[14 + tags], .. body];
         BinaryPrimitives.WriteInt32BigEndian(frame, frame.Length - sizeof(int));
         BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(4), api.Key);
-        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(6), api.Highest);
+        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(6), api.BodyVersion);
         return frame;
     }
 

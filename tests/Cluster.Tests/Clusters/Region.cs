@@ -94,12 +94,16 @@ internal sealed class Region
     /// <summary>Cuts it off from clients, the operator and the other regions. Inside, everything goes on.</summary>
     public void Isolate(TimeSpan duration) => _cluster.Network.Isolate(process => process.Region == Id, duration);
 
+    /// <summary>A second host with the id of <paramref name="node"/>, as if its machine had been cloned. It is not started.</summary>
+    public Server NewTwin(Server node) => NewNode($"{node.Host}twin", node.Host);
+
     public override string ToString() => Id;
 
-    private Server NewNode(string host)
+    private Server NewNode(string host, string? id = null)
     {
         var disk = new ModelReplicaDisk();
-        return new Server(_cluster, this, host, server => NodeApplication.Build(NodeSettings(host), builder => Configure(server, builder)));
+        var settings = NodeSettings(host, id ?? host);
+        return new Server(_cluster, this, host, server => NodeApplication.Build(settings, builder => Configure(server, builder)));
 
         void Configure(Server server, WebApplicationBuilder builder)
         {
@@ -121,10 +125,10 @@ internal sealed class Region
         "Placement:AutoRebalance=true",
     ]);
 
-    private string[] NodeSettings(string host) => Arguments(
+    private string[] NodeSettings(string host, string id) => Arguments(
     [
         .. StorageAndSecrets(),
-        $"Node:Id={host}",
+        $"Node:Id={id}",
         $"Node:Endpoint=http://{host}",
         "Node:ListenPort=0",
         "Node:RehearseOpening=false",

@@ -10,6 +10,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
@@ -34,6 +35,12 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
     public VirtualProcess Process { get; private set; } = null!;
 
     public IServiceProvider Services => _app.Services;
+
+    /// <summary>For this host alone, from its next process on. They win over the plan's.</summary>
+    public List<string> Settings { get; } = [];
+
+    /// <summary>In front of the program's HTTP routes, also after a restart. Calls on a link do not pass it.</summary>
+    public List<Func<HttpContext, RequestDelegate, Task>> Middleware { get; } = [];
 
     public bool IsStarted => Process.IsAlive && _app.Lifetime.ApplicationStarted.IsCancellationRequested;
 
@@ -77,6 +84,7 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
     public void Configure(WebApplicationBuilder builder)
     {
         var (services, process) = (builder.Services, Process);
+        builder.Configuration.AddCommandLine([.. Settings]);
         services.AddKeyedSingleton<TimeProvider>(MachineTime.Key, process);
         services.AddSingleton(new Random(cluster.Random.Next()));
         services.AddSingleton(cluster.Network.TransportOf(process));
@@ -84,7 +92,7 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         services.AddSingleton(region.Queues.ClientOf(process));
         cluster.Log.Attach(builder.Logging, process);
 
-        var machine = new Machine(cluster.Network, process);
+        var machine = new Machine(cluster.Network, process, InterceptAsync);
         services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
         services.AddSingleton<IHostLifetime>(machine).AddSingleton<IStartupFilter>(machine);
 
@@ -133,6 +141,9 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         }
     }
 
+    private Task InterceptAsync(HttpContext http, RequestDelegate program) =>
+        Middleware.Aggregate(program, (next, middleware) => context => middleware(context, next))(http);
+
     private void Exit(TimeSpan downtime)
     {
         Process.Kill();
@@ -147,7 +158,8 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
     }
 
     /// <summary>What ASP.NET Core takes from the machine: ports, signals and the date of a response.</summary>
-    private sealed class Machine(Network network, VirtualProcess process) : IConnectionListenerFactory, IHostLifetime, IStartupFilter
+    private sealed class Machine(Network network, VirtualProcess process, Func<HttpContext, RequestDelegate, Task> intercept)
+        : IConnectionListenerFactory, IHostLifetime, IStartupFilter
     {
         private readonly Queue<int> _ports = new([HttpPort, KafkaPort]);
 
@@ -158,7 +170,7 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
 
         public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 
-        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(DateAsync));
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app => next(app.Use(DateAsync).Use(intercept));
 
         private Task DateAsync(HttpContext http, RequestDelegate next)
         {

@@ -12,7 +12,8 @@ internal sealed class VirtualClock
     /// <summary>More turns than this at one instant are a loop that waits for nothing.</summary>
     private const int MaxTurnsPerInstant = 2_000_000;
 
-    private static readonly DateTimeOffset Start = new(2030, 1, 1, 8, 0, 0, TimeSpan.Zero);
+    public static readonly DateTimeOffset Start = new(2030, 1, 1, 8, 0, 0, TimeSpan.Zero);
+
     private static readonly SemaphoreSlim Pool = new(1);
 
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();

@@ -1,0 +1,27 @@
+using System.Text.Json;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Core.Api;
+
+namespace Baton.Cluster.Tests.Interception;
+
+/// <summary>Records the failure reports on a region's urgent queue, and loses those that the control plane is not to act on.</summary>
+internal sealed class UrgentQueue
+{
+    private readonly List<UrgentFailoverMessage> _reports = [];
+
+    public UrgentQueue(Region region)
+    {
+        var deliver = region.Queues.Triggers[QueueNames.Urgent];
+        region.Queues.Triggers[QueueNames.Urgent] = body =>
+        {
+            var report = JsonSerializer.Deserialize<UrgentFailoverMessage>(body, BatonJson.Options)!;
+            _reports.Add(report);
+            return Delivers(report) ? deliver(body) : Task.FromResult(true);
+        };
+    }
+
+    /// <summary>None by default.</summary>
+    public Func<UrgentFailoverMessage, bool> Delivers { get; set; } = _ => false;
+
+    public List<UrgentFailoverMessage> ReportsOf(Server observer) => _reports.FindAll(report => report.ObservedBy == observer.Host);
+}
