@@ -31,11 +31,7 @@ internal sealed class FakeFetch(FakeNode node, HttpContext connection) : ILinkHa
         var context = new DefaultHttpContext { Request = { Path = "/channels/fetch" }, Response = { Body = body } };
         context.Features.Set<IHttpRequestLifetimeFeature>(new CallLifetime(connection) { RequestAborted = ct });
         var json = JsonSerializer.SerializeToUtf8Bytes(fetch, BatonJson.Options);
-        await node.ReceiveAsync(context, new("POST", context.Request.Path, "", null, null, null, null, json)
-        {
-            IsStreamed = true,
-            TopicIds = [.. fetch.Channels!.Select(c => c.TopicId)],
-        });
+        await node.ReceiveAsync(context, new("POST", context.Request.Path, "", null, null, null, null, json) { IsStreamed = true });
         await context.Response.CompleteAsync();
         ReadOnlyMemory<byte> bytes = context.Response.StatusCode == StatusCodes.Status200OK && body.Length > 0
             ? body.ToArray()

@@ -28,9 +28,6 @@ internal sealed record ReceivedRequest(
 
     /// <summary>The transaction that such a batch is bound to; 0 for none.</summary>
     public long TxnId { get; init; }
-
-    /// <summary>The topic that it names for each of its channels.</summary>
-    public IReadOnlyList<long> TopicIds { get; init; } = [];
 }
 
 /// <summary>A node whose answers the test writes. Its address stays its own while it is down.</summary>
@@ -58,20 +55,8 @@ internal sealed class FakeNode : IAsyncDisposable
     /// <summary>Answers <c>GET /route</c>, which does not count as received. Without it 404, as a node of the first releases.</summary>
     public Func<HttpContext, Task>? Route { get; set; }
 
-    /// <summary>The queries with which it was asked for the route.</summary>
-    public ConcurrentQueue<string> RouteQueries { get; } = new();
-
     /// <summary>Serves <c>GET /metadata/users</c>, which does not count as received. By default 404, as an old node does.</summary>
     public Func<HttpContext, Task> Users { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
-
-    /// <summary>Serves <c>GET /mirror/health</c>, which does not count as received. By default 404, as an old node does.</summary>
-    public Func<HttpContext, Task> Health { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
-
-    /// <summary>Serves pings, which do not count as received.</summary>
-    public Func<HttpContext, Task> Ping { get; set; } = _ => Task.CompletedTask;
-
-    /// <summary>Serves <c>GET /probe</c>, which does not count as received. By default 404, as an old node does.</summary>
-    public Func<HttpContext, Task> Probe { get; set; } = context => Refused(context, ApiErrorCode.NotFound);
 
     /// <summary>Whether it serves the link. Otherwise 404, as a node before 0.4.0 does.</summary>
     public bool ServesLink { get; set; } = true;
@@ -198,15 +183,16 @@ internal sealed class FakeNode : IAsyncDisposable
             context.Response.Headers[BatonHeaders.Node] = Name;
         }
 
-        if (context.Request.Path.Value is "/metadata/users" or "/mirror/health")
+        if (context.Request.Path == "/metadata/users")
         {
-            await (context.Request.Path == "/mirror/health" ? Health : Users)(context);
+            await Users(context);
             return;
         }
 
-        if (context.Request.Path.Value is "/ready" or "/probe")
+        // The gateway's background calls do not count as received. It responds to pings, and otherwise as an old node does.
+        if (context.Request.Path.Value is "/ready" or "/probe" or "/mirror/health")
         {
-            await (context.Request.Path == "/ready" ? Ping : Probe)(context);
+            await (context.Request.Path == "/ready" ? Task.CompletedTask : Refused(context, ApiErrorCode.NotFound));
             return;
         }
 
@@ -226,10 +212,7 @@ internal sealed class FakeNode : IAsyncDisposable
             headers.Authorization,
             headers[BatonHeaders.Term],
             headers[BatonHeaders.Producer],
-            body.ToArray())
-        {
-            TopicIds = [.. headers.GetCommaSeparatedValues(BatonHeaders.TopicId).Select(id => long.Parse(id, provider: null))],
-        };
+            body.ToArray());
         await ReceiveAsync(context, received);
     }
 
@@ -261,7 +244,6 @@ internal sealed class FakeNode : IAsyncDisposable
 
     private Task RouteAsync(HttpContext context)
     {
-        RouteQueries.Enqueue(context.Request.QueryString.Value ?? "");
         if (Route is { } answer && context.Request.Headers.Authorization == $"Bearer {TestGateway.ClientSecret}")
         {
             context.Response.Headers[BatonHeaders.Node] = Name;

@@ -28,7 +28,6 @@ internal sealed class FakeProduce(FakeNode node, HttpContext connection) : ILink
         {
             IsStreamed = true,
             TxnId = header.TxnId,
-            TopicIds = [header.TopicId],
         };
         var deciding = DecideAsync(received, _decided.GetValueOrDefault(header.Channel) ?? Task.CompletedTask, ct);
         _decided[header.Channel] = deciding;

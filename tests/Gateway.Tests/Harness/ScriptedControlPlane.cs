@@ -30,38 +30,11 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
     /// <summary>Reports taken, in the order they came.</summary>
     public ConcurrentQueue<(string NodeId, NodeFailedRequest Report)> Reports { get; } = new();
 
-    /// <summary>Polls for the route: what they had.</summary>
-    public ConcurrentQueue<long?> Polls { get; } = new();
-
-    /// <summary>While true, every connection is cut without an answer.</summary>
-    public bool Away { get; set; }
-
     /// <summary>False for a released control plane.</summary>
     public bool HasGatewayRoutes { get; set; } = true;
 
-    /// <summary>While true, nodes hear of changes only when they look into the storage.</summary>
-    public bool OnlyLooksTell { get; set; }
-
-    /// <summary>While true, nodes cut the connection of whoever asks for the route.</summary>
-    public bool NodesAreAway { get; set; }
-
-    /// <summary>How many look now for callers.</summary>
-    public int Looks;
-
-    /// <summary>The most that did at once.</summary>
-    public int MostLooks;
-
-    /// <summary>While false, reports are answered 503.</summary>
-    public bool TakesReports { get; set; } = true;
-
     /// <summary>What the route says of whose it is; null of a control plane of the first release.</summary>
     public string? ClusterId { get; set; } = "a";
-
-    /// <summary>Live nodes that lead nothing.</summary>
-    public IReadOnlyList<RouteEntry>? Others { get; set; }
-
-    /// <summary>Reports that were answered 503.</summary>
-    public int RefusedReports;
 
     /// <summary>Sees each report before it is answered: the control plane acts on it.</summary>
     public Action<string, NodeFailedRequest>? OnReport { get; set; }
@@ -102,15 +75,6 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
         _offline.Remove(channel);
     });
 
-    /// <summary>The version from which the next changes count on: lower than it was is a control plane that was put back.</summary>
-    public void SetVersion(long version)
-    {
-        lock (_lock)
-        {
-            _version = version;
-        }
-    }
-
     /// <summary>Answers every poll that waits now.</summary>
     public void Wake() => Change(() => { });
 
@@ -118,44 +82,21 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
     public async Task AnswerAsNodeAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var looks = query["look"] == "true";
         var since = long.Parse(query["since"].ToString(), CultureInfo.InvariantCulture);
         var wait = Task.Delay(int.Parse(query["waitMs"].ToString(), CultureInfo.InvariantCulture), context.RequestAborted);
-        if (looks)
+        while (true)
         {
-            var now = Interlocked.Increment(ref Looks);
-            MostLooks = Math.Max(MostLooks, now);
-        }
-
-        try
-        {
-            while (true)
+            var (view, changed) = Now();
+            if (view.Version > since)
             {
-                var (view, changed) = Now();
-                if (NodesAreAway)
-                {
-                    context.Abort();
-                    return;
-                }
-
-                if (view.Version > since && (looks || !OnlyLooksTell))
-                {
-                    await context.Response.WriteAsJsonAsync(view, BatonJson.Options);
-                    return;
-                }
-
-                if (await Task.WhenAny(wait, changed) == wait)
-                {
-                    context.Response.StatusCode = 304;
-                    return;
-                }
+                await context.Response.WriteAsJsonAsync(view, BatonJson.Options);
+                return;
             }
-        }
-        finally
-        {
-            if (looks)
+
+            if (await Task.WhenAny(wait, changed) == wait)
             {
-                Interlocked.Decrement(ref Looks);
+                context.Response.StatusCode = 304;
+                return;
             }
         }
     }
@@ -180,7 +121,7 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
         lock (_lock)
         {
             var channels = new Dictionary<string, RouteEntry>(_channels, StringComparer.Ordinal);
-            return (new RouteView(_version, channels, [.. _offline], ClusterId, Others), _changed.Task);
+            return (new RouteView(_version, channels, [.. _offline], ClusterId), _changed.Task);
         }
     }
 
@@ -188,12 +129,6 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
     {
         app.Use((context, next) =>
         {
-            if (Away)
-            {
-                context.Abort();
-                return Task.CompletedTask;
-            }
-
             var isAllowed = context.Request.Path.StartsWithSegments("/api/gateway", StringComparison.Ordinal)
                 ? HasGatewayRoutes && context.Request.Headers.Authorization == $"Bearer {GatewaySecret}"
                 : context.Request.Headers["x-functions-key"] == Key;
@@ -215,7 +150,6 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
         {
             var since = context.Request.Query["since"].ToString() is { Length: > 0 } text ? long.Parse(text, CultureInfo.InvariantCulture) : (long?)null;
             var waitMs = context.Request.Query["waitMs"].ToString() is { Length: > 0 } wait ? int.Parse(wait, CultureInfo.InvariantCulture) : 0;
-            Polls.Enqueue(since);
             var (view, changed) = Now();
             if (since is not null && view.Version <= since)
             {
@@ -227,21 +161,10 @@ internal sealed class ScriptedControlPlane : IAsyncDisposable
                 }
             }
 
-            if (Away)
-            {
-                context.Abort();
-            }
-
             return Results.Json(Now().View, BatonJson.Options);
         });
         api.MapPost("/nodes/{id}/failed", async (string id, HttpContext context) =>
         {
-            if (!TakesReports)
-            {
-                Interlocked.Increment(ref RefusedReports);
-                return Results.StatusCode(503);
-            }
-
             var report = (await context.Request.ReadFromJsonAsync<NodeFailedRequest>(BatonJson.Options))!;
             Reports.Enqueue((id, report));
             OnReport?.Invoke(id, report);

@@ -42,9 +42,6 @@ internal sealed class KafkaScene : IAsyncDisposable
     /// <summary>Answers in the node's stead where it returns true.</summary>
     public Func<HttpContext, ReceivedRequest, Task<bool>> Fault { get; set; } = (_, _) => Task.FromResult(false);
 
-    /// <summary>A request for one channel gets NotFound if it names another topic than the channel's.</summary>
-    public bool ChecksTopics { get; set; }
-
     public static Task<KafkaScene> StartAsync(params (string Key, string Value)[] settings) => StartAsync(TimeProvider.System, settings);
 
     public static async Task<KafkaScene> StartAsync(TimeProvider time, (string Key, string Value)[] settings)
@@ -137,11 +134,8 @@ internal sealed class KafkaScene : IAsyncDisposable
                     context.Response.WriteAsJsonAsync(Answer() with { Topic = Find(name) }, BatonJson.Options),
                 ["channels", "fetch"] => FetchAsync(context, request),
                 ["channels", "offsets"] => context.Response.WriteAsJsonAsync(
-                    new OffsetsAnswer([.. Parse<OffsetsRequest>(request).Channels!.Select(
-                        c => IsStale(request, c.Channel) ? new(c.Channel, ApiErrorCode.NotFound) : Logs[c.Channel].Find(c))]),
+                    new OffsetsAnswer([.. Parse<OffsetsRequest>(request).Channels!.Select(c => Logs[c.Channel].Find(c))]),
                     BatonJson.Options),
-                ["channels", var channel, "messages"] when IsStale(request, channel) =>
-                    throw new ApiException(ApiErrorCode.NotFound, "another topic"),
                 ["channels", var channel, "messages"] =>
                     context.Response.WriteAsJsonAsync(Logs[channel].Append(request), BatonJson.Options),
                 _ => throw new ApiException(ApiErrorCode.NotFound, request.Path),
@@ -157,9 +151,6 @@ internal sealed class KafkaScene : IAsyncDisposable
                 context, e.Error == KafkaError.CorruptMessage ? ApiErrorCode.CorruptMessage : ApiErrorCode.InvalidArgument, e.Message);
         }
     }
-
-    private bool IsStale(ReceivedRequest request, string channel) =>
-        ChecksTopics && request.TopicIds is [> 0 and var id] && TopicIdentity.Check(_catalogue, null, channel, 0, id) is not null;
 
     private TopicView Find(string name) =>
         MetadataViews.Topic(_catalogue, name) ?? throw new ApiException(ApiErrorCode.NotFound, "no topic");
@@ -204,11 +195,7 @@ internal sealed class KafkaScene : IAsyncDisposable
         while (true)
         {
             var moved = request.Channels!.Select(c => LogOf(c).Moved).ToArray();
-            var found = request.Channels!
-                .Select(c => IsStale(received, c.Channel)
-                    ? (Channel: new FetchedChannel(c.Channel, ApiErrorCode.NotFound), Batches: [])
-                    : LogOf(c).Read(c))
-                .ToArray();
+            var found = request.Channels!.Select(c => LogOf(c).Read(c)).ToArray();
             if (found.Sum(f => f.Batches.Length) < Math.Max(1, request.MinBytes) && found.All(
                 f => f.Channel.Error is null) && !wait.IsCompleted)
             {

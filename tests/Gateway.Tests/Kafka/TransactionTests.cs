@@ -24,7 +24,7 @@ public sealed class TransactionTests : IAsyncLifetime
     private RawClient _client = null!;
 
     /// <summary>The requests that change a transaction. Each has one error in its response.</summary>
-    internal static object[] Writes { get; } =
+    private static object[] Writes { get; } =
     [
         new InitProducerIdRequest("app", 60_000),
         new AddPartitionsToTxnRequest("app", 7, 0, [new("t", [0])]),
@@ -310,7 +310,7 @@ public sealed class TransactionTests : IAsyncLifetime
     }
 
     /// <summary>A transactional batch of one record for each of the first partitions of <c>t</c>.</summary>
-    internal static ProduceRequest Produce(int sequence, int partitions = 1)
+    private static ProduceRequest Produce(int sequence, int partitions = 1)
     {
         var batch = TestBatches.Of([new("k", "v")], producerId: 7, sequence: sequence, isTransactional: true);
         return new("app", -1, 30_000, [new("t", [.. Enumerable.Range(0, partitions).Select(p => new ProducePartition(p, batch))])]);

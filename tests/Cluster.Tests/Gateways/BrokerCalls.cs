@@ -1,0 +1,58 @@
+using System.Collections;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Gateways;
+
+/// <summary>Single Kafka requests on one connection, without a client's retries.</summary>
+internal static class BrokerCalls
+{
+    private static readonly ClientOptions Unknown = new() { Software = "test" };
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    public static Task<KafkaConnection> ConnectAsync(this TestCluster cluster, Region region, ClientOptions? options = null) =>
+        KafkaConnection.OpenAsync(cluster.Network, cluster.Test, region.Address, options ?? Unknown);
+
+    public static Task<T> CallAsync<T>(this KafkaConnection broker, object request) => broker.CallAsync<T>(request, Timeout);
+
+    /// <summary>All errors in the response, at any depth, in their order.</summary>
+    public static async Task<List<KafkaError>> ErrorsAsync(this KafkaConnection broker, object request) =>
+        [.. ErrorsOf(await broker.CallAsync<object>(request))];
+
+    public static Task<MetadataResponse> MetadataAsync(this KafkaConnection broker, string topic) =>
+        broker.CallAsync<MetadataResponse>(new MetadataRequest([new(topic)], AllowAutoTopicCreation: false));
+
+    /// <summary>The broker id for each partition.</summary>
+    public static async Task<List<int>> LeadersAsync(this KafkaConnection broker, string topic) =>
+        [.. (await broker.MetadataAsync(topic)).Topics[0].Partitions.Select(partition => partition.LeaderId)];
+
+    public static async Task<int> CoordinatorAsync(this KafkaConnection broker, sbyte keyType) =>
+        (await broker.CallAsync<FindCoordinatorResponse>(new FindCoordinatorRequest("", keyType, ["app"]))).Coordinators.Single().NodeId;
+
+    /// <summary>Writes one message to partition 0.</summary>
+    public static async Task<KafkaError> ProduceAsync(this KafkaConnection broker, string topic, string value = "v", string key = "k")
+    {
+        var batch = Batches.Write([new(-1, key, value)], VirtualClock.Start, producer: null, sequence: 0, isTransactional: false);
+        var response = await broker.CallAsync<ProduceResponse>(new ProduceRequest(null, -1, 120_000, [new(topic, [new(0, batch)])]));
+        return response.Topics[0].Partitions[0].Error;
+    }
+
+    /// <summary>Reads partitions from offset 0, by the topic's name.</summary>
+    public static async Task<IReadOnlyList<FetchedPartition>> FetchAsync(this KafkaConnection broker, string topic, int partitions = 1)
+    {
+        FetchPartition[] wanted = [.. Enumerable.Range(0, partitions).Select(index => new FetchPartition(index, -1, 0, -1, -1, 1_000))];
+        var request = new FetchRequest(-1, 0, 1, 1_000, 0, 0, -1, [new(topic, Guid.Empty, wanted)], [], "");
+        return (await broker.CallAsync<FetchResponse>(request, Timeout, FetchTopic.FirstVersionById - 1)).Topics[0].Partitions;
+    }
+
+    private static KafkaError[] ErrorsOf(object? part) => part switch
+    {
+        KafkaError error => error == KafkaError.None ? [] : [error],
+        null or string or ValueType => [],
+        IEnumerable list => [.. list.Cast<object>().SelectMany(ErrorsOf)],
+        _ => [.. part.GetType().GetProperties().SelectMany(property => ErrorsOf(property.GetValue(part)))],
+    };
+}

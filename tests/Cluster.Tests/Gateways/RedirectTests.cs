@@ -1,0 +1,224 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Mirror;
+using Baton.Gateway.Kafka.Connections;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Cluster.Tests.Gateways;
+
+/// <summary>How a gateway gets its Kafka clients to the other cluster.</summary>
+public sealed class RedirectTests
+{
+    private const string Topic = "t";
+
+    // Broker ids.
+    private const int A = 1, B = 2;
+
+    private const string DropsSoon = "Kafka:IsolationTimeoutMs=1000", NeverDrops = "Kafka:IsolationTimeoutMs=3600000";
+
+    [Fact]
+    public Task Only_the_librdkafka_versions_that_ignore_a_leader_with_an_equal_epoch_get_none() =>
+        TestCluster.RunAsync(new() { Nodes = 1, Gateways = 1 }, async cluster =>
+        {
+            await cluster.Operator.InsistAsync($"topics create {Topic}");
+            using var client = await cluster.ConnectAsync(cluster.A);
+            (string Name, string Version, int Epoch)[] libraries =
+            [
+                ("confluent-kafka-dotnet", "2.4.0", -1), ("confluent-kafka-python", "1.7.0-rdkafka-2.6.1", -1),
+                ("librdkafka", "v2.5.3", -1), ("librdkafka", "2.3.0", 0), ("librdkafka", "2.12.4", 0), ("apache-kafka-java", "2.4.1", 0),
+            ];
+
+            foreach (var (name, version, epoch) in libraries)
+            {
+                await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest(name, version));
+                Assert.Equal((version, epoch), (version, (await client.MetadataAsync(Topic)).Topics[0].Partitions[0].LeaderEpoch));
+            }
+        });
+
+    [LongTheory]
+    [Trait("Gate", "true")]
+    [InlineData("true", A, KafkaError.NotLeaderOrFollower)]
+    [InlineData("false", B, KafkaError.None)]
+    public Task Readers_of_a_lagging_partition_go_to_the_primary_unless_that_is_off(string setting, int leader, KafkaError error) =>
+        RunAsync([$"Kafka:RedirectsReaders={setting}"], async cluster =>
+        {
+            await cluster.AttachAsync();
+            using var client = await ConnectAsync(cluster, cluster.B);
+
+            // One fetch mirrors all partitions of a node, so no fault of the network holds back only one.
+            Tap.Rewrite<MirrorHealth>(cluster.B.Nodes[0], "GET /mirror/health", (_, health) => health with { Lag = new(["t-0"]) });
+            await cluster.UntilAsync("the gateway knows of the lag", () => Service<ClusterWatch>(cluster.B).Health.Lags("t-0"));
+
+            var list = new ListOffsetsRequest(-1, 0, [new(Topic, [new(0, -1, -1), new(1, -1, -1)])]);
+            var listed = await client.CallAsync<ListOffsetsResponse>(list);
+            var (leaders, fetched) = (await client.LeadersAsync(Topic), await client.FetchAsync(Topic, partitions: 2));
+            Assert.Equal([leader, B], leaders);
+            Assert.Equal([error, KafkaError.None], fetched.Select(p => p.Error));
+            Assert.Equal([error, KafkaError.None], listed.Topics[0].Partitions.Select(p => p.Error));
+        });
+
+    [Fact]
+    public Task A_secondary_without_nodes_names_the_primary_to_producers_and_readers() => RunAsync([NeverDrops], async cluster =>
+    {
+        await cluster.AttachAsync();
+        using var producer = await ConnectAsync(cluster, cluster.B);
+        using var reader = await ConnectAsync(cluster, cluster.B);
+
+        cluster.B.Nodes[0].Kill(TimeSpan.FromHours(1));
+
+        Assert.Equal(KafkaError.NotLeaderOrFollower, await producer.ProduceAsync(Topic));
+        Assert.Equal([A, A], await reader.LeadersAsync(Topic));
+    });
+
+    [Fact]
+    public Task A_held_batch_is_sent_to_the_promoted_cluster_and_an_unknown_topic_ends_the_connection() =>
+        RunAsync([NeverDrops], async cluster =>
+        {
+            await cluster.AttachAsync();
+            await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
+            using var client = await ConnectAsync(cluster, cluster.A);
+
+            var superseding = cluster.SupersedeAsync();
+            var held = client.ProduceAsync(Topic);
+            await superseding;
+
+            Assert.Equal(KafkaError.NotLeaderOrFollower, await held);
+            await Assert.ThrowsAsync<IOException>(() => client.MetadataAsync("new"));
+        });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task Held_metadata_names_the_primary_as_of_its_response() => RunAsync([NeverDrops, "Gateway:HoldMs=120000"], async cluster =>
+    {
+        await cluster.AttachAsync();
+        using var client = await ConnectAsync(cluster, cluster.A);
+
+        cluster.A.Nodes[0].Kill(SmallPair.PromotionTime);
+        var held = client.LeadersAsync(Topic);
+        await cluster.SupersedeAsync();
+
+        Assert.Equal([B, B], await held);
+    });
+
+    [Fact]
+    public Task A_cluster_that_does_not_serve_drops_its_clients_only_if_there_is_another_and_only_until_it_serves() =>
+        RunAsync([DropsSoon], async cluster =>
+        {
+            var (node, downtime) = (cluster.A.Nodes[0], TimeSpan.FromSeconds(5));
+            using var client = await ConnectAsync(cluster, cluster.A);
+            node.Kill(downtime);
+            await node.UntilStartedAsync();
+            Assert.False(client.IsClosed);
+
+            await cluster.AttachAsync();
+            await client.MetadataAsync(Topic);
+            node.Kill(downtime);
+            await cluster.UntilAsync("the client is dropped", () => client.IsClosed, downtime);
+            Assert.False(await ServesNewClientAsync(cluster, cluster.A));
+
+            await cluster.UntilAsync("the gateway accepts clients", () => !Service<OpenConnections>(cluster.A).AreRefused);
+            Assert.True(await ServesNewClientAsync(cluster, cluster.A));
+        });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_primary_that_may_have_been_replaced_drops_its_clients() => RunAsync([DropsSoon], async cluster =>
+    {
+        await cluster.AttachAsync();
+        await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
+        await cluster.Operator.InsistAsync($"witness set {cluster.WitnessUrl} --delay 10s -c a --yes");
+        using var client = await ConnectAsync(cluster, cluster.A);
+
+        cluster.CutOff(cluster.A, TimeSpan.FromHours(1));
+
+        await cluster.UntilAsync("the client is dropped", () => client.IsClosed);
+        Assert.False(await ServesNewClientAsync(cluster, cluster.A));
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_secondary_names_no_leader_and_no_coordinator_until_it_has_its_broker_id() => RunAsync([], async cluster =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.B);
+        var metadata = Tap.Reject(cluster.A.Nodes[0], "POST /mirror/metadata", 503);
+        var attaching = cluster.AttachAsync();
+        await cluster.UntilAsync("b is attaching", () => cluster.B.Role().IsAttaching);
+
+        await Assert.ThrowsAsync<IOException>(() => client.CoordinatorAsync(Clients.KafkaClient.GroupKey));
+        Assert.False(await ServesNewClientAsync(cluster, cluster.B));
+
+        metadata.Remove();
+        await cluster.UntilAsync("b has its id", () => !cluster.B.Role().IsAttaching);
+        Assert.True(await ServesNewClientAsync(cluster, cluster.B));
+        await attaching;
+    });
+
+    [Fact]
+    public Task The_first_attach_disconnects_a_Java_client_unless_that_could_duplicate_a_batch() => RunAsync([], async cluster =>
+    {
+        using var reader = await cluster.ConnectAsync(cluster.A, new ClientOptions());
+        using var plain = await cluster.ConnectAsync(cluster.A, new ClientOptions());
+        await reader.MetadataAsync(Topic);
+        await plain.MetadataAsync(Topic);
+        Assert.Equal(KafkaError.None, await plain.ProduceAsync(Topic));
+
+        await cluster.AttachAsync();
+
+        await cluster.UntilAsync("the reader is disconnected", () => reader.IsClosed);
+        Assert.Equal(2, (await plain.MetadataAsync(Topic)).Brokers.Count);
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_topic_that_waits_for_a_lost_primary_is_created_here_after_the_promotion() => RunAsync([], async cluster =>
+    {
+        await cluster.AttachAsync();
+        using var client = await ConnectAsync(cluster, cluster.B);
+        cluster.A.Lose(TimeSpan.FromHours(1), isSilent: false);
+        var creating = client.ErrorsAsync(new CreateTopicsRequest([new("new", 1, -1, [], [])], 120_000, false));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Assert.False(creating.IsCompleted);
+
+        await cluster.PromoteAsync();
+
+        Assert.Empty(await creating);
+        Assert.Equal([B], await client.LeadersAsync("new"));
+    });
+
+    private static T Service<T>(Region region)
+        where T : notnull => region.Gateways[0].Services.GetRequiredService<T>();
+
+    // A client that has had metadata, as every real one has.
+    private static async Task<KafkaConnection> ConnectAsync(TestCluster cluster, Region region)
+    {
+        var client = await cluster.ConnectAsync(region);
+        await client.MetadataAsync(Topic);
+        return client;
+    }
+
+    private static async Task<bool> ServesNewClientAsync(TestCluster cluster, Region region)
+    {
+        try
+        {
+            using var client = await ConnectAsync(cluster, region);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    private static Task RunAsync(string[] settings, Func<TestCluster, Task> test) =>
+        TestCluster.RunAsync(SmallPair.Plan with { Settings = ["Kafka:HoldMs=120000", .. settings] }, async cluster =>
+        {
+            await cluster.Operator.InsistAsync($"topics create {Topic} --partitions 2 -c a");
+            await test(cluster);
+        });
+}

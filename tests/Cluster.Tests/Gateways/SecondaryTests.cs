@@ -1,0 +1,227 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Cluster.Tests.Gateways;
+
+/// <summary>What Kafka clients are told by the gateway of a cluster that is not the primary.</summary>
+public sealed class SecondaryTests
+{
+    private const string Topic = "t";
+
+    // Broker ids.
+    private const int A = 1, B = 2;
+
+    [Fact]
+    public Task A_reader_and_an_admin_client_are_served_here_and_the_primary_is_coordinator_from_the_first_request() =>
+        RunAsync(async (_, client) =>
+        {
+            var metadata = await client.MetadataAsync(Topic);
+
+            Assert.Equal(("a", B), (metadata.ClusterId, metadata.ControllerId));
+            Assert.Equal([A, B], metadata.Brokers.Select(broker => broker.NodeId).Order());
+            Assert.Equal(A, await client.CoordinatorAsync(KafkaClient.GroupKey));
+            Assert.Equal((B, KafkaError.None), await ReadAsync(client));
+        });
+
+    [Fact]
+    public Task A_batch_is_rejected_and_only_its_connection_is_then_sent_to_the_primary() => RunAsync(async (cluster, client) =>
+    {
+        using var other = await cluster.ConnectAsync(cluster.B);
+
+        Assert.Equal(KafkaError.NotLeaderOrFollower, await client.ProduceAsync(Topic));
+
+        Assert.Equal((A, B), (await LeaderAsync(client), await LeaderAsync(other)));
+    });
+
+    [Fact]
+    public Task A_transactional_producer_is_sent_to_the_primary_as_its_coordinator_and_its_leader() => RunAsync(async (cluster, client) =>
+    {
+        object[] writes =
+        [
+            new InitProducerIdRequest("app", 60_000),
+            new AddPartitionsToTxnRequest("app", 7, 0, [new(Topic, [0])]),
+            new AddOffsetsToTxnRequest("app", 7, 0, "g"),
+            new TxnOffsetCommitRequest("app", "g", 7, 0, -1, "", null, [new(Topic, [new(0, 1)])]),
+            new EndTxnRequest("app", 7, 0, true),
+        ];
+        var batch = Batches.Write([new(-1, "k", "v")], cluster.Clock.Now, new ProducerId(7, 0), sequence: 0, isTransactional: true);
+
+        Assert.Equal(A, await client.CoordinatorAsync(KafkaClient.TransactionKey));
+        foreach (var request in writes)
+        {
+            Assert.Equal([KafkaError.NotCoordinator], await client.ErrorsAsync(request));
+        }
+
+        var produce = new ProduceRequest("app", -1, 30_000, [new(Topic, [new(0, batch)])]);
+        Assert.Equal([KafkaError.NotLeaderOrFollower], await client.ErrorsAsync(produce));
+        Assert.Equal(A, await LeaderAsync(client));
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task After_a_promotion_librdkafka_learns_its_transaction_coordinator_only_when_it_may_look_for_its_group_again() =>
+        RunAsync(async (cluster, _) =>
+        {
+            var switchover = cluster.Operator.InsistAsync("switchover b -c a --yes");
+            (KafkaConnection Client, TimeSpan At)? lastSentToA = null;
+            while (true)
+            {
+                var client = await cluster.ConnectAsync(cluster.B, new ClientOptions { Software = "librdkafka" });
+                var asked = cluster.Now;
+                if (await client.CoordinatorAsync(KafkaClient.GroupKey) == B)
+                {
+                    break;
+                }
+
+                lastSentToA = (client, asked);
+            }
+
+            Assert.InRange(cluster.Now - lastSentToA!.Value.At, TimeSpan.Zero, TimeSpan.FromSeconds(0.9));
+            Assert.Equal(B, await lastSentToA.Value.Client.CoordinatorAsync(KafkaClient.TransactionKey));
+            Assert.InRange(cluster.Now - lastSentToA.Value.At, TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(2));
+            await switchover;
+        });
+
+    [Fact]
+    public Task A_member_of_either_protocol_is_told_to_find_its_coordinator_and_to_read_from_the_primary() =>
+        RunAsync(async (cluster, classic) =>
+        {
+            using var modern = await cluster.ConnectAsync(cluster.B);
+            var commit = new OffsetCommitRequest("g", 1, "m", null, -1, [new(Topic, [new(0, 5)])]);
+            (KafkaConnection, object)[] requests =
+            [
+                (classic, new JoinGroupRequest("g", 30_000, 30_000, "", null, "consumer", [])),
+                (classic, new HeartbeatRequest("g", 1, "m", null)),
+                (classic, commit with { Generation = -1, MemberId = "" }),
+                (modern, new ConsumerGroupHeartbeatRequest("g", "m", 0)),
+            ];
+
+            foreach (var (client, request) in requests)
+            {
+                Assert.Equal([KafkaError.NotCoordinator], await client.ErrorsAsync(request));
+            }
+
+            Assert.Equal((A, A), (await LeaderAsync(classic), await LeaderAsync(modern)));
+
+            // A member's commit is relayed to the primary, which does not know this one.
+            Assert.Equal([KafkaError.UnknownMemberId], await classic.ErrorsAsync(commit));
+            cluster.A.Lose(TimeSpan.FromHours(1), isSilent: false);
+            Assert.Equal([KafkaError.NotCoordinator], await classic.ErrorsAsync(commit));
+        });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_new_topic_is_created_at_the_primary_and_a_deletion_gets_NOT_CONTROLLER() => RunAsync(async (cluster, client) =>
+    {
+        Assert.Equal([KafkaError.NotController], await client.ErrorsAsync(new DeleteTopicsRequest([new(Topic, Guid.Empty)], [], 0)));
+        Assert.Empty(await client.ErrorsAsync(new CreateTopicsRequest([new("other", 1, -1, [], [])], 0, false)));
+
+        using var primary = await cluster.ConnectAsync(cluster.A);
+        Assert.Equal([A], await primary.LeadersAsync("other"));
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task Acls_are_described_here_and_a_change_of_acls_or_credentials_gets_NOT_CONTROLLER() => RunAsync(async (cluster, client) =>
+    {
+        using var primary = await cluster.ConnectAsync(cluster.A);
+        Assert.Empty(await primary.ErrorsAsync(new CreateAclsRequest([new(2, Topic, 3, "User:a", "*", 3, 3)])));
+        await cluster.Operator.InsistAsync("users add a -c a");
+        await cluster.Operator.InsistAsync("verify a b");
+        object[] changes =
+        [
+            new CreateAclsRequest([new(2, Topic, 3, "User:b", "*", 3, 3)]),
+            new DeleteAclsRequest([new(1, null, 1, null, null, 1, 1)]),
+            new AlterUserScramCredentialsRequest([new("a", 1)], []),
+        ];
+
+        foreach (var change in changes)
+        {
+            Assert.Equal([KafkaError.NotController], await client.ErrorsAsync(change));
+        }
+
+        Assert.Single((await client.CallAsync<DescribeAclsResponse>(new DescribeAclsRequest(1, null, 1, null, null, 1, 1))).Resources);
+    });
+
+    [Fact]
+    public Task A_superseded_cluster_sends_readers_and_offset_fetches_to_the_primary_too() => RunAsync(async (cluster, _) =>
+    {
+        await cluster.SupersedeAsync();
+        using var client = await cluster.ConnectAsync(cluster.A);
+
+        Assert.Equal((B, KafkaError.NotLeaderOrFollower), await ReadAsync(client));
+        Assert.Equal((KafkaError.NotCoordinator, KafkaError.NotCoordinator), await FetchOffsetAsync(requireStable: false));
+        Assert.Equal((KafkaError.NotCoordinator, KafkaError.UnstableOffsetCommit), await FetchOffsetAsync(requireStable: true));
+
+        async Task<(KafkaError Group, KafkaError Partition)> FetchOffsetAsync(bool requireStable)
+        {
+            var request = new OffsetFetchRequest("", null, [new("g", [new(Topic, [0])])], requireStable);
+            var group = (await client.CallAsync<OffsetFetchResponse>(request)).Groups[0];
+            return (group.Error, group.Topics[0].Partitions[0].Error);
+        }
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_superseded_cluster_serves_no_named_user_even_for_a_topic_that_is_not_mirrored() =>
+        TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+        {
+            await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
+            await new AdminClient(new KafkaClient(cluster, "admin", new() { PinnedTo = cluster.A })).SetPasswordAsync("leaver", "secret");
+            await cluster.Operator.InsistAsync($"users grant leaver --read --topic {Topic} -c a");
+            await cluster.AttachAsync("--include other");
+            await cluster.SupersedeAsync();
+
+            using var user = await cluster.ConnectAsync(cluster.A, new ClientOptions { User = "leaver", Password = "secret" });
+            using var superuser = await cluster.ConnectAsync(cluster.A);
+
+            Assert.Equal((A, KafkaError.NotLeaderOrFollower), await ReadAsync(user));
+            Assert.Equal((A, KafkaError.None), await ReadAsync(superuser));
+        });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_topic_has_the_id_of_its_origin_whatever_its_number_is_here() => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    {
+        await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
+        await cluster.Operator.InsistAsync($"topics create {Topic} -c b");
+        var (first, unrelated) = (await IdsAsync(cluster.A), await IdsAsync(cluster.B));
+        await cluster.Operator.InsistAsync($"topics delete {Topic} -c a --yes");
+        await cluster.Operator.InsistAsync($"topics delete {Topic} -c b --yes");
+        await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
+        await cluster.AttachAsync();
+        var (original, copy) = (await IdsAsync(cluster.A), await IdsAsync(cluster.B));
+
+        Assert.Equal(first.Number, unrelated.Number);
+        Assert.NotEqual(original.Number, copy.Number);
+        Assert.Equal(original.Id, copy.Id);
+        Assert.Distinct([first.Id, unrelated.Id, original.Id]);
+
+        async Task<(Guid Id, long Number)> IdsAsync(Region region)
+        {
+            using var client = await cluster.ConnectAsync(region);
+            var id = (await client.MetadataAsync(Topic)).Topics[0].TopicId;
+            return (id, region.Gateways[0].Services.GetRequiredService<TopicDirectory>().Cached(Topic)!.View.TopicId);
+        }
+    });
+
+    private static async Task<int> LeaderAsync(KafkaConnection client) => (await client.LeadersAsync(Topic)).Single();
+
+    private static async Task<(int Leader, KafkaError Fetch)> ReadAsync(KafkaConnection client) =>
+        (await LeaderAsync(client), (await client.FetchAsync(Topic))[0].Error);
+
+    // The client is connected to b, the secondary.
+    private static Task RunAsync(Func<TestCluster, KafkaConnection, Task> test) => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    {
+        await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
+        await cluster.AttachAsync();
+        using var client = await cluster.ConnectAsync(cluster.B);
+        await test(cluster, client);
+    });
+}
