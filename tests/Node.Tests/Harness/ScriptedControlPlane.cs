@@ -52,17 +52,11 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
     /// <summary>While false, such reports are answered 503.</summary>
     public bool TakesFailures { get; set; } = true;
 
-    /// <summary>While true, joins are answered 409 and heartbeats with the word that the node was removed.</summary>
+    /// <summary>While true, joins are answered 409, since the node was removed.</summary>
     public bool Removed { get; set; }
-
-    /// <summary>While true, joins alone are answered 409.</summary>
-    public bool RefusesJoins { get; set; }
 
     /// <summary>While there is one, joins are answered 409, since another process at this address has the node's id.</summary>
     public Uri? IdHeldBy { get; set; }
-
-    /// <summary>While there is one, joins are answered with this status and no body, as by something that stands before the control plane.</summary>
-    public int? InBetween { get; set; }
 
     /// <summary>What <c>GET /api/route</c> answers.</summary>
     public RouteView Route { get; set; } = new(1, new Dictionary<string, RouteEntry>(StringComparer.Ordinal));
@@ -90,12 +84,6 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
 
     /// <summary>While false, joins are answered 503.</summary>
     public bool TakesJoins { get; set; } = true;
-
-    /// <summary>While there is one, joins and heartbeats are answered with this JSON, as a success.</summary>
-    public string? Nonsense { get; set; }
-
-    /// <summary>Joins and heartbeats that were answered with nonsense.</summary>
-    public int Misled;
 
     /// <summary>Runs when a join or a heartbeat arrives, before its response.</summary>
     public Action? BeforeResponse { get; set; }
@@ -156,13 +144,6 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
                 return Task.CompletedTask;
             }
 
-            if (Nonsense is { } nonsense && context.Request.Path.StartsWithSegments("/api/nodes", StringComparison.Ordinal))
-            {
-                Interlocked.Increment(ref Misled);
-                context.Response.ContentType = "application/json";
-                return context.Response.WriteAsync(nonsense);
-            }
-
             return next(context);
         });
         app.MapPut("/api/nodes/{id}", async (string id, HttpContext context) =>
@@ -173,17 +154,11 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
                 return Results.StatusCode(503);
             }
 
-            if (Removed || RefusesJoins || IdHeldBy is not null)
+            if (Removed || IdHeldBy is not null)
             {
                 var detail = IdHeldBy is null ? $"Node '{id}' was removed from the cluster." : $"{IdHeldBy} has the id '{id}'.";
                 var problem = Problem.From(ApiError.Conflict(detail) with { HeldBy = IdHeldBy });
                 return Results.Json(problem, BatonJson.Options, Problem.MediaType, problem.Status);
-            }
-
-            if (InBetween is { } status)
-            {
-                Interlocked.Increment(ref Refused);
-                return Results.StatusCode(status);
             }
 
             var join = (await context.Request.ReadFromJsonAsync<JoinNodeRequest>(BatonJson.Options))!;
@@ -210,18 +185,18 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             if (beat.Leaving)
             {
                 Leavings.Enqueue((id, beat));
-                return Results.Json(new HeartbeatResponse([]) { TakenOver = Removed ? null : TakenOver, Removed = Removed }, BatonJson.Options);
+                return Results.Json(new HeartbeatResponse([]) { TakenOver = TakenOver }, BatonJson.Options);
             }
 
             var mustRejoin = _incarnations.GetValueOrDefault(id) != beat.Incarnation;
             BeforeResponse?.Invoke();
             Heartbeats[id] = beat;
             Beats.Enqueue((id, beat));
-            return Results.Json(new HeartbeatResponse(_assignments.GetValueOrDefault(id, []), mustRejoin) { Replication = mustRejoin ? null : Replication, Removed = Removed }, BatonJson.Options);
+            return Results.Json(new HeartbeatResponse(_assignments.GetValueOrDefault(id, []), mustRejoin) { Replication = mustRejoin ? null : Replication }, BatonJson.Options);
         });
         app.MapGet("/api/assignments/{id}/{incarnation:long}", (string id, long incarnation) =>
         {
-            var assigned = !Removed && _incarnations.GetValueOrDefault(id) == incarnation ? _assignments.GetValueOrDefault(id, []) : [];
+            var assigned = _incarnations.GetValueOrDefault(id) == incarnation ? _assignments.GetValueOrDefault(id, []) : [];
             var response = TakesHeartbeats ? Results.Json(assigned, BatonJson.Options) : Results.StatusCode(503);
             Interlocked.Increment(ref Reads);
             return response;

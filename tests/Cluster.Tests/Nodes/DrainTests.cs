@@ -1,0 +1,166 @@
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Node.Channels;
+using Baton.Node.Leadership;
+using static Baton.Cluster.Tests.Nodes.NodeControls;
+
+namespace Baton.Cluster.Tests.Nodes;
+
+/// <summary>A node that is told to stop.</summary>
+public sealed class DrainTests
+{
+    private const string WaitsLong = "Node:DrainTimeoutMs=600000";
+
+    private static readonly TimeSpan AtOnce = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AWhile = TimeSpan.FromSeconds(4);
+    private static readonly TimeSpan ForGood = TimeSpan.FromHours(1);
+
+    [Fact]
+    public Task With_nobody_to_take_over_it_says_so_once_and_waits_for_nothing() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
+    {
+        var (leaves, state) = (Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()), await cluster.A.StateAsync());
+        await cluster.AppendAsync(node, "ch", "a");
+
+        await node.TerminateAsync().WaitAsync(AtOnce, cluster.Test);
+
+        var beat = Assert.Single(leaves.Requests).BodyAs<HeartbeatRequest>();
+        var held = beat.Channels.Single(channel => channel.Name == "ch");
+        Assert.Equal((true, state.Nodes[node.Host].Incarnation), (beat.Leaving, beat.Incarnation));
+        Assert.Equal((state.Channels["ch"].Term, "leader"), (held.Term, held.Role));
+        await cluster.UntilAsync("the next process leads", () => node.Leads("ch"));
+        Assert.Equal(["a"], await cluster.TextsAsync(node, "ch"));
+    });
+
+    [Theory]
+    [InlineData(true, true)]
+    [InlineData(false, true)]
+    [InlineData(false, false)]
+    public Task It_serves_until_another_has_each_channel_also_one_that_nobody_writes_to(bool writes, bool journal) =>
+        RunAsync(nodes: 2, [WaitsLong, NoFailover, $"Node:UseJournal={journal}"], async (cluster, node) =>
+        {
+            var (next, leaves) = (cluster.A.OtherThan(node), Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()));
+            var joins = Tap.Watch(cluster.A.ControlPlane, node.JoinRoute());
+            List<string> texts = writes ? ["before", "meanwhile"] : ["before"];
+            await cluster.AppendAsync(node, "ch", "before");
+            next.Pause(AWhile);
+
+            var stopping = node.TerminateAsync();
+            await cluster.UntilAsync("it has said so, and says it again while it waits", () => leaves.Count >= 2);
+            if (writes)
+            {
+                await cluster.AppendAsync(node, "ch", "meanwhile");
+            }
+
+            Assert.Equal(texts, await cluster.TextsAsync(node, "ch"));
+            Assert.False(stopping.IsCompleted);
+
+            await stopping.WaitAsync(2 * AWhile, cluster.Test);
+            Assert.False(next.Process.IsPaused);
+            await cluster.UntilAsync("the other node leads", () => next.Leads("ch"), AtOnce);
+            Assert.Equal(texts, await cluster.TextsAsync(next, "ch"));
+            Assert.Empty(joins.Requests);
+        });
+
+    [Fact]
+    public Task Readers_that_wait_go_on_waiting_while_it_serves_and_get_what_comes() =>
+        RunAsync(nodes: 2, [NoFailover, "Node:DrainTimeoutMs=3000"], async (cluster, node) =>
+        {
+            var (leaves, reads) = (Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()), node.Service<ChannelTable>().Led("ch").Reads);
+            cluster.A.OtherThan(node).Pause(ForGood);
+            var before = ReadAsync(from: 1);
+            await cluster.UntilAsync("the reader waits", () => reads.Waiting == 1);
+
+            var stopping = node.TerminateAsync();
+            await cluster.UntilAsync("it has said so", () => leaves.Count > 0);
+            var after = ReadAsync(from: 1);
+            await cluster.UntilAsync("both readers wait", () => reads.Waiting == 2);
+            await cluster.AppendAsync(node, "ch");
+
+            Assert.Single((await before).As<ReadResponse>().Messages);
+            Assert.Single((await after).As<ReadResponse>().Messages);
+            var left = ReadAsync(from: 2);
+            await cluster.UntilAsync("a third reader waits", () => reads.Waiting == 1);
+            (await left).Problem(ApiErrorCode.Unavailable);
+            await stopping;
+
+            Task<ApiResponse> ReadAsync(long from) => cluster.GetAsync(node, $"channels/ch/messages?from={from}&waitMs=60000");
+        });
+
+    [Fact]
+    public Task An_unanswered_beat_is_said_again() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
+    {
+        var answered = Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute());
+        var rejected = Tap.Reject(cluster.A.ControlPlane, node.LeaveRoute(), 503);
+
+        var stopping = node.TerminateAsync();
+        await cluster.UntilAsync("it is said again and again", () => rejected.Count >= 5);
+        await cluster.AppendAsync(node, "ch", "served meanwhile");
+        rejected.Remove();
+
+        await stopping.WaitAsync(AWhile, cluster.Test);
+        Assert.Single(answered.Requests);
+    });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task Without_a_taker_or_without_any_answer_it_ends_when_its_time_is_over(bool isAnswered) =>
+        RunAsync(nodes: 2, [NoFailover, "Node:DrainTimeoutMs=2000"], async (cluster, node) =>
+        {
+            (isAnswered ? cluster.A.OtherThan(node) : cluster.A.ControlPlane).Pause(ForGood);
+            var began = cluster.Now;
+
+            await node.TerminateAsync();
+
+            Assert.InRange(cluster.Now - began, 2 * AtOnce, 3 * AtOnce);
+        });
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public Task A_node_that_leads_nothing_says_so_once_answered_or_not(bool isAnswered) =>
+        RunAsync(nodes: 2, [WaitsLong], async (cluster, leader) =>
+        {
+            var (node, controlPlane) = (cluster.A.OtherThan(leader), cluster.A.ControlPlane);
+            var leaves = isAnswered ? Tap.Watch(controlPlane, node.LeaveRoute()) : Tap.Reject(controlPlane, node.LeaveRoute(), 503);
+
+            await node.TerminateAsync().WaitAsync(AtOnce, cluster.Test);
+
+            Assert.Single(leaves.Requests);
+        });
+
+    [Fact]
+    public Task A_node_that_has_not_joined_has_nothing_to_leave() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
+    {
+        var joins = Tap.Reject(cluster.A.ControlPlane, node.JoinRoute(), 503);
+        await node.RestartAsync();
+        await cluster.UntilAsync("it is not taken in", () => joins.Count > 0);
+        var leaves = Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute());
+
+        await node.TerminateAsync().WaitAsync(AtOnce, cluster.Test);
+
+        Assert.Empty(leaves.Requests);
+    });
+
+    [Fact]
+    public Task What_it_hears_while_it_leaves_opens_nothing() => RunAsync(nodes: 1, [WaitsLong, NoFailover], async (cluster, node) =>
+    {
+        var unheard = Tap.Reject(cluster.A.ControlPlane, node.LeaveRoute(), 503);
+        var stopping = node.TerminateAsync();
+        await cluster.UntilAsync("it leaves", () => unheard.Count > 0);
+
+        // An order of the control plane would open it.
+        Tap.Reject(node, "POST /open", 503);
+        await cluster.Operator.RunAsync("create other");
+        Assert.Equal(node.Host, (await cluster.A.StateAsync()).Channels["other"].Leader);
+        node.Service<EarlyBeat>().Ask();
+        node.Service<StateFollower>().OnNews();
+        var said = unheard.Count;
+        await cluster.UntilAsync("it beats on as leaving", () => unheard.Count > said + 1);
+
+        Assert.Equal("none", (await cluster.GetAsync(node, "channels/other/status")).As<ChannelStatus>().Role);
+        unheard.Remove();
+        await stopping.WaitAsync(AWhile, cluster.Test);
+    });
+}

@@ -1,0 +1,95 @@
+using Baton.Core.Api;
+using Baton.Node.Leadership;
+using Baton.Node.Tests.Harness;
+
+namespace Baton.Node.Tests.Leadership;
+
+/// <summary>What only a real process shows of how a node ends: signals, its exit code and its last lines.</summary>
+public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
+{
+    private static readonly Uri Other = new("http://other.example:7301/");
+    private static readonly (string, string) ForEver = ("Node:DrainTimeoutMs", "600000");
+
+    [Fact]
+    public async Task Fenced_out_of_all_and_unable_to_join_the_process_ends_with_3_and_says_why()
+    {
+        var channel = NodeFixture.NewChannel();
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ("Node:RejoinTimeoutMs", "1000"));
+        await process.OpenAsync(channel, 1);
+        plane.TakesHeartbeats = false;
+        await fixture.FenceAsync(channel, 2);
+        var append = process.SendAsync(HttpMethod.Post, $"channels/{channel}/messages", new AppendRequest([new MessageBody([1])]));
+        await TestNode.ProblemAsync(append, ApiErrorCode.NotLeader);
+
+        Assert.Equal(Membership.LostExitCode, await process.ExitCodeAsync());
+        Assert.Contains(
+            process.Lines, l => l.StartsWith("crit", StringComparison.Ordinal) || l.Contains("crit:", StringComparison.Ordinal));
+        Assert.Contains(process.Lines, l => l.Contains("Node:RejoinTimeoutMs is 1000", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_join_that_is_refused_ends_the_process_with_4_and_it_says_why()
+    {
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.Removed = true;
+        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1");
+        Assert.Equal(Membership.RemovedExitCode, await process.ExitCodeAsync());
+        Assert.Contains(process.Lines, l => l.Contains("an operator removed it", StringComparison.Ordinal));
+        Assert.Empty(plane.Joins);
+    }
+
+    [Fact]
+    public async Task With_its_id_in_use_each_start_ends_with_5_says_why_and_leaves_the_replicas_of_the_other_alone()
+    {
+        using var replicas = new TempFolder();
+        (string, string)[] settings = [("Replicas:Folder", replicas.Path)];
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        plane.IdHeldBy = Other;
+        for (var start = 0; start < 2; start++)
+        {
+            await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", settings);
+
+            Assert.Equal(Membership.IdInUseExitCode, await process.ExitCodeAsync());
+            var line = Assert.Single(process.Lines, l => l.Contains("another process has its id", StringComparison.Ordinal));
+            string[] said = [Other.ToString(), process.Address.ToString(), "Exit code 5"];
+            Assert.All(said, t => Assert.Contains(t, line, StringComparison.Ordinal));
+        }
+
+        Assert.False(Directory.Exists(replicas.Path));
+    }
+
+    [Fact]
+    public async Task A_process_that_gets_SIGTERM_leaves_and_ends_with_0()
+    {
+        var channel = NodeFixture.NewChannel();
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ForEver);
+        await process.OpenAsync(channel, 1);
+        plane.TakenOver = [channel];
+
+        await process.TerminateAsync();
+        await Eventually.HoldsAsync(() => plane.Leavings.Count >= 2, "it leaves");
+        await using var next = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2");
+
+        Assert.Equal(0, await process.ExitCodeAsync());
+        Assert.Contains(process.Lines, l => l.Contains("1 channels handed over, 0 not handed over", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_second_SIGTERM_ends_it_at_once()
+    {
+        var channel = NodeFixture.NewChannel();
+        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ForEver);
+        await process.OpenAsync(channel, 1);
+        plane.TakenOver = [channel];
+
+        await process.TerminateAsync();
+        await Eventually.HoldsAsync(() => !plane.Leavings.IsEmpty, "it leaves");
+        await process.TerminateAsync();
+
+        Assert.Equal(0, await process.ExitCodeAsync());
+        Assert.Contains(process.Lines, l => l.Contains("told to stop at once", StringComparison.Ordinal));
+    }
+}
