@@ -1,0 +1,201 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Testing;
+
+namespace Baton.Cluster.Tests.Commands;
+
+/// <summary>The configurations that <c>attach</c>, <c>detach</c> and <c>rpo</c> bring about.</summary>
+public sealed class AttachTests
+{
+    private const string Update = "PUT /api/replicate-configuration";
+
+    private static readonly TimeSpan ForGood = TimeSpan.FromHours(1);
+
+    private TestCluster _cluster = null!;
+
+    [LongTheory]
+    [Trait("Gate", "true")]
+    [InlineData("attach b", "all")]
+    [InlineData("attach b --include orders.* --include pay? --exclude *-changelog", "orders.*, pay? except *-changelog")]
+    [InlineData("attach b --exclude tmp*", "all except tmp*")]
+    public Task Attach_gives_both_the_patterns_creates_the_missing_channels_and_lists_no_partition(string command, string topics) =>
+        RunAsync(async () =>
+        {
+            await _cluster.Operator.InsistAsync("create a-ch1 -c a");
+            await CreateTopicAsync("orders", 1, _cluster.A);
+
+            await SucceedAsync(command);
+
+            foreach (var region in _cluster.Regions)
+            {
+                var configuration = await ConfigurationAsync(region);
+                Assert.Equal((topics, "a-ch0 a-ch1 b-ch0 b-ch1"), ($"{configuration.Topics}", Listed(configuration)));
+            }
+        });
+
+    [Fact]
+    public Task Attach_changes_nothing_where_its_options_are_wrong() => RunAsync(async () =>
+    {
+        await AssertRefusedAsync("attach b --include orders/1", "orders/1");
+        await AssertRefusedAsync("attach b --pchannels --include orders", "--refill");
+        await AssertRefusedAsync("attach b --pchannels --refill", "--refill");
+    });
+
+    [Fact]
+    public Task Partitions_pair_with_themselves_wherever_the_other_channels_sort() => RunAsync(async () =>
+    {
+        await _cluster.Operator.InsistAsync("create b-ch0 -c b");
+        await CreateTopicAsync("accounts", 2, _cluster.A, _cluster.B);
+        await CreateTopicAsync("audit", 1, _cluster.A, _cluster.B);
+
+        await SucceedAsync("attach b --pchannels");
+
+        var configuration = await ConfigurationAsync(_cluster.A);
+        Assert.Equal(
+            ["a-ch0>b-ch0", "accounts-0>accounts-0", "accounts-1>accounts-1", "audit-0>audit-0"],
+            configuration.Find("a")!.PChannels!.Zip(configuration.Find("b")!.PChannels!, (from, to) => $"{from}>{to}"));
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_missing_partition_is_named_with_its_topic_and_nobody_is_told_to_create_a_channel() => RunAsync(async () =>
+    {
+        await _cluster.Operator.InsistAsync("create b-ch0 -c b");
+        await CreateTopicAsync("side", 1, _cluster.A);
+
+        var error = await AssertRefusedAsync("attach b --pchannels", "side (1 partition)");
+
+        Assert.DoesNotContain("baton create", error, StringComparison.Ordinal);
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_pair_that_lists_partitions_goes_on_listing_them_until_a_refill_detaches_it_and_mirrors_its_topics() =>
+        RunAsync(async () =>
+        {
+            await _cluster.Operator.InsistAsync("create b-ch0 -c b");
+            await CreateTopicAsync("orders", 1, _cluster.A, _cluster.B);
+            await SucceedAsync("attach b --pchannels");
+
+            await SucceedAsync("attach b");
+            Assert.Equal("1 edges, topics , a-ch0 orders-0 b-ch0 orders-0", Describe(await ConfigurationAsync(_cluster.A)));
+
+            var updates = Tap.Watch(_cluster.A.ControlPlane, Update);
+            await SucceedAsync("attach b --refill");
+            Assert.Equal(
+                ["0 edges, topics , a-ch0 orders-0", "1 edges, topics all, a-ch0 b-ch0"],
+                updates.Requests.Select(request => request.BodyAs<UpdateReplicateConfigurationRequest>())
+                    .Where(update => update.DryRun != true)
+                    .Select(update => Describe(update.Configuration!)));
+
+            static string Describe(ReplicateConfiguration c) => $"{c.Edges.Count} edges, topics {c.Topics}, {Listed(c)}";
+        });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task Attach_with_swapped_names_changes_nothing_before_the_old_primary_knows_of_the_promotion() => RunAsync(async () =>
+    {
+        await SucceedAsync("attach b");
+        CutBetweenRegions();
+        _cluster.CutOff(_cluster.A, SmallPair.PromotionTime);
+        await _cluster.PromoteAsync();
+        await _cluster.Operator.InsistAsync("topics -c a");
+
+        await AssertRefusedAsync("attach b", "baton attach a --cluster b");
+    });
+
+    [LongTheory]
+    [Trait("Gate", "true")]
+    [InlineData("detach b", false)]
+    [InlineData("detach b --read-only", true)]
+    public Task Detach_warns_of_clients_with_both_addresses_unless_the_secondary_stays_read_only(string command, bool isReadOnly) =>
+        RunAsync(async () =>
+        {
+            await SucceedAsync("attach b");
+
+            var output = await SucceedAsync(command);
+
+            Assert.Equal("a-ch0", Listed(await ConfigurationAsync(_cluster.A)));
+            Assert.Equal(isReadOnly, (await ViewAsync(_cluster.B)).ReadOnlyCopyOf is not null);
+            Assert.Equal(!isReadOnly, output.Contains("bootstrap.servers", StringComparison.Ordinal));
+        });
+
+    [Fact]
+    public Task Rpo_changes_only_the_bound() => RunAsync(async () =>
+    {
+        await SucceedAsync("attach b");
+        foreach (var (typed, bound) in ((string, long?)[])[("0", 0), ("5000", 5_000), ("0", 0), ("off", null)])
+        {
+            var output = await SucceedAsync($"rpo {typed}");
+
+            var configuration = await ConfigurationAsync(_cluster.A);
+            Assert.Equal((bound, TopicFilter.All, "a-ch0 b-ch0"), (configuration.MaxLagMs, configuration.Topics, Listed(configuration)));
+            Assert.DoesNotContain("--rpo-was-off", output, StringComparison.Ordinal);
+        }
+    });
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task Rpo_off_asks_nothing_needs_no_secondary_and_warns_that_the_secondary_has_missed_it() => RunAsync(async () =>
+    {
+        await SucceedAsync("attach b");
+        await SucceedAsync("rpo 0");
+        CutBetweenRegions();
+        Tap[] atB = [Tap.Watch(_cluster.B.ControlPlane, "GET *"), Tap.Watch(_cluster.B.ControlPlane, Update)];
+
+        var run = await _cluster.Operator.RunAsync("rpo off -c a");
+
+        Assert.Equal((0, ""), (run.ExitCode, run.Error));
+        Assert.Contains("--rpo-was-off", run.Output, StringComparison.Ordinal);
+        Assert.StartsWith("a: no lag limit", run.Output.Split('\n')[^1], StringComparison.Ordinal);
+        Assert.All(atB, tap => Assert.Empty(tap.Requests));
+    });
+
+    private static string Listed(ReplicateConfiguration configuration) =>
+        string.Join(' ', configuration.Clusters!.SelectMany(cluster => cluster!.PChannels!));
+
+    private void CutBetweenRegions() => _cluster.Network.Cut((from, to) => (from.Region, to.Region) is ("a", "b") or ("b", "a"), ForGood);
+
+    private async Task CreateTopicAsync(string name, int partitions, params Region[] regions)
+    {
+        foreach (var region in regions)
+        {
+            await _cluster.Operator.InsistAsync($"topics create {name} --partitions {partitions} -c {region}");
+        }
+    }
+
+    private async Task<ReplicateConfigurationView> ViewAsync(Region region) =>
+        (await _cluster.Operator.GetAsync<ReplicateConfigurationView>(region, "api/replicate-configuration"))!;
+
+    private async Task<ReplicateConfiguration> ConfigurationAsync(Region region) => (await ViewAsync(region)).Configuration!;
+
+    private async Task<string> SucceedAsync(string command)
+    {
+        var run = await _cluster.Operator.RunAsync($"{command} -c a --yes");
+        Assert.True(run is { ExitCode: 0, Error: "" }, run.Output);
+        return run.Output;
+    }
+
+    private async Task<string> AssertRefusedAsync(string command, string named)
+    {
+        var changes = _cluster.Regions.Select(region => Tap.Watch(region.ControlPlane, "PUT *")).ToList();
+
+        var run = await _cluster.Operator.RunAsync($"{command} -c a --yes");
+
+        Assert.True(run.ExitCode == 1, run.Output);
+        Assert.Contains(named, run.Error, StringComparison.Ordinal);
+        Assert.All(changes, tap => Assert.Empty(tap.Requests));
+        return run.Error;
+    }
+
+    private Task RunAsync(Func<Task> test) => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    {
+        _cluster = cluster;
+        await cluster.Operator.InsistAsync("create a-ch0 -c a");
+        await test();
+    });
+}
