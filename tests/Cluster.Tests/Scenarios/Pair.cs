@@ -1,0 +1,78 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Core.Mirror;
+
+namespace Baton.Cluster.Tests.Scenarios;
+
+/// <summary>Two regions and their roles, which an operator changes with <c>baton</c>. At first <c>a</c> is the primary.</summary>
+internal sealed class Pair(TestCluster cluster)
+{
+    /// <summary>The smallest pair.</summary>
+    public static ClusterPlan Plan { get; } = new() { Regions = 2, Nodes = 1, Gateways = 1 };
+
+    public TestCluster Cluster => cluster;
+
+    public RegionClient Primary { get; private set; } = new(cluster, cluster.A);
+
+    public RegionClient Secondary { get; private set; } = new(cluster, cluster.B);
+
+    /// <summary>Runs a test on a pair that mirrors all topics.</summary>
+    public static Task RunAsync(ClusterPlan plan, Func<Pair, Task> test) => TestCluster.RunAsync(plan, async cluster =>
+    {
+        var pair = new Pair(cluster);
+        await pair.AttachAsync();
+        await test(pair);
+    });
+
+    /// <summary>Attaches the secondary, or changes the options with which it is attached.</summary>
+    public async Task AttachAsync(string options = "")
+    {
+        await cluster.Operator.InsistAsync($"attach {Secondary} --yes -c {Primary} {options}".TrimEnd());
+        await UntilConnectedAsync();
+    }
+
+    public async Task SwitchOverAsync()
+    {
+        await cluster.ExpectAsync($"switchover {Secondary} --yes -c {Primary}");
+        (Primary, Secondary) = (Secondary, Primary);
+        await UntilConnectedAsync();
+    }
+
+    /// <summary>Promotes the secondary by force. <see cref="Secondary"/> is then the former primary.</summary>
+    public async Task PromoteAsync()
+    {
+        await cluster.Operator.InsistAsync($"promote --force --yes -c {Secondary}");
+        (Primary, Secondary) = (Secondary, Primary);
+    }
+
+    /// <summary>Starts the killed former primary, and attaches it as the secondary.</summary>
+    public async Task ReattachAsync()
+    {
+        await Secondary.Region.StartAsync();
+        await AttachAsync();
+    }
+
+    /// <summary>Sets RPO 0 and the witness, and waits until the pair is protected.</summary>
+    public async Task SetWitnessAsync(TimeSpan delay)
+    {
+        await cluster.ExpectAsync($"rpo 0 --yes -c {Primary}", 0, "RPO 0");
+        await cluster.ExpectAsync(
+            $"witness set {cluster.WitnessUrl} --delay {delay.TotalSeconds}s --yes -c {Primary}", 0, "The pair is protected.");
+    }
+
+    public Task UntilConnectedAsync() =>
+        UntilAsync("takes writes and is mirrored", status => status is { TakesWrites: true, Links: [{ IsConnected: true }] });
+
+    public Task UntilEqualAsync() => UntilAsync("has mirrored everything", status => status.Links is [{ IsEqual: true }]);
+
+    /// <summary>Waits until the secondary has everything, compares all topics, and returns their description.</summary>
+    public async Task<List<string>> AssertEqualAsync()
+    {
+        await UntilEqualAsync();
+        var described = await Primary.DescribeAsync();
+        Assert.Equal(described, await Secondary.DescribeAsync());
+        return described;
+    }
+
+    private Task UntilAsync(string what, Func<MirrorStatus, bool> holds) =>
+        cluster.EventuallyAsync($"{Primary} {what}", async () => holds(await Primary.MirrorAsync()));
+}

@@ -1,0 +1,19 @@
+using System.Text.Json;
+using Baton.Core.Api;
+
+namespace Baton.Cluster.Tests.Scenarios;
+
+/// <summary>A response of the HTTP API. An error is a value until <see cref="Value"/> is read.</summary>
+internal sealed record Response<T>(int Status, string Text)
+{
+    public bool IsSuccess => Status is >= 200 and < 300;
+
+    /// <exception cref="HttpRequestException">It is an error.</exception>
+    public T Value => IsSuccess
+        ? JsonSerializer.Deserialize<T>(Text, BatonJson.Options)!
+        : throw new HttpRequestException(ToString());
+
+    public Problem? Problem => IsSuccess ? null : JsonSerializer.Deserialize<Problem>(Text, BatonJson.Options);
+
+    public override string ToString() => $"HTTP {Status}: {Text}";
+}
