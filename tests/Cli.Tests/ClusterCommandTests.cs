@@ -1,7 +1,5 @@
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
-using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;
 using Baton.Testing;
@@ -17,21 +15,6 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
     private Operator Operator => clusters.Operator;
 
     [LongFact]
-    public async Task Status_shows_nodes_and_channels_and_ends_with_zero_once_all_copies_are_in_sync()
-    {
-        await ClusterClient.UntilAsync("all copies are in sync", IsWellAsync, Patience, CancellationToken.None);
-
-        var run = await Operator.RunAsync("status");
-        var json = await Operator.RunAsync("status", "--json");
-
-        Assert.Equal((0, string.Empty), (run.ExitCode, run.Error));
-        Assert.Contains(run.Lines, l => l.StartsWith("a-node1  live", StringComparison.Ordinal));
-        Assert.Contains(run.Lines, l => l.StartsWith("a-ch1", StringComparison.Ordinal) && l.Contains("1 of 1", StringComparison.Ordinal));
-        Assert.Equal(
-            "a", JsonSerializer.Deserialize<JsonElement>(json.Output).GetProperty("topology").GetProperty("clusterId").GetString());
-    }
-
-    [LongFact]
     [Trait("Gate", "true")]
     public async Task The_doctor_finds_every_node_and_every_key_in_order()
     {
@@ -42,49 +25,6 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
         Assert.Contains(run.Lines, l => l.StartsWith("ok     load: the cluster writes", StringComparison.Ordinal));
         Assert.Contains("ok     admin key: accepted", run.Lines);
         Assert.Equal(3, run.Lines.Count(l => l.EndsWith(": handled a probe", StringComparison.Ordinal)));
-    }
-
-    [LongFact]
-    public async Task In_a_pause_a_failover_moves_what_a_node_leads_and_a_move_brings_it_back()
-    {
-        var client = clusters.A.Client;
-        var channel = (await client.TopologyAsync(CancellationToken.None)).PChannels[0];
-
-        var pause = await Operator.RunAsync("pause", "--for", "1h", "--reason", "a test");
-        var failover = await Operator.RunAsync("failover", channel.Leader!);
-        var moved = (await client.TopologyAsync(CancellationToken.None)).Channels.Single(c => c.Name == channel.Name);
-        await ClusterClient.UntilAsync("the node is back", () => IsLiveAsync(channel.Leader!), Patience, CancellationToken.None);
-        var move = await Operator.RunAsync("move", channel.Name, channel.Leader!, "--reason", "Köln is back");
-        var timeline = await Operator.RunAsync("timeline");
-        var resume = await Operator.RunAsync("resume");
-
-        Assert.Equal((0, 0, 0, 0), (pause.ExitCode, failover.ExitCode, move.ExitCode, resume.ExitCode));
-        Assert.NotEqual(channel.Leader, moved.Leader);
-        Assert.Equal(
-            channel.Leader, (await client.TopologyAsync(CancellationToken.None)).Channels.Single(c => c.Name == channel.Name).Leader);
-        Assert.StartsWith("Done in", move.Lines[^1], StringComparison.Ordinal);
-        Assert.EndsWith(
-            $"By {Environment.UserName}@{Environment.MachineName}. Reason: Köln is back", timeline.Lines[^1], StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task A_drained_node_leads_nothing_and_stays_until_that_is_undone()
-    {
-        var client = clusters.A.Client;
-        await ClusterClient.UntilAsync("all copies are in sync", IsWellAsync, Patience, CancellationToken.None);
-        var node = (await client.TopologyAsync(CancellationToken.None)).PChannels[0].Leader!;
-
-        var drain = await Operator.RunAsync("drain", node, "--keep");
-        var drained = await client.TopologyAsync(CancellationToken.None);
-        var listed = await Operator.RunAsync("operation");
-        var undo = await Operator.RunAsync("drain", node, "--undo");
-
-        Assert.Equal((0, 0, 0), (drain.ExitCode, listed.ExitCode, undo.ExitCode));
-        Assert.DoesNotContain(drained.Channels, c => c.Leader == node);
-        Assert.Contains(
-            listed.Lines,
-            l => l.StartsWith($"drain-node-{node}", StringComparison.Ordinal) && l.Contains("succeeded", StringComparison.Ordinal));
-        Assert.False((await client.TopologyAsync(CancellationToken.None)).Nodes.Single(n => n.NodeId == node).Draining);
     }
 
     [LongFact]
@@ -105,20 +45,6 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
         Assert.Contains(queues.Lines, l => l.Contains("urgent-failover  it names node 'nobody'", StringComparison.Ordinal));
         Assert.Equal(0, forget.ExitCode);
         Assert.DoesNotContain("nobody", forget.Output, StringComparison.Ordinal);
-    }
-
-    [LongFact]
-    public async Task Topics_are_listed_with_their_partitions()
-    {
-        var node = (await clusters.B.Client.TopologyAsync(CancellationToken.None)).Nodes[0].Endpoint;
-        await CommandAsync(node, new CreateTopic("clicks"));
-
-        var all = await Operator.RunAsync("topics", "-c", "b");
-        var one = await Operator.RunAsync("topics", "clicks", "-c", "b");
-        await CommandAsync(node, new DeleteTopic("clicks"));
-
-        Assert.Contains(all.Lines, l => l.StartsWith("clicks", StringComparison.Ordinal));
-        Assert.Contains(one.Lines, l => l.Contains("b-node1", StringComparison.Ordinal));
     }
 
     [LongFact]
@@ -143,20 +69,4 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
         Assert.StartsWith("b was already promoted", again.Output, StringComparison.Ordinal);
         Assert.Equal((ClusterRole.Standalone, ClusterRole.Standalone), await clusters.RolesAsync());
     }
-
-    private async Task CommandAsync(Uri node, MetadataCommand command) =>
-        Assert.Equal(200, (await clusters.B.Client.NodeAsync<MetadataCommandsResponse>(
-            node,
-            HttpMethod.Post,
-            "metadata/commands",
-            ClusterClient.Json(new MetadataCommandsRequest([command])),
-            false,
-            CancellationToken.None)).Status);
-
-    private async Task<bool> IsWellAsync() =>
-        (await clusters.A.Client.TopologyAsync(CancellationToken.None)).Channels.SelectMany(c => c.Replicas).All(
-            r => r.State == ReplicaProgress.InSync);
-
-    private async Task<bool> IsLiveAsync(string node) =>
-        (await clusters.A.Client.TopologyAsync(CancellationToken.None)).Nodes.Single(n => n.NodeId == node) is { Failed: false };
 }

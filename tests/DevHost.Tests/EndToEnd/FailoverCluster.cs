@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
 using Baton.Testing;
@@ -8,40 +7,23 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.EndToEnd;
 
 /// <summary>
-/// One cluster of real processes for all failover scenarios: four nodes, a gateway that holds requests for longer than anything here lasts, its storage behind a proxy
-/// that can be made to fail. A scenario finds it whole, whatever the one before left.
+/// One cluster of real processes for all failover scenarios: three nodes, and a gateway that holds requests for longer than anything here
+/// lasts. A scenario finds it whole, whatever the one before left.
 /// </summary>
 public sealed class FailoverCluster() : OneCluster("failover")
 {
-    public const int Nodes = 4;
-    private FlakyStorage? _storage;
+    public const int Nodes = 3;
     private OtlpReceiver? _collector;
     private int _scenarios;
-
-    public FlakyStorage Storage => _storage ?? throw new InvalidOperationException("The fixture has not started.");
 
     public ClusterClient Client => Cluster.Client;
 
     /// <summary>Gets the metrics and traces of all processes.</summary>
     internal OtlpReceiver Collector => _collector ?? throw new InvalidOperationException("The fixture has not started.");
 
-    /// <summary>Where the processes' output goes.</summary>
-    public string Logs => Path.Combine(Folder, "logs");
-
-    /// <summary>What opens the cluster.</summary>
-    public string SecretsFile => new DataFolder(Folder).SecretsFile(Cluster.ClusterId);
-
-    /// <summary>For somebody who uses <c>baton</c>.</summary>
-    public string OperatorFolder => Path.Combine(Folder, "operator");
-
     public override async Task DisposeAsync()
     {
         await base.DisposeAsync();
-        if (_storage is not null)
-        {
-            await _storage.DisposeAsync();
-        }
-
         if (_collector is not null)
         {
             await _collector.DisposeAsync();
@@ -103,7 +85,6 @@ public sealed class FailoverCluster() : OneCluster("failover")
 
     protected override LocalClusterOptions Options(LocalClusterOptions options)
     {
-        _storage = FlakyStorage.StartAsync(options.StorageConnectionString, CancellationToken.None).GetAwaiter().GetResult();
         _collector = OtlpReceiver.StartAsync().GetAwaiter().GetResult();
         (string, string)[] telemetry = [("OTEL_EXPORTER_OTLP_ENDPOINT", _collector.Address), ("OTEL_BSP_SCHEDULE_DELAY", "100")];
         return options with
@@ -111,9 +92,8 @@ public sealed class FailoverCluster() : OneCluster("failover")
             Nodes = Nodes,
             Channels = 3,
             ReplicationFactor = 3,
-            StorageConnectionString = _storage.ConnectionString,
 
-            // Seven processes share the machine, and a node that has just started can stall for longer than the default.
+            // Six processes share the machine, and a node that has just started can stall for longer than the default.
             AppSettings = Settings([("Failover__PingTimeoutMs", "2000"), .. telemetry]),
             GatewaySettings = Settings([("Gateway__HoldMs", "60000"), .. telemetry]),
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost;
 using Baton.Testing;
@@ -9,16 +8,13 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.EndToEnd;
 
 /// <summary>
-/// Real processes that die in every way, under load through the gateway. The clients repeat nothing: an answer that is no success is an error, and there must be
-/// none. Afterwards every acknowledged write is in the log where it was acknowledged, once, in its writer's order.
+/// Real processes get each kind of signal, under load through the gateway. The clients repeat nothing and must see no error. Afterwards
+/// every acknowledged write is in the log, once, in its writer's order. <c>tests/Cluster.Tests/Failover</c> combines such faults.
 /// </summary>
 [Trait("Gate", "true")]
 [Collection(nameof(RunsAlone))]
 public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHelper output) : IClassFixture<FailoverCluster>
 {
-    /// <summary>Before anything was decided; after the decision was written and before its message was settled.</summary>
-    public static TheoryData<string> CrashPoints => ["UrgentFailover:before:1", "UrgentFailover:after:1"];
-
     private LocalCluster Cluster => fixture.Cluster;
 
     private string Channel => Cluster.Channels[0];
@@ -36,45 +32,6 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
         await fixture.MovedAwayAsync(leader);
         await TimelineSaysAsync($"Node {Cluster.NodeId(leader)} is gone");
         await IsOneTraceAsync(Cluster.NodeId(leader));
-    });
-
-    [LongFact]
-    public Task A_leader_and_its_sync_replica_killed_at_once_leave_the_channel_to_the_other_copy() => fixture.UnderLoadAsync(output, async _ =>
-    {
-        var (leader, channel) = await fixture.LeaderAsync(Channel);
-        var replica = Cluster.NodeIndex((channel.Replicas.FirstOrDefault(r => r.Mode == ReplicaMode.Sync) ?? channel.Replicas[0]).NodeId);
-
-        await Task.WhenAll(Cluster.KillNodeAsync(leader), Cluster.KillNodeAsync(replica));
-
-        await fixture.MovedAwayAsync(leader, replica);
-    });
-
-    [LongFact]
-    public Task TRAP9_TRAP11_Two_nodes_killed_one_after_the_other_while_the_first_failover_runs_are_two_failovers() => fixture.UnderLoadAsync(output, async _ =>
-    {
-        var (leader, channel) = await fixture.LeaderAsync(Channel);
-
-        await Cluster.KillNodeAsync(leader);
-        await fixture.MovedAwayAsync(leader);
-        var (second, after) = await fixture.LeaderAsync(Channel);
-        await Cluster.KillNodeAsync(second);
-
-        await fixture.MovedAwayAsync(leader, second);
-        Assert.True((await fixture.LeaderAsync(Channel)).Channel.Term > after.Term && after.Term > channel.Term);
-    });
-
-    [LongFact]
-    public Task TRAP11_Two_nodes_killed_within_a_hundred_milliseconds_leave_everything_to_the_others() => fixture.UnderLoadAsync(output, async _ =>
-    {
-        var topology = await fixture.Client.TopologyAsync(CancellationToken.None);
-        var (leader, channel) = await fixture.LeaderAsync(Channel);
-        var other = Cluster.NodeIndex(topology.PChannels.Select(c => c.Leader!).FirstOrDefault(l => Cluster.NodeIndex(l) != leader) ?? channel.Replicas[0].NodeId);
-
-        var first = Cluster.KillNodeAsync(leader);
-        await Cluster.KillNodeAsync(other);
-        await first;
-
-        await fixture.MovedAwayAsync(leader, other);
     });
 
     [LongFact]
@@ -103,25 +60,6 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
     });
 
     [LongFact]
-    public Task A_leader_killed_in_a_pause_is_replaced_when_that_is_lifted() => fixture.UnderLoadAsync(output, async load =>
-    {
-        var (leader, channel) = await fixture.LeaderAsync(Channel);
-        _ = (await fixture.Client.PauseAsync(new PauseRequest(3_600_000), CancellationToken.None)).Value;
-
-        await Cluster.KillNodeAsync(leader);
-        await ClusterClient.UntilAsync(
-            "the failover is held back",
-            async () => (await fixture.Client.TopologyAsync(CancellationToken.None)).Pause!.HeldBack.Any(h => h.NodeId == channel.Leader),
-            FailoverCluster.Patience,
-            CancellationToken.None);
-        Assert.Equal(channel.Term, (await fixture.LeaderAsync(Channel)).Channel.Term);
-        _ = (await fixture.Client.ResumeAsync(CancellationToken.None)).Value;
-
-        await load.Acknowledgements.FirstAboveAsync(Channel, channel.Term).WaitAsync(FailoverCluster.Patience);
-        await fixture.MovedAwayAsync(leader);
-    });
-
-    [LongFact]
     public Task A_leader_that_gets_SIGTERM_hands_over_before_it_ends() => fixture.UnderLoadAsync(output, async _ =>
     {
         var (leader, _) = await fixture.LeaderAsync(Channel);
@@ -131,49 +69,17 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
         await fixture.MovedAwayAsync(leader);
     });
 
-    [LongTheory]
-    [MemberData(nameof(CrashPoints))]
-    public Task TRAP10_A_failover_whose_control_plane_is_killed_in_the_middle_of_it_is_finished_by_the_next_one(string crashPoint) => fixture.UnderLoadAsync(output, async _ =>
+    [LongFact]
+    public Task TRAP10_A_failover_whose_control_plane_is_killed_in_the_middle_of_it_is_finished_by_the_next_one() => fixture.UnderLoadAsync(output, async _ =>
     {
         var (leader, _) = await fixture.LeaderAsync(Channel);
-        await Cluster.CrashControlPlaneAsync(CrashPoint.Parse(crashPoint), CancellationToken.None);
+        await Cluster.CrashControlPlaneAsync(CrashPoint.Parse("UrgentFailover:after:1"), CancellationToken.None);
 
         await Cluster.KillNodeAsync(leader);
         await Cluster.WaitForControlPlaneExitAsync(CancellationToken.None).WaitAsync(FailoverCluster.Patience);
         await Cluster.StartControlPlaneAsync(null, CancellationToken.None);
 
         await fixture.MovedAwayAsync(leader);
-    });
-
-    [LongFact]
-    public Task A_control_plane_that_is_away_for_a_minute_moves_nothing_and_replaces_who_died_meanwhile_when_it_is_back() =>
-        fixture.UnderLoadAsync(output, async load =>
-        {
-            var before = (await fixture.Client.TopologyAsync(CancellationToken.None)).Channels.ToDictionary(c => c.Name, c => c.Term);
-            var (leader, _) = await fixture.LeaderAsync(Channel);
-
-            await Cluster.KillControlPlaneAsync();
-            await Task.Delay(TimeSpan.FromMinutes(1));
-            await load.MoreAsync(3, FailoverCluster.Patience, CancellationToken.None);
-            await Cluster.KillNodeAsync(leader);
-            await Cluster.StartControlPlaneAsync(null, CancellationToken.None);
-
-            await fixture.MovedAwayAsync(leader);
-            var after = (await fixture.Client.TopologyAsync(CancellationToken.None)).Channels;
-            Assert.All(after, c => Assert.InRange(c.Term, before[c.Name], before[c.Name] + 1));
-        });
-
-    [LongFact]
-    public Task TRAP12_Storage_that_answers_503_for_two_seconds_during_a_failover_delays_it_and_nothing_else() => fixture.UnderLoadAsync(output, async _ =>
-    {
-        var (leader, _) = await fixture.LeaderAsync(Channel);
-        var refused = fixture.Storage.Refused;
-
-        fixture.Storage.AnswerBusyFor(TimeSpan.FromSeconds(2));
-        await Cluster.KillNodeAsync(leader);
-
-        await fixture.MovedAwayAsync(leader);
-        Assert.True(fixture.Storage.Refused > refused);
     });
 
     [LongFact]

@@ -1,5 +1,3 @@
-using System.Globalization;
-using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -42,16 +40,4 @@ public sealed class MetadataCluster() : OneCluster("metadata")
 
     /// <summary>Sends commands to a node, once.</summary>
     public Task<ApiAnswer<MetadataCommandsResponse>> CommandAsync(int node, params IReadOnlyList<MetadataCommand> commands) => Catalogue.CommandAsync(Cluster.NodeAddress(node), CancellationToken.None, commands);
-
-    /// <summary>Appends one message to a channel by way of any node or the gateway, once.</summary>
-    public Task<ApiAnswer<AppendResponse>> AppendAsync(Uri to, string channel, string text) => Cluster.Client.NodeAsync<AppendResponse>(
-        to, HttpMethod.Post, $"channels/{channel}/messages", ClusterClient.Json(new AppendRequest([new MessageBody(Encoding.UTF8.GetBytes(text))])), false, CancellationToken.None);
-
-    /// <summary>A topic as each node's own copy has it, from an LSN on.</summary>
-    public Task<TopicView[]> TopicEverywhereAsync(string name, long minLsn) => Task.WhenAll(Enumerable.Range(0, Nodes).Select(async i =>
-        (await Catalogue.ReadAsync(i, string.Create(CultureInfo.InvariantCulture, $"metadata/topics/{name}?local=true&minLsn={minLsn}"), CancellationToken.None)).Topic!));
-
-    /// <summary>The texts of all messages of a channel.</summary>
-    public async Task<IReadOnlyList<string>> TextsAsync(string channel) =>
-        [.. (await Cluster.Client.ReadAllAsync(channel, Isolation.Committed, CancellationToken.None)).Select(m => Encoding.UTF8.GetString(m.Payload))];
 }

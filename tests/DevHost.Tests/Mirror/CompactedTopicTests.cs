@@ -14,7 +14,7 @@ namespace Baton.DevHost.Tests.Mirror;
 [Collection(nameof(RunsAlone))]
 public sealed class CompactedTopicTests : IDisposable
 {
-    internal static readonly Dictionary<string, string> Eager = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string> Eager = new(StringComparer.Ordinal)
     {
         ["cleanup.policy"] = "compact",
         ["segment.ms"] = "1",
@@ -72,7 +72,7 @@ public sealed class CompactedTopicTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     /// <summary>Waits until the storage account has no uncompacted record below an LSN.</summary>
-    internal static Task ErasedAsync(LocalCluster cluster, string channel, long belowLsn)
+    private static Task ErasedAsync(LocalCluster cluster, string channel, long belowLsn)
     {
         var storage = BatonStorage.Open(new StorageOptions { ConnectionString = cluster.StorageConnectionString });
         var logs = new WalVerifier(storage, new WalOptions(), TimeProvider.System);

@@ -33,17 +33,6 @@ internal static class MirrorClient
         return (await cluster.Client.NodeAsync<AppendResponse>(cluster.Gateway, HttpMethod.Post, path, body, false, default)).Status;
     }
 
-    public static async Task<long> BeginAsync(this LocalCluster cluster, string channel, string text)
-    {
-        var path = $"channels/{channel}/transactions";
-        var id = (await cluster.SendAsync<BeginTransactionResponse>(path, new BeginTransactionRequest(600_000))).Value.TxnId;
-        _ = (await cluster.SendAsync<AppendResponse>($"{path}/{id}/messages", Messages(text))).Value;
-        return id;
-    }
-
-    public static async Task<int> CommitAsync(this LocalCluster cluster, string channel, long txnId) =>
-        (await cluster.SendAsync<AppendResponse>($"channels/{channel}/transactions/{txnId}/commit", new { })).Status;
-
     /// <summary>The committed messages from where the log begins, as "LSN:text".</summary>
     public static async Task<List<string>> ReadAsync(this LocalCluster cluster, string channel, long from = 1, string query = "")
     {
