@@ -17,14 +17,14 @@ public sealed class DevHostCommandTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [LongFact]
+    [Trait("Gate", "true")]
     public Task The_demonstration_ends_with_exit_code_0_and_every_observation_as_expected() => RunDemoAsync("--messages", "20");
 
     [LongFact]
     public Task The_demo_passes_with_Azure_s_storage_profile() => RunDemoAsync("--messages", "20", "--storage-profile", "azure");
 
     [LongFact]
-    [Trait("Gate", "true")]
     public async Task The_automatic_demo_loses_each_region_by_a_kill_and_by_silence_as_deployed()
     {
         var lines = await RunDemoAsync("--automatic", "--as-deployed", "--delay", "15");

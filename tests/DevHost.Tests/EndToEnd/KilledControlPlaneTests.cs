@@ -14,7 +14,6 @@ namespace Baton.DevHost.Tests.EndToEnd;
 /// The control plane dies by SIGKILL after an activity of a promotion, is started again, and the promotion is found finished, each step
 /// done once. With it dies the node that leads one of the channels.
 /// </summary>
-[Trait("Gate", "true")]
 [Collection(PromotableClusterGroup.Name)]
 public sealed class KilledControlPlaneTests(SharedPromotableCluster shared)
 {
@@ -31,14 +30,20 @@ public sealed class KilledControlPlaneTests(SharedPromotableCluster shared)
     /// <summary>Where the control plane dies after one of these, a leader dies too: of the one channel and the other in turn.</summary>
     private static readonly string[] Activities = ["PromoteChannels", "CompletePromotion"];
 
-    // One cluster goes through all of it: after each promotion a normal update makes it a secondary again, and the control plane that took over is told where to die next.
     [LongFact]
-    public async Task F2_A_control_plane_killed_at_any_step_of_a_promotion_and_a_node_with_it_end_in_the_same_state_as_if_nothing_had_died()
+    [Trait("Gate", "true")]
+    public Task F2_A_control_plane_and_a_node_killed_at_the_first_step_of_a_promotion_end_as_if_nothing_had_died() => KillAtAsync(Steps[..1]);
+
+    [LongFact]
+    public Task F2_A_control_plane_killed_at_any_later_step_of_a_promotion_ends_as_if_nothing_had_died() => KillAtAsync(Steps[1..]);
+
+    // One cluster goes through all of it: after each promotion a normal update makes it a secondary again, and the control plane that took over is told where to die next.
+    private async Task KillAtAsync(CrashPoint[] steps)
     {
         var b = shared.Cluster;
         var promotions = 0;
         var before = await b.ForcedRecordsAsync(b.Cluster.Channels[0]);
-        foreach (var crashAt in Steps)
+        foreach (var crashAt in steps)
         {
             await b.BecomeSecondaryAsync();
             var half = await b.LeaveHalfDoneAsync();

@@ -16,7 +16,6 @@ public sealed class LostPrimaryTests(ITestOutputHelper output)
     public Task A_chaos_round_with_a_promotion_and_the_return_of_the_old_primary_has_no_finding() => RunAsync(Conditions.Plain);
 
     [LongFact]
-    [Trait("Gate", "true")]
     public Task A_chaos_round_as_deployed_has_no_finding() => RunAsync(Conditions.Deployed);
 
     [LongFact]

@@ -7,15 +7,9 @@ using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.Kafka;
 
-/// <summary>One node, started only for the slow tests.</summary>
-public sealed class ConsumerProtocolCluster : KafkaCluster
-{
-    public override Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
-}
-
 /// <summary>Confluent.Kafka with <c>group.protocol=consumer</c> at a healthy cluster with the default timings.</summary>
 [Collection(nameof(RunsAlone))]
-public sealed class ConsumerProtocolTests(ConsumerProtocolCluster fixture) : IClassFixture<ConsumerProtocolCluster>
+public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<KafkaCluster>
 {
     private Clients Clients => new($"{fixture.Cluster.Kafka}");
 

@@ -2,15 +2,12 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>The smallest cluster that Kafka's clients can use, and so one that the gate has time for.</summary>
 public class KafkaCluster() : OneCluster("kafka")
 {
-    public override Task InitializeAsync() => StartAsync();
-
     /// <summary>Kills the leader of a partition, or that of the groups; starts it again when all have gone on without it.</summary>
     internal async Task KillLeaderAsync(int? partition, KafkaLoad load)
     {
@@ -39,8 +36,6 @@ public class KafkaCluster() : OneCluster("kafka")
 /// <summary>The same with nodes to spare.</summary>
 public class KafkaFailoverCluster : KafkaCluster
 {
-    public override Task InitializeAsync() => Sampled.All ? StartAsync() : Task.CompletedTask;
-
     protected override LocalClusterOptions Options(LocalClusterOptions options) =>
         base.Options(options) with { Nodes = 3, AppSettings = Settings(NoFalseFailovers) };
 }

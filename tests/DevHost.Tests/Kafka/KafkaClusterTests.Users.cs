@@ -1,6 +1,7 @@
 using System.Text;
 using Baton.DevHost.Tests.FunctionsHost;
 using Baton.Gateway.Tests.Kafka;
+using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -8,7 +9,7 @@ namespace Baton.DevHost.Tests.Kafka;
 
 public sealed partial class KafkaClusterTests
 {
-    [Fact]
+    [LongFact]
     public async Task A_user_produces_and_consumes_in_its_group_only_and_is_disconnected_when_it_is_removed()
     {
         var (user, group) = ($"user-{_topic}", $"group-{_topic}");

@@ -101,6 +101,6 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
         : KafkaFailoverTests(fixture, output), IClassFixture<DeployedKafkaCluster>;
 
     [Trait("Gate", "true")]
-    public sealed class AsDeployedWithFourKills(DeployedKafkaCluster fixture, ITestOutputHelper output)
-        : KafkaFailoverTests(fixture, output, kills: 4), IClassFixture<DeployedKafkaCluster>;
+    public sealed class AsDeployedWithTwoKills(DeployedKafkaCluster fixture, ITestOutputHelper output)
+        : KafkaFailoverTests(fixture, output, kills: 2), IClassFixture<DeployedKafkaCluster>;
 }

@@ -99,7 +99,6 @@ public abstract class TransactionFailoverTests(KafkaFailoverCluster fixture, ITe
     public sealed class OnAzurite(KafkaFailoverCluster fixture, ITestOutputHelper output)
         : TransactionFailoverTests(fixture, output), IClassFixture<KafkaFailoverCluster>;
 
-    [Trait("Gate", "true")]
     public sealed class AsDeployed(DeployedKafkaCluster fixture, ITestOutputHelper output)
         : TransactionFailoverTests(fixture, output), IClassFixture<DeployedKafkaCluster>;
 }

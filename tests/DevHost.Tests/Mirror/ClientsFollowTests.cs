@@ -61,7 +61,6 @@ public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output)
     }
 
     [LongFact]
-    [Trait("Gate", "true")]
     public async Task With_RPO_0_killing_the_whole_primary_under_load_loses_no_acknowledged_message()
     {
         await pair.SetMaxLagAsync(0);

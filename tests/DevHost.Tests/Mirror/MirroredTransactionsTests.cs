@@ -15,7 +15,6 @@ using Xunit.Abstractions;
 namespace Baton.DevHost.Tests.Mirror;
 
 /// <summary>Transactional applications of all clients while their clusters change roles. The output has what each one saw.</summary>
-[Trait("Gate", "true")]
 [Collection(nameof(RunsAlone))]
 public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHelper output) : IClassFixture<SlowTestsPair>, IDisposable
 {
@@ -54,6 +53,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
     }
 
     [LongFact]
+    [Trait("Gate", "true")]
     public async Task After_an_asynchronous_promotion_each_transfer_is_booked_once_and_no_transaction_stays_open()
     {
         await using (var bank = await StartBankAsync("lossy"))
@@ -87,6 +87,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
 
     // TRAP: librdkafka hangs only if it looked for the group's coordinator shortly before the promotion. Some of twenty producers do.
     [LongFact]
+    [Trait("Gate", "true")]
     public async Task Producers_that_are_sending_offsets_when_the_primary_dies_do_not_hang()
     {
         using var consumer = _clients.Consumer(c => LogIn(c).GroupId = "sending");

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Baton.DevHost.Clusters;
 using Baton.ReleasedData;
+using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedData;
 
@@ -27,6 +28,12 @@ public sealed class ReleasedClusters : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        if (!Sampled.All)
+        {
+            // Its tests do not run.
+            return;
+        }
+
         _manifest = await ReleasedArchive.UnpackAsync(Release, _folder);
         Assert.NotEmpty(ReleasedReplicaFiles());
         var port = (int)Manifest.Facts["port of b"];
@@ -56,7 +63,7 @@ public sealed class ReleasedClusters : IAsyncLifetime
     /// <summary>Whether any node of <see cref="A"/> has a record on its disk.</summary>
     public async Task<bool> AnyReplicaHoldsAsync(string channel, long lsn) =>
         (await Task.WhenAll(Directory.GetDirectories(Path.Combine(_folder, "replicas"))
-            .Select(folder => Testing.ReplicaFiles.HoldAsync(folder, channel, lsn, lsn)))).Contains(true);
+            .Select(folder => ReplicaFiles.HoldAsync(folder, channel, lsn, lsn)))).Contains(true);
 
     /// <summary>Asks again whatever was asked about one promise, and holds the answers against those of that time.</summary>
     public Task AssertKeptAsync(string promise) => ReleasedArchive.AssertResponsesAsync(Manifest, promise, A, B);

@@ -17,8 +17,6 @@ public sealed class ReleasedKafkaPair() : ReleasedPair("cdb49c6", KafkaPair.Firs
 /// <summary>Today's programs on the data of bea6c7c: the promoted cluster b, and its secondary a.</summary>
 public sealed class ReleasedPromotedPair() : ReleasedPair("bea6c7c", PromotedPair.FirstPort + 4)
 {
-    public override Task InitializeAsync() => Sampled.All ? base.InitializeAsync() : Task.CompletedTask;
-
     protected override Task<LocalCluster[]> StartAsync(LocalMachine machine) => PromotedPair.StartAsync(machine, nodesOfB: 2);
 }
 
@@ -44,8 +42,14 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
     public IReadOnlyList<KafkaRecord> Recorded(LocalCluster cluster, TopicPartition partition) =>
         Manifest.Facts[KafkaPair.RecordsFact(cluster, partition)].Deserialize<List<KafkaRecord>>(BatonJson.Options)!;
 
-    public virtual async Task InitializeAsync()
+    public async Task InitializeAsync()
     {
+        if (!Sampled.All)
+        {
+            // Its tests do not run.
+            return;
+        }
+
         _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
         _portLock = await ReleasedArchive.LockPortsAsync(lockPort);
         _machine = await LocalMachine.StartAsync(Folder, ["a", "b"], keepData: true, CancellationToken.None);
