@@ -9,11 +9,10 @@ namespace Baton.Cluster.Tests;
 /// <summary>Long runs of the life test, and the replay of one life.</summary>
 internal static class Program
 {
-    private const int MaxShrinkLives = 40;
+    private const int MaxShrinkLives = 30;
 
     private const string Usage = """
-        run FIRST COUNT [STEP]   lives from that seed on; prints each failure with its events. Every fourth seed has the same shape
-        shrink SEED [EVENTS]     the shortest sequence of a failing life's events that is found
+        run FIRST COUNT [STEP]   lives from that seed on; shrinks each that fails. Every fourth seed has the same shape
         trace SEED [EVENTS]      one life with its log; debug for more. EVENTS are numbers, as in 0,3,7
         """;
 
@@ -23,10 +22,6 @@ internal static class Program
         {
             case ["run", var first, var count, .. var step]:
                 return await RunAsync(Number(first), Number(count), step is [var given] ? Number(given) : 1);
-            case ["shrink", var seed, .. var events]:
-                var failed = await FailedLife.OfAsync(PlanOf(seed, events));
-                Console.WriteLine(failed is null ? "It passes." : await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
-                return failed is null ? 0 : 1;
             case [var command and ("trace" or "debug"), var seed, .. var events]:
                 return await TraceAsync(PlanOf(seed, events), command == "debug" ? LogLevel.Debug : LogLevel.Information);
             default:
@@ -52,6 +47,8 @@ internal static class Program
                 failures++;
                 Report("FAILED");
                 Console.WriteLine(await failed.ReportAsync());
+                Console.WriteLine($"Looking for a shorter sequence, in up to {MaxShrinkLives} lives.");
+                Console.WriteLine(await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
             }
         }
 

@@ -12,7 +12,7 @@ namespace Baton.Cluster.Tests.Clients;
 /// <summary>The broker has rejected the user's password.</summary>
 internal sealed class LoginException(string message) : IOException(message);
 
-/// <summary>A logged-in connection to a broker, with pipelined requests. Every failure closes it, and is an <see cref="IOException"/>.</summary>
+/// <summary>A logged-in connection with pipelined requests. Every failure closes it, and is an <see cref="IOException"/>.</summary>
 internal sealed class KafkaConnection : IDisposable
 {
     private static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(5);

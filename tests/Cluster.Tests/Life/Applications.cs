@@ -46,7 +46,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     /// <summary>Those that have finished no order that was sent after <paramref name="time"/>.</summary>
     public List<string> Behind(TimeSpan time) => [.. _progress.Where(entry => entry.Value < time).Select(entry => entry.Key)];
 
-    /// <summary>Has the producers write twenty times as fast for a while. Events should meet requests in flight, which are costly.</summary>
+    /// <summary>Has the producers write twenty times as fast for a while, so that an event meets requests in flight.</summary>
     public void Rush(TimeSpan duration)
     {
         _rushUntil = cluster.Now + duration;

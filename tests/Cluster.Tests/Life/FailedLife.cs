@@ -25,7 +25,7 @@ internal sealed record FailedLife(LifePlan Plan, ViolationException Violation, I
         }
     }
 
-    /// <summary>Leaves out ever smaller runs of events, as long as the same promise breaks, in at most <paramref name="maxLives"/>.</summary>
+    /// <summary>Leaves out ever fewer events while the same promise breaks, in at most <paramref name="maxLives"/>.</summary>
     public async Task<FailedLife> ShrinkAsync(int maxLives)
     {
         var shortest = this;

@@ -7,7 +7,7 @@ namespace Baton.Cluster.Tests.Life;
 /// <summary>Lives of each shape. <c>BATON_SEED</c> moves the first seed.</summary>
 public sealed class LifeTests
 {
-    /// <summary>A test that runs for too long counts as hung. The program's <c>shrink</c> tries more.</summary>
+    /// <summary>A test that runs for too long counts as hung. The program's <c>run</c> tries more.</summary>
     private const int MaxShrinkLives = 8;
 
     private static readonly int FirstSeed =
@@ -18,7 +18,8 @@ public sealed class LifeTests
     [Theory]
     [InlineData(0)]
     [InlineData(3)]
-    public Task The_beginning_of_a_life_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2, 3]));
+    public Task The_beginning_of_a_life_keeps_every_promise(int seed) =>
+        AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2, 3]));
 
     [LongTheory]
     [Trait("Gate", "true")]

@@ -114,7 +114,8 @@ internal sealed class FunctionsHost : IEngineWorker
         {
             KnownQuery.Check(http, function.Name);
             Orders.Take(http.Request);
-            await ((IResult)(await function.RunAsync(http.RequestServices, http.Request, _engine, http.RequestAborted))!).ExecuteAsync(http);
+            var result = (IResult?)await function.RunAsync(http.RequestServices, http.Request, _engine, http.RequestAborted);
+            await result!.ExecuteAsync(http);
         }
         catch (Exception e) when (!http.RequestAborted.IsCancellationRequested)
         {

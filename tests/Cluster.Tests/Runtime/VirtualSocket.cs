@@ -8,7 +8,8 @@ namespace Baton.Cluster.Tests.Runtime;
 /// <summary>One end of a TCP connection. Bytes arrive in order, and its buffers have no limit.</summary>
 internal sealed class VirtualSocket : Stream
 {
-    private static readonly PipeOptions Unbounded = new(pauseWriterThreshold: 0, resumeWriterThreshold: 0, useSynchronizationContext: false);
+    private static readonly PipeOptions Unbounded =
+        new(pauseWriterThreshold: 0, resumeWriterThreshold: 0, useSynchronizationContext: false);
 
     private readonly Network _network;
     private readonly Pipe _received = new(Unbounded);
