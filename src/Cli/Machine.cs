@@ -7,7 +7,7 @@ namespace Baton.Cli;
 /// <param name="Transport">The network.</param>
 /// <param name="Variable">The environment's variables.</param>
 /// <param name="Output">Standard output.</param>
-/// <param name="Error">Standard error.</param>
+/// <param name="Error">Standard error. There is no input.</param>
 internal sealed record MachinePorts(
     TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output, TextWriter Error);
 
@@ -20,10 +20,12 @@ internal static class Machine
 
     public static ITransport Transport => Ports.Value?.Transport ?? new TcpTransport();
 
-    /// <summary>Null for the process' own stream.</summary>
+    /// <summary>Null for the process' own, which may be a terminal or a pipe.</summary>
     public static TextWriter? Output => Ports.Value?.Output;
 
     public static TextWriter Error => Ports.Value?.Error ?? Console.Error;
+
+    public static TextReader Input => Ports.Value is null ? Console.In : TextReader.Null;
 
     public static string? Variable(string name) =>
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);

@@ -1,5 +1,8 @@
+extern alias cli;
+
 using System.Diagnostics;
 using System.Reflection;
+using Baton.Edge.Connections;
 
 namespace Baton.Cli.Tests;
 
@@ -12,7 +15,7 @@ internal sealed record BatonRun(int ExitCode, string Output, string Error)
     public string[] Rows => [.. Lines.Select(l => string.Join(' ', l.Split(' ', StringSplitOptions.RemoveEmptyEntries)))];
 }
 
-/// <summary>Runs the real program as a process, against one account. No run may print the account's key, whatever it does.</summary>
+/// <summary>Runs the real program against one account. No run may print the account's key, whatever it does.</summary>
 internal sealed class BatonProgram(string connectionString)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
@@ -24,14 +27,21 @@ internal sealed class BatonProgram(string connectionString)
     /// <summary>With <paramref name="environment"/> as the account, or with none.</summary>
     public async Task<BatonRun> RunAsync(string? environment, string[] arguments)
     {
-        using var process = Start(environment, arguments);
-        var output = process.StandardOutput.ReadToEndAsync();
-        var error = process.StandardError.ReadToEndAsync();
-        await EndAsync(process);
-        var run = new BatonRun(process.ExitCode, await output, await error);
+        var run = await CallAsync([new("Storage__ConnectionString", environment)], arguments);
         Assert.DoesNotContain(_key, run.Output + run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("   at Baton", run.Output + run.Error, StringComparison.Ordinal);
         return run;
+    }
+
+    /// <summary>Runs it in this process, which saves its start. It has only the variables of <paramref name="environment"/>.</summary>
+    public static async Task<BatonRun> CallAsync(IEnumerable<KeyValuePair<string, string?>> environment, string[] arguments)
+    {
+        using StringWriter output = new(), error = new();
+        var variables = environment.ToLookup(variable => variable.Key, variable => variable.Value, StringComparer.Ordinal);
+        var ports = new cli::Baton.Cli.MachinePorts(
+            TimeProvider.System, new TcpTransport(), name => variables[name].LastOrDefault(), output, TextWriter.Synchronized(error));
+        var exitCode = await Task.Run(() => cli::Baton.Cli.CommandLine.RunAsync(arguments, ports)).WaitAsync(Patience);
+        return new BatonRun(exitCode, output.ToString(), error.ToString());
     }
 
     /// <summary>Reads the first line, as <c>| head -1</c> does, and goes.</summary>

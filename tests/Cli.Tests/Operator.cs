@@ -12,8 +12,10 @@ internal sealed class Operator(string folder, params string[] secrets)
     /// <summary>What the environment says beside the place of the configuration.</summary>
     public Dictionary<string, string?> Environment { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Nobody answers questions.</summary>
-    public Task<BatonRun> RunAsync(params string[] arguments) => AnswerAsync(string.Empty, arguments);
+    /// <summary>Nobody answers questions. Only a process of its own can have other CAs of the system.</summary>
+    public async Task<BatonRun> RunAsync(params string[] arguments) => Environment.ContainsKey("SSL_CERT_FILE")
+        ? await AnswerAsync(string.Empty, arguments)
+        : Checked(await BatonProgram.CallAsync(Environment.Append(new("BATON_CONFIG", Configuration)), arguments));
 
     /// <summary>Types <paramref name="answer"/> when asked.</summary>
     public async Task<BatonRun> AnswerAsync(string answer, params string[] arguments)
@@ -50,7 +52,11 @@ internal sealed class Operator(string folder, params string[] secrets)
         var output = process.StandardOutput.ReadToEndAsync();
         var error = process.StandardError.ReadToEndAsync();
         await BatonProgram.EndAsync(process);
-        var run = new BatonRun(process.ExitCode, await output, await error);
+        return Checked(new BatonRun(process.ExitCode, await output, await error));
+    }
+
+    private BatonRun Checked(BatonRun run)
+    {
         Assert.All(secrets, s => Assert.DoesNotContain(s, run.Output + run.Error, StringComparison.Ordinal));
         Assert.DoesNotContain("   at Baton", run.Output + run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain(run.Output + run.Error, c => char.IsControl(c) && c != '\n');

@@ -23,8 +23,8 @@ internal static class Confirmation
         }
 
         asked.Output.Flush();
-        await Console.Error.WriteAsync(Printable.Plain($"{what} Type {name} to go on: "));
-        var typed = await Task.Run(Console.ReadLine, cancellationToken).WaitAsync(cancellationToken);
+        await Machine.Error.WriteAsync(Printable.Plain($"{what} Type {name} to go on: "));
+        var typed = await Task.Run(Machine.Input.ReadLine, cancellationToken).WaitAsync(cancellationToken);
         if (string.Equals(typed?.Trim(), name, StringComparison.Ordinal))
         {
             return true;
