@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;

@@ -82,8 +82,8 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         byte[] compressed = [.. plain[..RecordBatch.HeaderBytes], .. packed.ToArray()];
         BinaryPrimitives.WriteInt32BigEndian(compressed.AsSpan(8), compressed.Length - 12);
         compressed[22] = (byte)Compression.Gzip;
-        var storage = BatonStorage.Open(new StorageOptions { ConnectionString = _account });
-        var store = new WalStore(storage, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        var account = BatonStorage.Open(new StorageOptions { ConnectionString = _account });
+        var store = new WalStore(account, new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
         await store.PrepareAsync(default);
         await using var writer = await store.OpenAsync("orders-0", 1, "n1", null, default);
         byte[][] batches = [plain, plain[..^1], compressed];

@@ -8,5 +8,5 @@ public interface ITransport
 {
     /// <summary>Connects. It has no timeout of its own.</summary>
     /// <exception cref="SocketException">The connection was refused, or the host is unknown or unreachable.</exception>
-    ValueTask<Stream> ConnectAsync(DnsEndPoint endpoint, CancellationToken cancellationToken);
+    public ValueTask<Stream> ConnectAsync(DnsEndPoint endpoint, CancellationToken cancellationToken);
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Failover;

@@ -1,5 +1,4 @@
 using System.Runtime.ExceptionServices;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.InteropServices;
 using System.Text;
 using Baton.Core.Wal;
 using Baton.Kafka.Messages;
@@ -10,6 +11,7 @@ namespace Baton.Cluster.Tests.Clients;
 internal readonly record struct Message(long Offset, string Key, string Value);
 
 /// <summary>A producer's id and epoch.</summary>
+[StructLayout(LayoutKind.Auto)]
 internal readonly record struct ProducerId(long Id, short Epoch);
 
 /// <summary>Record batches as clients write and read them.</summary>

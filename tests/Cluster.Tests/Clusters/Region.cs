@@ -53,7 +53,7 @@ internal sealed class Region
 
     /// <summary>The running node that has the most channels open, which is the coordinator where leaders are together.</summary>
     public Server BusiestNode =>
-        Nodes.MaxBy(node => node.IsStarted ? node.Services.GetRequiredService<ChannelTable>().Held().Count() : -1)!;
+        Nodes.MaxBy(node => node.IsStarted ? node.Services.GetRequiredService<ChannelTable>().Held().Count : -1)!;
 
     public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}";
 

@@ -1,7 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using Azure.Messaging.ServiceBus;
 using Baton.Cluster.Tests.Runtime;
-using Baton.Core.Api;
 using Baton.Functions;
 using Baton.Functions.Hosting;
 using Baton.Functions.Requests;
@@ -19,6 +19,7 @@ namespace Baton.Cluster.Tests.Platform;
 /// The platform around a region's function app: HTTP routes and keys, queue triggers, the timer, and the task hub. It outlives the app's
 /// process, and gives the next one what the last has left unfinished.
 /// </summary>
+[SuppressMessage("Design", "CA1001", Justification = "The engine stops with the virtual clock.")]
 internal sealed class FunctionsHost : IEngineWorker
 {
     public const string FunctionKey = "function-key", AdminKey = "admin-key";

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Azure.Messaging.ServiceBus;
 using Baton.Cluster.Tests.Runtime;
 
@@ -77,6 +78,7 @@ internal sealed class QueueService(Network network, string region)
         public override ServiceBusReceiver CreateReceiver(string queueName, ServiceBusReceiverOptions options) =>
             new Peeker(new(service._kept.Where(k => k.Queue == queueName && k.Part == options.SubQueue).Select(k => k.Message)));
 
+        [SuppressMessage("Usage", "CA2215", Justification = "The base class has no connection to close.")]
         public override ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
 
