@@ -11,6 +11,9 @@ internal sealed record ClientOptions
     /// <summary>The only region that it talks to, whatever the metadata says; null follows the metadata of all regions.</summary>
     public Region? PinnedTo { get; init; }
 
+    /// <summary>The same for an admin tool, which its user points at the cluster that seems to be the primary.</summary>
+    public Func<Region>? PointedAt { get; init; }
+
     /// <summary>Gateways treat some libraries specially.</summary>
     public string Software { get; init; } = "apache-kafka-java";
 
@@ -64,6 +67,8 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     public bool IsPinned => options.PinnedTo is not null;
 
     public TimeSpan RequestTimeout => options.RequestTimeout;
+
+    private Region? OnlyRegion => options.PinnedTo ?? options.PointedAt?.Invoke();
 
     /// <summary>The cached metadata of all topics.</summary>
     public Task<MetadataResponse> MetadataAsync() =>
@@ -144,7 +149,7 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
 
     public async Task<KafkaConnection> BrokerAsync(int id)
     {
-        if (options.PinnedTo is { } region)
+        if (OnlyRegion is { } region)
         {
             return await ConnectionAsync(0, region.Address);
         }
@@ -177,7 +182,7 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
         var connection = _bootstrap;
         if (connection is not { IsClosed: false } || cluster.Random.Next(4) == 0)
         {
-            var region = options.PinnedTo ?? cluster.Regions[cluster.Random.Next(cluster.Regions.Count)];
+            var region = OnlyRegion ?? cluster.Regions[cluster.Random.Next(cluster.Regions.Count)];
             connection = _bootstrap = await ConnectionAsync(-1 - region.Id[0], region.Address);
         }
 

@@ -36,6 +36,9 @@ internal sealed class Ledger(TestCluster cluster)
     /// <summary>The cluster that acknowledged last.</summary>
     public Region Acknowledging { get; private set; } = cluster.A;
 
+    /// <summary>How often <see cref="Acknowledging"/> has changed.</summary>
+    public int RoleChanges { get; private set; }
+
     public int Count => _facts.Values.Sum(facts => facts.Count);
 
     public Sent Send(string producer, bool isIdempotent, string topic, int index)
@@ -57,6 +60,7 @@ internal sealed class Ledger(TestCluster cluster)
     /// <param name="earlier">The highest offset that had been acknowledged when it was sent.</param>
     public void Acknowledge(Sent sent, Partition? partition, Delivery delivery, Fact? earlier)
     {
+        RoleChanges += delivery.By == Acknowledging ? 0 : 1;
         Acknowledging = delivery.By;
         if (partition is not { } known)
         {

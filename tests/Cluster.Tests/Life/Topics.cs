@@ -23,10 +23,11 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     private static readonly string[] Changing = [Kept, Expiring, Compacted];
 
-    private readonly AdminClient _admin = new(new KafkaClient(cluster, "admin", new ClientOptions()));
+    private readonly AdminClient _admin = new(new KafkaClient(cluster, "admin", new() { PointedAt = () => ledger.Acknowledging }));
     private readonly Dictionary<string, Tenure> _tenures = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _partitions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Guid> _deleted = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _roleChangesAtDeletion = new(StringComparer.Ordinal);
     private readonly HashSet<Guid> _restored = [];
 
     /// <summary>Names that were changed since the last audit, and those whose state nobody knows until the next.</summary>
@@ -62,6 +63,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
         _changed.Add(name);
         if (change.Kind is not EventKind.CreateOrGrowTopic && _tenures.Remove(name, out var tenure))
         {
+            _roleChangesAtDeletion[name] = ledger.RoleChanges;
             await _admin.DeleteTopicAsync(_deleted[name] = tenure.TopicId);
             cluster.Log.Write("admin", $"deleted {name}");
         }
@@ -154,6 +156,12 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     // A restored topic has its old id, and so must have its old messages.
     private async Task RestoreAsync(string name)
     {
+        // The manual says to restore at the cluster that has deleted it: the other may have only a part.
+        if (_roleChangesAtDeletion.GetValueOrDefault(name, -1) != ledger.RoleChanges)
+        {
+            return;
+        }
+
         var restored = await cluster.Operator.RunAsync($"topics restore {name} -c {ledger.Acknowledging}");
         var isKnown = _deleted.TryGetValue(name, out var id);
 

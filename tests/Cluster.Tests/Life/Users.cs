@@ -10,7 +10,7 @@ internal sealed class Users(TestCluster cluster, Ledger ledger)
     /// <summary>A change that took longer may have left an attempt in the network, which can undo a later change.</summary>
     private static readonly TimeSpan CleanChange = TimeSpan.FromSeconds(10);
 
-    private readonly AdminClient _admin = new(new KafkaClient(cluster, "security", new ClientOptions()));
+    private readonly AdminClient _admin = new(new KafkaClient(cluster, "security", new() { PointedAt = () => ledger.Acknowledging }));
 
     /// <summary>The last entry is the present password; null while the user is deleted.</summary>
     private readonly Dictionary<string, List<string?>> _passwords = new(StringComparer.Ordinal);
