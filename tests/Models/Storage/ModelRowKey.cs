@@ -5,8 +5,8 @@ internal readonly record struct ModelRowKey(string Partition, string Row)
 {
     private const int MaxLength = 1024;
 
-    public int CompareTo(ModelRowKey other) =>
-        string.CompareOrdinal(Partition, other.Partition) is var order and not 0 ? order : string.CompareOrdinal(Row, other.Row);
+    public static int Compare(ModelRowKey a, ModelRowKey b) =>
+        string.CompareOrdinal(a.Partition, b.Partition) is var order and not 0 ? order : string.CompareOrdinal(a.Row, b.Row);
 
     public void CheckLimits()
     {

@@ -28,7 +28,7 @@ internal sealed class ModelTable
     /// <summary>The entities that match, from a key on. It looks only at the range of keys that the filter allows.</summary>
     public IEnumerable<ModelRow> Scan(RowFilter filter, ModelRowKey from)
     {
-        var first = IndexOf(from.CompareTo(filter.First) > 0 ? from : filter.First);
+        var first = IndexOf(ModelRowKey.Compare(from, filter.First) > 0 ? from : filter.First);
         for (var index = first < 0 ? ~first : first; index < _rows.Count && !filter.EndsBefore(_rows[index].Key); index++)
         {
             if (filter.Matches(_rows[index]))
@@ -45,7 +45,7 @@ internal sealed class ModelTable
         while (low <= high)
         {
             var middle = (low + high) / 2;
-            var order = _rows[middle].Key.CompareTo(key);
+            var order = ModelRowKey.Compare(_rows[middle].Key, key);
             if (order == 0)
             {
                 return middle;
