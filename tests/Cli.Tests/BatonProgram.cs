@@ -1,3 +1,5 @@
+extern alias cli;
+
 using System.Diagnostics;
 using System.Reflection;
 using Baton.Edge.Connections;
@@ -36,9 +38,9 @@ internal sealed class BatonProgram(string connectionString)
     {
         using StringWriter output = new(), error = new();
         var variables = environment.ToLookup(variable => variable.Key, variable => variable.Value, StringComparer.Ordinal);
-        var ports = new MachinePorts(
+        var ports = new cli::Baton.Cli.MachinePorts(
             TimeProvider.System, new TcpTransport(), name => variables[name].LastOrDefault(), output, TextWriter.Synchronized(error));
-        var exitCode = await Task.Run(() => CommandLine.RunAsync(arguments, ports)).WaitAsync(Patience);
+        var exitCode = await Task.Run(() => cli::Baton.Cli.CommandLine.RunAsync(arguments, ports)).WaitAsync(Patience);
         return new BatonRun(exitCode, output.ToString(), error.ToString());
     }
 
