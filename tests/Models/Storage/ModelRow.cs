@@ -81,7 +81,7 @@ internal sealed record ModelRow(ModelRowKey Key, Dictionary<string, object> Prop
                 throw new StorageRefusal(400, "OutOfRangeInput", $"The '{name}' parameter is out of range.");
             }
 
-            total += 8 + (2 * name.Length) + size + (value is string or byte[]? 4 : 0);
+            total += 8 + (2 * name.Length) + size + (value is byte[] or string ? 4 : 0);
         }
 
         if (total > MaxBytes)
