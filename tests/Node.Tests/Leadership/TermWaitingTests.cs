@@ -62,8 +62,13 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var plane = await ScriptedControlPlane.StartAsync();
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. Long, ("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1")]);
         await JoinedAsync(plane);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 2, null));
-        await TestNode.ProblemAsync(AppendAsync(node, channel, 2).WaitAsync(Patience / 2), ApiErrorCode.NotLeader);
+        var waiting = AppendAsync(node, channel, 2);
+        await WaitingAsync(node, 1);
+
+        // Only now, or the opening could fail before anybody waits.
+        using var ordered = await node.PostAsync("channels/open", new OpenChannelsRequest([new ChannelAtTerm(channel, 2)]), node.Control);
+
+        await TestNode.ProblemAsync(waiting.WaitAsync(Patience / 2), ApiErrorCode.NotLeader);
     }
 
     [Fact]

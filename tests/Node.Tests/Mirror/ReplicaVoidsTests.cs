@@ -16,6 +16,7 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
         await CatalogueScene.WriteAsync(pair.A.Leader, new CreateTopic(TestProducer.Topic, 1, 2));
         var (atA, atB) = (await TestProducer.PartitionAsync(pair.A, 0), await TestProducer.PartitionAsync(pair.B, 0));
         var replica = pair.A.Nodes.Single(n => n != atA.Leader);
+        var shown = "";
         await Eventually.HoldsAsync(() => atA.Led.Mirror.CheckRole() is null, "a accepts writes");
         await atA.Leader.AppendAsync(atA.Channel, "kept");
         await Eventually.HoldsAsync(() => atB.Led.LastDurableLsn == 1, "b has the record");
@@ -29,7 +30,7 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
 
         await pair.ServeAsync(pair.B);
         await ShownThroughAsync("new");
-        Assert.Equal("kept new", await atA.ReadAsync("local=true", replica));
+        Assert.Equal("kept new", shown);
 
         Task<HttpResponseMessage> ReadAsync() => replica.Client.GetAsync($"channels/{atA.Channel}/messages?local=true");
 
@@ -38,7 +39,7 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
             {
                 using var response = await ReadAsync();
                 return response.IsSuccessStatusCode
-                    && (await atA.ReadAsync("local=true", replica)).EndsWith(last, StringComparison.Ordinal);
+                    && (shown = await atA.ReadAsync("local=true", replica)).EndsWith(last, StringComparison.Ordinal);
             },
             $"the replica shows '{last}'");
     }
