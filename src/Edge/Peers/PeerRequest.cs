@@ -15,4 +15,8 @@ public sealed record PeerRequest(HttpMethod Method, string Path, object? Body, T
 
     /// <summary>A POST.</summary>
     public static PeerRequest Post(string path, object body, TimeSpan timeout) => new(HttpMethod.Post, path, body, timeout);
+
+    /// <summary>A POST if there is a <paramref name="body"/>, else a GET.</summary>
+    public static PeerRequest Of(string path, object? body, TimeSpan timeout) =>
+        body is null ? Get(path, timeout) : Post(path, body, timeout);
 }

@@ -117,7 +117,7 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
     /// <summary>A call whose response is JSON; a GET where there is no <paramref name="body"/>.</summary>
     /// <exception cref="PeerException">It failed.</exception>
     public async Task<T> CallAsync<T>(MirrorPeer peer, Uri node, string path, object? body, TimeSpan timeout, CancellationToken ct) =>
-        Parse<T>(peer, (await SendAsync(peer, node, isNode: true, RequestOf(path, body, timeout), ct)).Span);
+        Parse<T>(peer, (await SendAsync(peer, node, isNode: true, PeerRequest.Of(path, body, timeout), ct)).Span);
 
     /// <summary>One fetch: its head, and the batches of all parts.</summary>
     /// <exception cref="PeerException">It failed.</exception>
@@ -130,9 +130,6 @@ internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPe
     }
 
     public void Dispose() => _client.Dispose();
-
-    private static PeerRequest RequestOf(string path, object? body, TimeSpan timeout) =>
-        body is null ? PeerRequest.Get(path, timeout) : PeerRequest.Post(path, body, timeout);
 
     private static T Parse<T>(MirrorPeer peer, ReadOnlySpan<byte> json)
     {

@@ -13,7 +13,7 @@ internal sealed class StatusCalls(OwnNodes nodes)
         string nodeId, Uri endpoint, string path, object? body, CancellationToken ct)
         where T : class
     {
-        var request = body is null ? PeerRequest.Get(path, Timeout) : PeerRequest.Post(path, body, Timeout);
+        var request = PeerRequest.Of(path, body, Timeout);
         try
         {
             var response = await nodes.Node(nodeId, endpoint).CallAsync(request, ct);
