@@ -67,12 +67,19 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
     /// <summary>Cuts the host off from everything.</summary>
     public void Isolate(TimeSpan duration) => cluster.Network.Isolate(process => process.Host == host, duration);
 
+    /// <summary>SIGTERM, without a SIGKILL after it. Completes when the process has ended.</summary>
+    public Task TerminateAsync()
+    {
+        var process = Process;
+        process.Deliver(_app.Lifetime.StopApplication);
+        return process.Ended;
+    }
+
     /// <summary>SIGTERM, and SIGKILL after the grace period. Completes when the next process has started.</summary>
     public async Task RestartAsync()
     {
-        var (process, lifetime) = (Process, _app.Lifetime);
-        process.Deliver(lifetime.StopApplication);
-        if (await Task.WhenAny(process.Ended, cluster.AdvanceAsync(GracePeriod)) != process.Ended)
+        var ended = TerminateAsync();
+        if (await Task.WhenAny(ended, cluster.AdvanceAsync(GracePeriod)) != ended)
         {
             Kill(RestartDelay);
         }

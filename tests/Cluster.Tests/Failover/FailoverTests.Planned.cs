@@ -59,7 +59,7 @@ public sealed partial class FailoverTests
             await load.AssertExactAsync();
 
             var began = cluster.Now;
-            Assert.Equal(0, await first.TerminateAsync());
+            Assert.Equal(0, await first.TerminateForNowAsync());
             Assert.InRange(cluster.Now - began, TimeSpan.Zero, TimeSpan.FromMinutes(1));
             AssertLogged("0 channels handed over, 3 not handed over");
         });
@@ -69,7 +69,7 @@ public sealed partial class FailoverTests
             var led = (await a.TopologyAsync()).Channels.Where(c => c.Leader == leaves.Host).ToList();
             Assert.NotEmpty(led);
 
-            Assert.Equal(0, await leaves.TerminateAsync());
+            Assert.Equal(0, await leaves.TerminateForNowAsync());
 
             AssertLogged($"Node {leaves} is leaving: {led.Count} channels handed over, 0 not handed over");
             var after = (await a.TopologyAsync()).Channels.ToDictionary(c => c.Name, StringComparer.Ordinal);

@@ -5,7 +5,6 @@ using Baton.Functions.Topology;
 using Baton.Node.Channels;
 using Baton.Storage.Cluster;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Baton.Cluster.Tests.Nodes;
 
@@ -24,13 +23,6 @@ internal static class NodeControls
         where T : notnull => server.Services.GetRequiredService<T>();
 
     public static bool Leads(this Server node, string channel) => node.IsStarted && node.Service<ChannelTable>().Find(channel) is not null;
-
-    /// <summary>SIGTERM, without a SIGKILL after it. Completes when the process has ended.</summary>
-    public static Task TerminateAsync(this Server node)
-    {
-        node.Process.Deliver(node.Service<IHostApplicationLifetime>().StopApplication);
-        return node.Process.Ended;
-    }
 
     /// <summary>Fails its calls to the tables of nodes and of the cluster state. It still reaches its logs.</summary>
     public static void FailHeartbeatsOf(this Region region, Server node) => region.Storage.Faults = (caller, call) =>

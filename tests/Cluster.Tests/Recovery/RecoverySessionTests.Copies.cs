@@ -133,7 +133,7 @@ public sealed partial class RecoverySessionTests
             await a.StartNodeAsync(killed);
             await AssertFollowedAsync(replicas: 2);
 
-            Assert.Equal(0, await (await channels[0].LeaderAsync()).TerminateAsync());
+            Assert.Equal(0, await (await channels[0].LeaderAsync()).TerminateForNowAsync());
             await AssertFollowedAsync(replicas: 1);
             await load.AssertExactAsync();
 

@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Platform;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace Baton.Cluster.Tests.Scenarios;
 
@@ -18,10 +17,10 @@ internal static class Outages
     public static void KillForNow(this Region region) => region.Lose(LongerThanAnyTest, isSilent: false);
 
     /// <summary>SIGTERM to a node. Returns its exit code; it stays down.</summary>
-    public static Task<int> TerminateAsync(this Server node)
+    public static Task<int> TerminateForNowAsync(this Server node)
     {
         var exit = node.ExitAsync();
-        node.Process.Deliver(node.Services.GetRequiredService<IHostApplicationLifetime>().StopApplication);
+        _ = node.TerminateAsync();
         return exit;
     }
 
