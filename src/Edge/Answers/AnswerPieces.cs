@@ -40,6 +40,12 @@ public static class AnswerPieces
     private static async ValueTask FlushAsync(PipeWriter output, TimeProvider time, CancellationToken ct)
     {
         var flushed = output.FlushAsync(ct);
-        _ = flushed.IsCompleted ? await flushed : await flushed.AsTask().WaitAsync(MaxStall, time, ct);
+        if (flushed.IsCompleted)
+        {
+            await flushed;
+            return;
+        }
+
+        await flushed.AsTask().WaitAsync(MaxStall, time, ct);
     }
 }

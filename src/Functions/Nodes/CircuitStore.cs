@@ -27,20 +27,21 @@ internal sealed class CircuitStore(ControlPlaneTables tables, ConditionalWrite c
 
     /// <summary>Applies a rule to a node's circuit until its write wins. A rule that answers the same circuit writes nothing.</summary>
     /// <returns>The circuit afterwards.</returns>
-    public Task<NodeCircuit> UpdateAsync(string nodeId, Func<NodeCircuit, NodeCircuit> rule, CancellationToken cancellationToken) => conditional.RunAsync(
-        $"the circuit of node {nodeId}",
-        async ct =>
-        {
-            var (circuit, etag) = await ReadAsync(nodeId, ct);
-            var next = rule(circuit);
-            if (!ReferenceEquals(next, circuit))
+    public Task<NodeCircuit> UpdateAsync(string nodeId, Func<NodeCircuit, NodeCircuit> rule, CancellationToken cancellationToken) =>
+        conditional.RunAsync(
+            $"the circuit of node {nodeId}",
+            async ct =>
             {
-                await WriteAsync(nodeId, next, etag, ct);
-            }
+                var (circuit, etag) = await ReadAsync(nodeId, ct);
+                var next = rule(circuit);
+                if (!ReferenceEquals(next, circuit))
+                {
+                    await WriteAsync(nodeId, next, etag, ct);
+                }
 
-            return next;
-        },
-        cancellationToken);
+                return next;
+            },
+            cancellationToken);
 
     /// <summary>
     /// The node's circuit if a call to it may be begun now, else null. The one call of a half-open circuit is given to one asker: the write that says so lets one win, and who loses is told no.

@@ -45,7 +45,8 @@ internal sealed class ConfigurationCallback(
         }
 
         var change = task.Message.AlterReplicateConfig!;
-        var (refused, changed) = await conditional.RunAsync("the replicate configuration", ct => PutInForceAsync(broadcast, change, ct), cancellationToken);
+        var (refused, changed) = await conditional.RunAsync(
+            "the replicate configuration", ct => PutInForceAsync(broadcast, change, ct), cancellationToken);
         if (refused is not null)
         {
             logger.LogWarning("Rejected the configuration of broadcast {BroadcastId}: {Reason}", task.BroadcastId, refused);

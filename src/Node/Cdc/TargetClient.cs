@@ -88,7 +88,8 @@ internal sealed class TargetClient(TargetHttp http, CdcTaskView task, string clu
                 }
 
                 var route = response.Read<RouteView>();
-                if (route.Channels is null || !route.Channels.TryGetValue(task.TargetChannel, out var entry) || entry is not { Endpoint.IsAbsoluteUri: true })
+                if (route.Channels is null || !route.Channels.TryGetValue(task.TargetChannel, out var entry)
+                    || entry is not { Endpoint.IsAbsoluteUri: true })
                 {
                     return TargetAnswer.Retry(
                         "no_leader", $"cluster {task.TargetCluster} reports no leader for channel {task.TargetChannel}");

@@ -9,7 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Metadata;
 
-/// <summary>Topics that are created in every way and through every node, and the catalogue that each node has of them.</summary>
+/// <summary>Topics that are created in every way and through every node, and the metadata that each node has of them.</summary>
 public sealed class MetadataTopicTests
 {
     [Fact]
@@ -120,11 +120,11 @@ public sealed class MetadataTopicTests
     {
         var a = new RegionClient(cluster, cluster.A);
 
-        // A node without a copy of the catalogue does not create topics yet.
+        // A node without the metadata does not create topics yet.
         foreach (var node in cluster.A.Nodes)
         {
             await cluster.EventuallyAsync(
-                $"{node} has the catalogue", async () => (await a.CallAsync<object>(node.Host, "metadata/topics?local=true")).IsSuccess);
+                $"{node} has the metadata", async () => (await a.CallAsync<object>(node.Host, "metadata/topics?local=true")).IsSuccess);
         }
 
         await test(a, [.. cluster.A.Nodes.Select(node => node.Host), cluster.A.Address]);

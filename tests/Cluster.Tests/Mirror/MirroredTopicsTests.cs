@@ -119,13 +119,13 @@ public sealed class MirroredTopicsTests
     {
         var (a, b) = (pair.Primary, pair.Secondary);
         await a.RunAsync(new CreateTopic("t", 1));
-        var stamped = RegionClient.Messages("a", "b") with { Producer = new ProducerStamp("till", 1) };
-        var first = (await a.SendAsync<AppendResponse>("channels/t-0/messages", stamped)).Value;
+        var idempotent = RegionClient.Messages("a", "b") with { Producer = new ProducerStamp("till", 1) };
+        var first = (await a.SendAsync<AppendResponse>("channels/t-0/messages", idempotent)).Value;
         var open = await a.BeginAsync("t-0", "txn");
 
         await pair.SwitchOverAsync();
 
-        var again = (await b.SendAsync<AppendResponse>("channels/t-0/messages", stamped)).Value;
+        var again = (await b.SendAsync<AppendResponse>("channels/t-0/messages", idempotent)).Value;
         Assert.Equal((first.FirstLsn, first.LastLsn), (again.FirstLsn, again.LastLsn));
         Assert.Equal(200, await b.CommitAsync("t-0", open));
         Assert.Equal(["t/0 : 1:a 2:b 4:txn"], await pair.AssertEqualAsync());

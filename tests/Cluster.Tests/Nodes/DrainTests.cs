@@ -24,9 +24,9 @@ public sealed class DrainTests
 
         await node.TerminateAsync().WaitAsync(AtOnce, cluster.Test);
 
-        var beat = Assert.Single(leaves.Requests).BodyAs<HeartbeatRequest>();
-        var held = beat.Channels.Single(channel => channel.Name == "ch");
-        Assert.Equal((true, state.Nodes[node.Host].Incarnation), (beat.Leaving, beat.Incarnation));
+        var heartbeat = Assert.Single(leaves.Requests).BodyAs<HeartbeatRequest>();
+        var held = heartbeat.Channels.Single(channel => channel.Name == "ch");
+        Assert.Equal((true, state.Nodes[node.Host].Incarnation), (heartbeat.Leaving, heartbeat.Incarnation));
         Assert.Equal((state.Channels["ch"].Term, "leader"), (held.Term, held.Role));
         await cluster.UntilAsync("the next process leads", () => node.Leads("ch"));
         Assert.Equal(["a"], await cluster.TextsAsync(node, "ch"));
@@ -157,7 +157,7 @@ public sealed class DrainTests
         node.Service<EarlyBeat>().Ask();
         node.Service<StateFollower>().OnNews();
         var said = unheard.Count;
-        await cluster.UntilAsync("it beats on as leaving", () => unheard.Count > said + 1);
+        await cluster.UntilAsync("it keeps sending heartbeats as leaving", () => unheard.Count > said + 1);
 
         Assert.Equal("none", (await cluster.GetAsync(node, "channels/other/status")).As<ChannelStatus>().Role);
         unheard.Remove();

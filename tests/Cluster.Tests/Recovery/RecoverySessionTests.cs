@@ -5,8 +5,7 @@ using Baton.Cluster.Tests.Scenarios;
 namespace Baton.Cluster.Tests.Recovery;
 
 /// <summary>
-/// Whatever was wrong with a replica, and whoever died meanwhile: in the end it is in sync, it has what the log has, and no session pins
-/// the log.
+/// Recovery of a replica, also across crashes: it ends in sync, its records match the log's, and no session pins the log.
 /// </summary>
 public sealed partial class RecoverySessionTests
 {

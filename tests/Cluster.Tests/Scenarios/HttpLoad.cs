@@ -26,7 +26,7 @@ internal sealed class HttpLoad
         foreach (var channel in channels)
         {
             load.Start(load._writers, channel, (client, number) => load.AppendAsync(client, number, new ProducerStamp(client.Id, number)));
-            load.Start(load._writers, channel, (client, number) => load.AppendAsync(client, number, stamp: null));
+            load.Start(load._writers, channel, (client, number) => load.AppendAsync(client, number, producer: null));
             load.Start(load._writers, channel, load.TransactAsync);
             load.Start(load._readers, channel, (client, _) => load.ReadAsync(client));
         }
@@ -88,10 +88,10 @@ internal sealed class HttpLoad
         }
     }
 
-    private async Task AppendAsync(Client client, int number, ProducerStamp? stamp)
+    private async Task AppendAsync(Client client, int number, ProducerStamp? producer)
     {
         var text = $"{client.Id}:{number}";
-        var written = await CallAsync<AppendResponse>(client, "messages", RegionClient.Messages(text) with { Producer = stamp });
+        var written = await CallAsync<AppendResponse>(client, "messages", RegionClient.Messages(text) with { Producer = producer });
         client.Entries.Add(new Entry(written.FirstLsn, text));
     }
 

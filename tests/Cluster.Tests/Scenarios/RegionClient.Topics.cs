@@ -21,14 +21,14 @@ internal sealed partial class RegionClient
     public static AppendRequest Messages(params IEnumerable<string> texts) =>
         new([.. texts.Select(text => new MessageBody(Encoding.UTF8.GetBytes(text)))]);
 
-    /// <summary>A GET if there is no <paramref name="body"/>, else a stamped POST.</summary>
+    /// <summary>A GET if there is no <paramref name="body"/>, else a POST with a producer id and sequence.</summary>
     public async Task<Response<T>> SendAsync<T>(string path, object? body = null)
     {
-        var stamp = body is null ? null : $"test-{cluster.Random.Next()};1";
+        var producer = body is null ? null : $"test-{cluster.Random.Next()};1";
         Response<T>? response = null;
         await cluster.EventuallyAsync($"{Id} serves {path}", async () =>
         {
-            response = await CallAsync<T>(region.Address, path, body, stamp);
+            response = await CallAsync<T>(region.Address, path, body, producer);
             return response.Status != 503 ? true : throw new HttpRequestException(response.Text);
         });
         return response!;

@@ -27,13 +27,13 @@ internal sealed partial class RegionClient(TestCluster cluster, Region region)
     public string Id => region.Id;
 
     /// <summary>One request of a client to a gateway or a node: a POST if there is a <paramref name="body"/>, else a GET.</summary>
-    public Task<Response<T>> CallAsync<T>(string host, string path, object? body = null, string? stamp = null) =>
+    public Task<Response<T>> CallAsync<T>(string host, string path, object? body = null, string? producer = null) =>
         ExchangeAsync<T>(body is null ? HttpMethod.Get : HttpMethod.Post, host, path, body, headers =>
         {
             headers.Authorization = new AuthenticationHeaderValue("Bearer", Region.ClientSecret);
-            if (stamp is not null)
+            if (producer is not null)
             {
-                headers.Add(BatonHeaders.Producer, stamp);
+                headers.Add(BatonHeaders.Producer, producer);
             }
         });
 

@@ -70,17 +70,18 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
     });
 
     [LongFact]
-    public Task TRAP10_A_failover_whose_control_plane_is_killed_in_the_middle_of_it_is_finished_by_the_next_one() => fixture.UnderLoadAsync(output, async _ =>
-    {
-        var (leader, _) = await fixture.LeaderAsync(Channel);
-        await Cluster.CrashControlPlaneAsync(CrashPoint.Parse("UrgentFailover:after:1"), CancellationToken.None);
+    public Task TRAP10_A_failover_whose_control_plane_is_killed_in_the_middle_of_it_is_finished_by_the_next_one() =>
+        fixture.UnderLoadAsync(output, async _ =>
+        {
+            var (leader, _) = await fixture.LeaderAsync(Channel);
+            await Cluster.CrashControlPlaneAsync(CrashPoint.Parse("UrgentFailover:after:1"), CancellationToken.None);
 
-        await Cluster.KillNodeAsync(leader);
-        await Cluster.WaitForControlPlaneExitAsync(CancellationToken.None).WaitAsync(FailoverCluster.Patience);
-        await Cluster.StartControlPlaneAsync(null, CancellationToken.None);
+            await Cluster.KillNodeAsync(leader);
+            await Cluster.WaitForControlPlaneExitAsync(CancellationToken.None).WaitAsync(FailoverCluster.Patience);
+            await Cluster.StartControlPlaneAsync(null, CancellationToken.None);
 
-        await fixture.MovedAwayAsync(leader);
-    });
+            await fixture.MovedAwayAsync(leader);
+        });
 
     [LongFact]
     public async Task TRAP13_Everything_started_at_once_after_everything_was_killed_has_one_leader_for_each_channel_and_all_that_was_acknowledged()

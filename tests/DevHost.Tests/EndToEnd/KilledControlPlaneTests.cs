@@ -32,12 +32,14 @@ public sealed class KilledControlPlaneTests(SharedPromotableCluster shared)
 
     [LongFact]
     [Trait("Gate", "true")]
-    public Task F2_A_control_plane_and_a_node_killed_at_the_first_step_of_a_promotion_end_as_if_nothing_had_died() => KillAtAsync(Steps[..1]);
+    public Task F2_A_control_plane_and_a_node_killed_at_the_first_step_of_a_promotion_end_as_if_nothing_had_died() =>
+        KillAtAsync(Steps[..1]);
 
     [LongFact]
     public Task F2_A_control_plane_killed_at_any_later_step_of_a_promotion_ends_as_if_nothing_had_died() => KillAtAsync(Steps[1..]);
 
-    // One cluster goes through all of it: after each promotion a normal update makes it a secondary again, and the control plane that took over is told where to die next.
+    // One cluster goes through all of it: after each promotion a normal update makes it a secondary again, and the control plane
+    // that took over is told where to die next.
     private async Task KillAtAsync(CrashPoint[] steps)
     {
         var b = shared.Cluster;

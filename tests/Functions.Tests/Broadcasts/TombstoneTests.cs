@@ -146,7 +146,8 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Contains(name, Assert.Throws<InvalidSettingException>(() => TombstoneOptions.From(configuration)).Message, StringComparison.Ordinal);
     }
 
-    private Task<ControlPlane> StartAsync(params (string, string)[] settings) => ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+    private Task<ControlPlane> StartAsync(params (string, string)[] settings) =>
+        ControlPlane.StartAsync(storage.NewAccount(), null, settings);
 
     private static async Task EndAsync(ControlPlane plane, params long[] ids) => await Parallel.ForEachAsync(ids, async (id, ct) =>
     {

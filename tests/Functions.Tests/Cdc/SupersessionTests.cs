@@ -199,7 +199,8 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     [InlineData(null, 401)]
     public async Task The_replication_secret_alone_opens_the_route(string? bearer, int status)
     {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Cluster:ReplicationSecret", "the-secret-of-replication"));
+        await using var plane = await ControlPlane.StartAsync(
+            storage.NewAccount(), null, ("Cluster:ReplicationSecret", "the-secret-of-replication"));
         await using var without = await ControlPlane.StartAsync(plane.Account);
 
         Assert.Equal(status, (await RouteAsync(plane, bearer)).Status);

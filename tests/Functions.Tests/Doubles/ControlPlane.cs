@@ -40,8 +40,8 @@ internal sealed record Answer(int Status, string Body)
 }
 
 /// <summary>
-/// The control plane of cluster "b" in the test's process: the app's own composition on a model account, with the engine and the nodes played. A second one on the
-/// same account is the same cluster after a restart.
+/// The control plane of cluster "b" in the test's process: the app's own composition on a model account, with the engine and the
+/// nodes played. A second one on the same account is the same cluster after a restart.
 /// </summary>
 internal sealed class ControlPlane : IAsyncDisposable
 {

@@ -34,7 +34,8 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     [Fact]
     public async Task TRAP1_A_new_leader_that_swallows_everything_costs_the_one_deadline_and_the_others_are_told()
     {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "3000"), ("Placement:LeaderPolicy", "Spread"));
+        await using var plane = await ControlPlane.StartAsync(
+            storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "3000"), ("Placement:LeaderPolicy", "Spread"));
         await using var hole = new TcpRelay();
         var n1 = await plane.AddNodeAsync("n1");
         foreach (var channel in (string[])["ch1", "ch2", "ch3"])

@@ -59,7 +59,11 @@ public sealed class BudgetTests(ModelAccounts storage) : IClassFixture<ModelAcco
     [Fact]
     public async Task What_comes_within_all_bounds_breaks_none()
     {
-        await using var plane = await storage.StartRecoveriesAsync(("Recovery:MaxEntries", "30"), ("Recovery:MaxBytes", "300"), ("Recovery:MaxStallMs", "1000"), ("Recovery:MaxDurationMs", "30000"));
+        await using var plane = await storage.StartRecoveriesAsync(
+            ("Recovery:MaxEntries", "30"),
+            ("Recovery:MaxBytes", "300"),
+            ("Recovery:MaxStallMs", "1000"),
+            ("Recovery:MaxDurationMs", "30000"));
         plane.Replica().Holding(70).PerOrder = 1;
         await plane.BeatRecoveriesAsync();
 

@@ -32,12 +32,15 @@ internal static class RecoveryScene
     public static LogDouble Log(this ControlPlane plane, string channel = "ch1") => plane.Logs.Records[channel];
 
     /// <summary>A cluster of n1, which leads, and as many other nodes as asked for, each with an empty copy of every channel.</summary>
-    public static Task<ControlPlane> StartRecoveriesAsync(this ModelAccounts storage, params (string Name, string Value)[] settings) => storage.StartRecoveriesAsync(["ch1"], replicas: 1, settings);
+    public static Task<ControlPlane> StartRecoveriesAsync(this ModelAccounts storage, params (string Name, string Value)[] settings) =>
+        storage.StartRecoveriesAsync(["ch1"], replicas: 1, settings);
 
-    public static async Task<ControlPlane> StartRecoveriesAsync(this ModelAccounts storage, string[] channels, int replicas, params (string Name, string Value)[] settings)
+    public static async Task<ControlPlane> StartRecoveriesAsync(
+        this ModelAccounts storage, string[] channels, int replicas, params (string Name, string Value)[] settings)
     {
         // Beats are the tests' own: a busy machine must not make them old.
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, [("Failover:HeartbeatTimeoutMs", "600000"), ("Recovery:StepWaitMs", "0"), .. settings]);
+        var plane = await ControlPlane.StartAsync(
+            storage.NewAccount(), null, [("Failover:HeartbeatTimeoutMs", "600000"), ("Recovery:StepWaitMs", "0"), .. settings]);
         plane.Engine.Timers = Timers.WhenIdle;
         await plane.AddNodeAsync("n1");
         foreach (var channel in channels)

@@ -140,7 +140,8 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task Thirty_sessions_at_once_end_in_sync_within_their_budgets_and_none_waits_for_another()
     {
         string[] channels = [.. Enumerable.Range(1, 30).Select(n => $"ch{n}")];
-        await using var plane = await storage.StartRecoveriesAsync(channels, replicas: 1, ("Recovery:SessionsAtOnce", "30"), ("Recovery:MaxEntries", "30"));
+        await using var plane = await storage.StartRecoveriesAsync(
+            channels, replicas: 1, ("Recovery:SessionsAtOnce", "30"), ("Recovery:MaxEntries", "30"));
         foreach (var channel in channels)
         {
             plane.Replica("n2", channel).Holding(70).PerOrder = 7;

@@ -192,7 +192,9 @@ internal sealed partial class ScriptedControlPlane : IAsyncDisposable
             BeforeResponse?.Invoke();
             Heartbeats[id] = beat;
             Beats.Enqueue((id, beat));
-            return Results.Json(new HeartbeatResponse(_assignments.GetValueOrDefault(id, []), mustRejoin) { Replication = mustRejoin ? null : Replication }, BatonJson.Options);
+            return Results.Json(
+                new HeartbeatResponse(_assignments.GetValueOrDefault(id, []), mustRejoin) { Replication = mustRejoin ? null : Replication },
+                BatonJson.Options);
         });
         app.MapGet("/api/assignments/{id}/{incarnation:long}", (string id, long incarnation) =>
         {

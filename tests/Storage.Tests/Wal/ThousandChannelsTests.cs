@@ -27,7 +27,8 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
     public async Task A_thousand_channels_are_opened_kept_idle_taken_over_and_closed_within_bounds()
     {
         var calls = new CallCounter();
-        var storage = fixture.Open(o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport), o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport));
+        var storage = fixture.Open(
+            o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport), o => o.AddPolicy(calls, HttpPipelinePosition.BeforeTransport));
         var store = NewStore(storage);
         await store.PrepareAsync(CancellationToken.None);
         var before = Footprint.Take();

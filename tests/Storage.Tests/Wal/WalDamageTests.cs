@@ -40,7 +40,8 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
         var (segment, offsets) = await FillAsync();
         await RewriteAsync(segment, bytes => bytes[..^3]);
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(
+            async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((offsets[3], 4L), ((int)failure.Offset, failure.FirstMissingLsn));
     }
@@ -51,7 +52,8 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
         var (segment, offsets) = await FillAsync();
         await RewriteAsync(segment, bytes => [.. bytes[..offsets[1]], .. bytes[offsets[2]..]]);
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(
+            async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((offsets[1], 2L), ((int)failure.Offset, failure.FirstMissingLsn));
     }
@@ -65,7 +67,8 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
             await RewriteAsync(segment, bytes => bytes[..offsets[3]]);
         }
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(
+            async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((4L, (long?)4L), (failure.FirstMissingLsn, failure.LastMissingLsn));
     }
@@ -89,7 +92,8 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
         var header = new Core.Wal.WalSegmentHeader("other", segment.Term, segment.FirstLsn, DateTimeOffset.UnixEpoch).Encode();
         await RewriteAsync(segment, _ => header);
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(
+            async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Contains("'other'", failure.Message, StringComparison.Ordinal);
     }
@@ -109,7 +113,8 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
         return (segment, offsets);
     }
 
-    private AppendBlobClient Blob(WalSegment segment) => fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel));
+    private AppendBlobClient Blob(WalSegment segment) =>
+        fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel));
 
     private async Task RewriteAsync(WalSegment segment, Func<byte[], byte[]> change)
     {

@@ -71,7 +71,8 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
 
         var failure = await Assert.ThrowsAsync<WalTrimmedException>(async () =>
         {
-            await foreach (var entry in (await fixture.NewWalAsync(new WalOptions { ReadRangeBytes = 4 * 1024, RetryDelayMs = 0 })).ReadAsync(_channel, 1, long.MaxValue, CancellationToken.None))
+            var store = await fixture.NewWalAsync(new WalOptions { ReadRangeBytes = 4 * 1024, RetryDelayMs = 0 });
+            await foreach (var entry in store.ReadAsync(_channel, 1, long.MaxValue, CancellationToken.None))
             {
                 read.Add(entry.Record.Text());
                 if (read.Count == 2)
@@ -125,7 +126,8 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
         await FillAsync(segments: 3, perSegment: 3);
         await ChangeAsync(manifest => manifest with { Segments = [manifest.Segments[0], manifest.Segments[2]] });
 
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(
+            async () => await (await fixture.NewWalAsync()).ReadTextsAsync(_channel));
 
         Assert.Equal((4L, (long?)6L), (failure.FirstMissingLsn, failure.LastMissingLsn));
     }
@@ -151,7 +153,8 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
                 await writer.AppendAsync("more");
             }
         });
-        var reader = new WalStore(fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
+        var reader = new WalStore(
+            fixture.Open(blobs: options => Add(options, cut)), WalTestExtensions.Quick, TimeProvider.System, NullLoggerFactory.Instance);
 
         Assert.Equal(expected, await reader.ReadTextsAsync(_channel));
 
@@ -207,7 +210,8 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
         return read.Manifest;
     }
 
-    private async Task DeleteAsync(WalSegment segment) => await fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel)).DeleteAsync();
+    private async Task DeleteAsync(WalSegment segment) =>
+        await fixture.Open().Blobs.GetBlobContainerClient("wal").GetAppendBlobClient(segment.BlobName(_channel)).DeleteAsync();
 
     /// <summary>Breaks the body of one download in the middle.</summary>
     private sealed class CuttingPolicy(int fromCall, Func<Task> onCut) : HttpPipelinePolicy

@@ -70,7 +70,8 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
                 return ValueTask.CompletedTask;
             },
             _ => ValueTask.FromResult(true));
-        await using var next = await (await fixture.NewWalAsync(faults: faults)).OpenAsync(_channel, 2, "test", replayed ? replay : null, CancellationToken.None);
+        await using var next = await (await fixture.NewWalAsync(faults: faults)).OpenAsync(
+            _channel, 2, "test", replayed ? replay : null, CancellationToken.None);
 
         Assert.Equal(41, next.Append([WalTestExtensions.Message("i")]).FirstLsn);
         Assert.Equal(replayed ? [40L] : [], records);
@@ -125,12 +126,15 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
     {
         await (await FillAsync(Small, snapshots: [3, 7])).DisposeAsync();
         await DamageAsync(7, "flipped");
-        await using (var second = await (await fixture.NewWalAsync(Small)).OpenAsync(_channel, 2, "test", new LogState().Replay, CancellationToken.None))
+        await using (var second = await (await fixture.NewWalAsync(Small)).OpenAsync(
+            _channel, 2, "test", new LogState().Replay, CancellationToken.None))
         {
             await second.AppendAsync("i");
             await second.WriteSnapshotAsync(9, "a\nb\nc\nd\ne\nf\ng\nh\ni"u8.ToArray(), CancellationToken.None);
             await second.TrimAsync(long.MaxValue, CancellationToken.None);
-            Assert.Equal([3, 9], (await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots.Select(s => s.Lsn));
+            Assert.Equal(
+                [3, 9],
+                (await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots.Select(s => s.Lsn));
         }
 
         await DamageAsync(9, "cut", term: 2);
@@ -196,7 +200,8 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         await DamageAsync(3, "missing");
         await DamageAsync(7, "flipped");
         var state = new LogState();
-        var failure = await Assert.ThrowsAsync<WalDamagedException>(async () => await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None));
+        var failure = await Assert.ThrowsAsync<WalDamagedException>(
+            async () => await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", state.Replay, CancellationToken.None));
 
         Assert.Contains("none of 2 snapshots", failure.Message, StringComparison.Ordinal);
         Assert.Equal((1L, (long?)2L), (failure.FirstMissingLsn, failure.LastMissingLsn));
@@ -251,14 +256,16 @@ public sealed class WalSnapshotTests(StorageFixture fixture) : IClassFixture<Sto
         await writer.WriteSnapshotAsync(7, default, CancellationToken.None);
         await writer.WriteSnapshotAsync(5, default, CancellationToken.None);
 
-        Assert.Equal(7, Assert.Single((await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots).Lsn);
+        Assert.Equal(
+            7, Assert.Single((await (await fixture.NewWalAsync()).ReadManifestAsync(_channel, CancellationToken.None))!.Snapshots).Lsn);
     }
 
     [Fact]
     public async Task A_deposed_writer_can_neither_list_a_snapshot_nor_trim()
     {
         await using var old = await FillAsync(Small, snapshots: [3]);
-        await using var now = await (await fixture.NewWalAsync()).OpenAsync(_channel, 2, "test", new LogState().Replay, CancellationToken.None);
+        await using var now = await (await fixture.NewWalAsync()).OpenAsync(
+            _channel, 2, "test", new LogState().Replay, CancellationToken.None);
 
         await Assert.ThrowsAsync<WalFencedException>(() => old.WriteSnapshotAsync(7, default, CancellationToken.None));
         await Assert.ThrowsAsync<WalFencedException>(() => old.TrimAsync(long.MaxValue, CancellationToken.None));

@@ -112,7 +112,8 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
     [InlineData(45_000, 300)]
     public async Task A_full_segment_is_sealed_and_the_next_one_goes_on(int maxBlocks, long maxBytes)
     {
-        var store = await fixture.NewWalAsync(new WalOptions { MaxSegmentBlocks = maxBlocks, MaxSegmentBytes = Math.Min(maxBytes, 1L << 30), RetryDelayMs = 0 });
+        var store = await fixture.NewWalAsync(
+            new WalOptions { MaxSegmentBlocks = maxBlocks, MaxSegmentBytes = Math.Min(maxBytes, 1L << 30), RetryDelayMs = 0 });
         var expected = Enumerable.Range(0, 20).Select(n => $"message {n,80}").ToList();
         await using (var writer = await store.OpenAsync(_channel, 1))
         {
@@ -278,7 +279,12 @@ public sealed class WalStoreTests(StorageFixture fixture) : IClassFixture<Storag
     private static async Task<List<WalBatch>> ReadBatchesAsync(StorageFixture fixture, string channel, WalSegment segment)
     {
         var options = WalTestExtensions.Quick;
-        var reader = new WalSegmentReader(new AzureWalStorage(fixture.Open()), new WalRetry(options, TimeProvider.System), channel, segment, new WalSegmentPlace(segment.FirstLsn, 0));
+        var reader = new WalSegmentReader(
+            new AzureWalStorage(fixture.Open()),
+            new WalRetry(options, TimeProvider.System),
+            channel,
+            segment,
+            new WalSegmentPlace(segment.FirstLsn, 0));
         var batches = new List<WalBatch>();
         while (await reader.NextAsync(CancellationToken.None) is { } batch)
         {

@@ -81,5 +81,6 @@ public sealed class WalSweepTests(StorageFixture fixture) : IClassFixture<Storag
     }
 
     [Fact]
-    public async Task A_channel_that_was_never_opened_has_no_litter() => Assert.Equal(0, await (await fixture.NewWalAsync()).SweepAsync(_channel, CancellationToken.None));
+    public async Task A_channel_that_was_never_opened_has_no_litter() =>
+        Assert.Equal(0, await (await fixture.NewWalAsync()).SweepAsync(_channel, CancellationToken.None));
 }

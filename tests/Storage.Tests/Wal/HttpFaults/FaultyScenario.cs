@@ -21,7 +21,8 @@ internal sealed class FaultyScenario(StorageFixture fixture, WalStore clean)
     {
         using var network = new FaultyHandler(draw);
         using var http = new HttpClient(network) { Timeout = Timeout.InfiniteTimeSpan };
-        var storage = fixture.Open(options => Configure(options, http, networkTimeout), options => Configure(options, http, networkTimeout));
+        var storage = fixture.Open(
+            options => Configure(options, http, networkTimeout), options => Configure(options, http, networkTimeout));
         var channel = WalTestExtensions.NewChannel();
         await (isDirect ? DirectAsync(storage, channel, network) : JournalledAsync(new AzureWalStorage(storage), channel, network));
     }
