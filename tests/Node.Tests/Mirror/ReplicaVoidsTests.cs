@@ -16,7 +16,6 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
         await CatalogueScene.WriteAsync(pair.A.Leader, new CreateTopic(TestProducer.Topic, 1, 2));
         var (atA, atB) = (await TestProducer.PartitionAsync(pair.A, 0), await TestProducer.PartitionAsync(pair.B, 0));
         var replica = pair.A.Nodes.Single(n => n != atA.Leader);
-        var shown = "";
         await Eventually.HoldsAsync(() => atA.Led.Mirror.CheckRole() is null, "a accepts writes");
         await atA.Leader.AppendAsync(atA.Channel, "kept");
         await Eventually.HoldsAsync(() => atB.Led.LastDurableLsn == 1, "b has the record");
@@ -30,7 +29,11 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
 
         await pair.ServeAsync(pair.B);
         await ShownThroughAsync("new");
-        Assert.Equal("kept new", shown);
+
+        // From the first cut on, local reads stop at the high watermark, which may be behind what they have already returned.
+        await Eventually.HoldsAsync(() => RoleOf(replica).LimitsReads(atA.Channel, Isolation.Committed), "the replica has a cut");
+        await ShownThroughAsync("new");
+        Assert.Equal("kept new", await atA.ReadAsync("local=true", replica));
 
         Task<HttpResponseMessage> ReadAsync() => replica.Client.GetAsync($"channels/{atA.Channel}/messages?local=true");
 
@@ -39,7 +42,7 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
             {
                 using var response = await ReadAsync();
                 return response.IsSuccessStatusCode
-                    && (shown = await atA.ReadAsync("local=true", replica)).EndsWith(last, StringComparison.Ordinal);
+                    && (await atA.ReadAsync("local=true", replica)).EndsWith(last, StringComparison.Ordinal);
             },
             $"the replica shows '{last}'");
     }
