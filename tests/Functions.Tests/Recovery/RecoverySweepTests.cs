@@ -268,15 +268,13 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
             Version = s.Version + 1,
             Channels = s.Channels.Where(c => c.Key != "ch1").ToDictionary(StringComparer.Ordinal)
         }, default);
-        for (var sweep = 0; sweep < 2; sweep++)
-        {
-            plane.Time.Advance(RecoveryScene.Rest);
-            await plane.BeatRecoveriesAsync();
-            await plane.SweepRecoveriesAsync();
-        }
-
+        await plane.SweepRecoveriesAsync();
         letGo.SetResult();
         await plane.RecoveriesAreOverAsync();
+
+        // The row stays while a run is recorded in it, so it takes a sweep after the run's end.
+        await plane.SweepRecoveriesAsync();
+
         Assert.Equal(["ch2"], (await plane.Get<Functions.Recovery.RecoveryStore>().ListAsync(default)).Keys);
         Assert.Contains(
             "session_invalidated sender_stopped", await plane.EventTextsAsync((await plane.EventsAsync("ch1")).Max(e => e.SessionId)));
