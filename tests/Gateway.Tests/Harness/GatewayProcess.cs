@@ -26,6 +26,9 @@ internal sealed class GatewayProcess : IAsyncDisposable
     /// <summary>The lines of its error output.</summary>
     public ConcurrentQueue<string> Errors { get; }
 
+    /// <summary>Starts one without peers: its control plane refuses connections.</summary>
+    public static GatewayProcess Start(params (string Key, string Value)[] settings) => Start(ClosedPort.Address, settings);
+
     /// <summary>Starts one with good settings but for these.</summary>
     public static GatewayProcess Start(Uri controlPlane, params (string Key, string Value)[] settings)
     {
@@ -41,11 +44,17 @@ internal sealed class GatewayProcess : IAsyncDisposable
         return new GatewayProcess(ChildProcess.Start(new ChildProcessStart("gateway", "dotnet", program, Environment: environment, OnLine: output.Enqueue, OnErrorLine: errors.Enqueue)), output, errors);
     }
 
-    /// <summary>Waits until it listens and has a route.</summary>
-    public async Task IsReadyAsync()
+    /// <summary>Waits until it listens.</summary>
+    public async Task ListensAsync()
     {
         var ready = await _process.WaitForLineAsync(l => l.Contains(Ready, StringComparison.Ordinal), Patience, CancellationToken.None);
         _http.BaseAddress = new Uri(ready[(ready.IndexOf(Ready, StringComparison.Ordinal) + Ready.Length)..].Trim());
+    }
+
+    /// <summary>Waits until it listens and has a route.</summary>
+    public async Task IsReadyAsync()
+    {
+        await ListensAsync();
         await Eventually.HoldsAsync(async () => !(await MetricsAsync()).Contains("\nbaton_gateway_route_version -1\n", StringComparison.Ordinal), "the gateway has a route");
     }
 

@@ -39,24 +39,29 @@ internal sealed class TestGateway : IAsyncDisposable
 
     public RouteTable Routes => Services.GetRequiredService<RouteTable>();
 
+    /// <summary>Starts one without peers: its control plane refuses connections. It has no route, unless the test gives it one.</summary>
+    public static Task<TestGateway> StartAsync(params (string Key, string Value)[] settings) => StartAsync(TimeProvider.System, settings);
+
+    public static Task<TestGateway> StartAsync(TimeProvider time, params (string Key, string Value)[] settings) =>
+        StartAsync(ClosedPort.Address, time, settings);
+
     /// <summary>Starts one and waits for its first route, if its control plane gives one.</summary>
     public static Task<TestGateway> StartAsync(ScriptedControlPlane plane, params (string Key, string Value)[] settings) =>
         StartAsync(plane, TimeProvider.System, settings);
 
     public static async Task<TestGateway> StartAsync(ScriptedControlPlane plane, TimeProvider time, (string Key, string Value)[] settings)
     {
-        var gateway = await StartWithoutRouteAsync(plane, time, settings);
+        var gateway = await StartAsync(plane.Address, time, settings);
         await Eventually.HoldsAsync(() => gateway.Routes.Version >= 0, "the gateway has a route");
         return gateway;
     }
 
     public static Task<TestGateway> StartWithoutRouteAsync(ScriptedControlPlane plane, params (string Key, string Value)[] settings) =>
-        StartWithoutRouteAsync(plane, TimeProvider.System, settings);
+        StartAsync(plane.Address, TimeProvider.System, settings);
 
-    private static async Task<TestGateway> StartWithoutRouteAsync(
-        ScriptedControlPlane plane, TimeProvider time, (string Key, string Value)[] settings)
+    private static async Task<TestGateway> StartAsync(Uri controlPlane, TimeProvider time, (string Key, string Value)[] settings)
     {
-        var values = Good(plane.Address);
+        var values = Good(controlPlane);
         foreach (var (key, value) in settings)
         {
             values[key] = value;
