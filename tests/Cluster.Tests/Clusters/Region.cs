@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Cluster.Tests.Platform;
+using Baton.Functions.Tests.Doubles;
 using Baton.Gateway;
 using Baton.Node;
 using Baton.Node.Channels;
@@ -25,6 +26,7 @@ internal sealed class Region
         Storage = new StorageService(cluster.Network, cluster.Random, id);
         Queues = new QueueService(cluster.Network, id);
         var host = new FunctionsHost(cluster.Network, id, Queues);
+        Engine = host.Engine;
         ControlPlane = new Server(cluster, this, $"{id}-functions", s => host.Build(ControlPlaneSettings(), s.Configure, s.Process));
         Nodes = [.. Enumerable.Range(1, cluster.Plan.Nodes).Select(number => NewNode($"{id}-node{number}"))];
         Gateways = [.. Enumerable.Range(1, cluster.Plan.Gateways).Select(number => NewGateway($"{id}-gateway{number}"))];
@@ -44,6 +46,9 @@ internal sealed class Region
     public QueueService Queues { get; }
 
     public Server ControlPlane { get; }
+
+    /// <summary>The task hub. It outlives the control plane's process.</summary>
+    public InProcessEngine Engine { get; }
 
     public IReadOnlyList<Server> Nodes { get; }
 

@@ -56,6 +56,8 @@ internal sealed class FunctionsHost : IEngineWorker
 
     public TimeProvider Time => _hub;
 
+    public InProcessEngine Engine => _engine;
+
     /// <summary>The function app with its production services, behind a web server.</summary>
     public WebApplication Build(string[] args, Action<WebApplicationBuilder> configure, VirtualProcess process)
     {

@@ -109,8 +109,10 @@ internal sealed class ControlPlane : IAsyncDisposable
         services.AddSingleton<IHostApplicationLifetime, ApplicationLifetime>();
         services.Replace(ServiceDescriptor.Singleton(time));
         services.Replace(ServiceDescriptor.Singleton<IMessageQueues>(new SentMessages()));
+        var network = new NodeNetwork();
+        services.AddSingleton(network);
         services.Replace(ServiceDescriptor.Singleton(s => new HttpClient(
-            new JoiningNodes(s.GetRequiredService<Connector>().CreateHandler(NodeClient.Connections)))
+            new JoiningNodes(network.InFrontOf(s.GetRequiredService<Connector>().CreateHandler(NodeClient.Connections))))
         {
             Timeout = Timeout.InfiniteTimeSpan,
         }));
@@ -145,6 +147,9 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     /// <summary>What HTTP functions have put into queues.</summary>
     public SentMessages Sent => (SentMessages)Get<IMessageQueues>();
+
+    /// <summary>What it has sent to nodes.</summary>
+    public NodeNetwork Network => Get<NodeNetwork>();
 
     public ReplicateConfigurationStore Configurations => Get<ReplicateConfigurationStore>();
 

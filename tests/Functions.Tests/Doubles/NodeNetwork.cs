@@ -1,0 +1,67 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using System.Text.Json;
+using Baton.Core.Api;
+
+namespace Baton.Functions.Tests.Doubles;
+
+/// <summary>A request that the control plane has sent to a node.</summary>
+internal sealed record NodeRequest(string NodeId, string Path, string Body)
+{
+    public T BodyAs<T>() => JsonSerializer.Deserialize<T>(Body, BatonJson.Options)!;
+}
+
+/// <summary>
+/// The network to nodes that are only rows of the cluster state. Nothing listens there: a request is recorded, and then refused or lost.
+/// A test that needs a node's response belongs in Cluster.Tests.
+/// </summary>
+internal sealed class NodeNetwork
+{
+    private const string Domain = ".invalid";
+
+    private readonly ConcurrentQueue<NodeRequest> _requests = new();
+
+    /// <summary>In the order in which they were sent.</summary>
+    public IReadOnlyList<NodeRequest> Requests => [.. _requests];
+
+    /// <summary>A request is in flight until this has completed, or until its sender gives up.</summary>
+    public Func<NodeRequest, Task> Delay { get; set; } = _ => Task.CompletedTask;
+
+    /// <summary>Which requests time out, without the wait. The connections of all others are refused.</summary>
+    public Func<NodeRequest, bool> TimesOut { get; set; } = _ => false;
+
+    public static Uri EndpointOf(string nodeId) => new($"http://{nodeId}{Domain}/");
+
+    /// <summary>The requests whose path ends with <paramref name="pathEnd"/>.</summary>
+    public IReadOnlyList<NodeRequest> RequestsTo(string nodeId, string pathEnd = "") =>
+        [.. _requests.Where(request => request.NodeId == nodeId && request.Path.EndsWith(pathEnd, StringComparison.Ordinal))];
+
+    public void Clear() => _requests.Clear();
+
+    /// <summary>Requests to any other address go on to <paramref name="connections"/>.</summary>
+    public HttpMessageHandler InFrontOf(HttpMessageHandler connections) => new Handler(this, connections);
+
+    private sealed class Handler(NodeNetwork network, HttpMessageHandler connections) : DelegatingHandler(connections)
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            var address = request.RequestUri!;
+            if (!address.Host.EndsWith(Domain, StringComparison.Ordinal))
+            {
+                return await base.SendAsync(request, cancellationToken);
+            }
+
+            var body = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancellationToken);
+            var sent = new NodeRequest(address.Host[..^Domain.Length], address.AbsolutePath, body);
+            network._requests.Enqueue(sent);
+            await network.Delay(sent).WaitAsync(cancellationToken);
+            if (network.TimesOut(sent))
+            {
+                throw new TaskCanceledException();
+            }
+
+            var refusal = new SocketException((int)SocketError.ConnectionRefused);
+            throw new HttpRequestException(HttpRequestError.ConnectionError, refusal.Message, refusal);
+        }
+    }
+}
