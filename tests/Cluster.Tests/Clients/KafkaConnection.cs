@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Threading.Channels;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Kafka;
@@ -12,25 +13,50 @@ namespace Baton.Cluster.Tests.Clients;
 /// <summary>The broker has rejected the user's password.</summary>
 internal sealed class LoginException(string message) : IOException(message);
 
-/// <summary>A logged-in connection with pipelined requests. Every failure closes it, and is an <see cref="IOException"/>.</summary>
+/// <summary>A connection with pipelined requests. Every failure closes it, and is an <see cref="IOException"/>.</summary>
 internal sealed class KafkaConnection : IDisposable
 {
     private static readonly TimeSpan SetupTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Stream _stream;
     private readonly VirtualProcess _process;
-    private readonly Queue<TaskCompletionSource<byte[]>> _inFlight = new();
+    private readonly Channel<byte[]> _responses = Channel.CreateUnbounded<byte[]>();
+    private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _lastCorrelationId;
 
     private KafkaConnection(Stream stream, VirtualProcess process, string host) => (_stream, _process, Host) = (stream, process, host);
 
     public string Host { get; }
 
-    public bool IsClosed { get; private set; }
+    /// <summary>For the requests from now on.</summary>
+    public string? ClientId { get; set; } = "";
 
+    /// <summary>Either end has closed it.</summary>
+    public Task Closed => _closed.Task;
+
+    public bool IsClosed => Closed.IsCompleted;
+
+    /// <summary>Connects, and sends nothing.</summary>
+    public static async Task<KafkaConnection> ConnectAsync(Network network, VirtualProcess process, string host)
+    {
+        using var timeout = new CancellationTokenSource(SetupTimeout, process);
+        try
+        {
+            var stream = await network.TransportOf(process).ConnectAsync(new DnsEndPoint(host, Server.KafkaPort), timeout.Token);
+            var connection = new KafkaConnection(stream, process, host);
+            network.Clock.Watch(connection.ReadResponsesAsync());
+            return connection;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            throw new IOException($"Cannot connect to {host}: {e.Message}", e);
+        }
+    }
+
+    /// <summary>Connects, names the client's software, and logs in with PLAIN.</summary>
     public static async Task<KafkaConnection> OpenAsync(Network network, VirtualProcess process, string host, ClientOptions options)
     {
-        var connection = new KafkaConnection(await ConnectAsync(network, process, host), process, host);
-        network.Clock.Watch(connection.ReadResponsesAsync());
+        var connection = await ConnectAsync(network, process, host);
         await connection.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest(options.Software, "2.6.1"), SetupTimeout);
         await connection.CallAsync<SaslHandshakeResponse>(new SaslHandshakeRequest("PLAIN"), SetupTimeout);
         var token = Encoding.UTF8.GetBytes($"\0{options.User}\0{options.Password}");
@@ -47,16 +73,13 @@ internal sealed class KafkaConnection : IDisposable
     /// <summary>Sends the request before it returns, by default in the API's highest version.</summary>
     public async Task<TResponse> CallAsync<TResponse>(object request, TimeSpan timeout, short? version = null)
     {
-        var api = KafkaApi.All.First(a => a.Request == request.GetType());
-        api = api with { BodyVersion = version ?? api.Highest };
-        var tags = api.BodyVersion >= api.Flexible ? 1 : 0;
-        var response = new TaskCompletionSource<byte[]>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var api = ApiOf(request, version);
         try
         {
-            await _stream.WriteAsync(Frame(api, tags, MessageCodec.WriteBody(api, request).Span));
-            _inFlight.Enqueue(response);
-            var bytes = await response.Task.WaitAsync(timeout, _process);
-            var header = sizeof(int) + (api.Key == KafkaApi.ApiVersionsKey ? 0 : tags);
+            var correlationId = Send(request, version);
+            var bytes = await ReadAsync().WaitAsync(timeout, _process) ?? throw new IOException("The connection was closed.");
+            Assert.Equal(correlationId, BinaryPrimitives.ReadInt32BigEndian(bytes));
+            var header = sizeof(int) + (api.Key == KafkaApi.ApiVersionsKey ? 0 : Tags(api).Length);
             return (TResponse)MessageCodec.ReadAnswer(api, bytes.AsMemory(header));
         }
         catch (Exception e) when (e is TimeoutException or IOException)
@@ -66,38 +89,56 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
-    public void Dispose()
+    /// <summary>Sends a request without reading its response, and returns its correlation id.</summary>
+    public int Send(object request, short? version = null)
     {
-        IsClosed = true;
-        _stream.Dispose();
-        while (_inFlight.TryDequeue(out var response))
-        {
-            response.SetException(new IOException("The connection was closed."));
-        }
+        var api = ApiOf(request, version);
+        SendRaw(api.Key, api.BodyVersion, ++_lastCorrelationId, [.. Tags(api), .. MessageCodec.WriteBody(api, request).Span]);
+        return _lastCorrelationId;
     }
 
-    private static async Task<Stream> ConnectAsync(Network network, VirtualProcess process, string host)
+    /// <summary>Sends a header without tagged fields, and <paramref name="body"/> as it is.</summary>
+    public void SendRaw(short api, short version, int correlationId, params byte[] body)
     {
-        using var timeout = new CancellationTokenSource(SetupTimeout, process);
+        byte[] frame = [.. new byte[14], .. Encoding.ASCII.GetBytes(ClientId ?? ""), .. body];
+        BinaryPrimitives.WriteInt32BigEndian(frame, frame.Length - sizeof(int));
+        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(4), api);
+        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(6), version);
+        BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(8), correlationId);
+        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(12), (short)(ClientId?.Length ?? -1));
+        Write(frame);
+    }
+
+    /// <summary>Sends bytes as they are. They are dropped if the connection has ended.</summary>
+    public void Write(params ReadOnlySpan<byte> bytes) => _stream.Write(bytes);
+
+    /// <summary>The next response that no earlier call waits for, without its length. Null if the connection ends instead.</summary>
+    public async Task<byte[]?> ReadAsync()
+    {
         try
         {
-            return await network.TransportOf(process).ConnectAsync(new DnsEndPoint(host, Server.KafkaPort), timeout.Token);
+            return await _responses.Reader.ReadAsync();
         }
-        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        catch (ChannelClosedException)
         {
-            throw new IOException($"Cannot connect to {host}: {e.Message}", e);
+            return null;
         }
     }
 
-    // Responses come in order, so the correlation id stays 0. The client id is empty.
-    private static byte[] Frame(KafkaApi api, int tags, ReadOnlySpan<byte> body)
+    public void Dispose()
     {
-        byte[] frame = [.. new byte[14 + tags], .. body];
-        BinaryPrimitives.WriteInt32BigEndian(frame, frame.Length - sizeof(int));
-        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(4), api.Key);
-        BinaryPrimitives.WriteInt16BigEndian(frame.AsSpan(6), api.BodyVersion);
-        return frame;
+        _stream.Dispose();
+        _responses.Writer.TryComplete();
+        _closed.TrySetResult();
     }
+
+    private static KafkaApi ApiOf(object request, short? version)
+    {
+        var api = KafkaApi.All.First(a => a.Request == request.GetType());
+        return api with { BodyVersion = version ?? api.Highest };
+    }
+
+    private static byte[] Tags(KafkaApi api) => api.BodyVersion >= api.Flexible ? [0] : [];
 
     private async Task ReadResponsesAsync()
     {
@@ -108,10 +149,7 @@ internal sealed class KafkaConnection : IDisposable
                 await _stream.ReadExactlyAsync(length);
                 var response = new byte[BinaryPrimitives.ReadInt32BigEndian(length)];
                 await _stream.ReadExactlyAsync(response);
-                if (_inFlight.TryDequeue(out var oldest))
-                {
-                    oldest.SetResult(response);
-                }
+                _responses.Writer.TryWrite(response);
             }
         }
         catch (IOException)

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using System.Net;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Edge.Hosting;
@@ -39,8 +40,11 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
     /// <summary>For this host alone, from its next process on. They win over the plan's.</summary>
     public List<string> Settings { get; } = [];
 
-    /// <summary>In front of the program's HTTP routes, also after a restart. Calls on a link do not pass it.</summary>
+    /// <summary>In front of the program's HTTP routes, also after a restart. A request on a link has passed the access check.</summary>
     public List<Func<HttpContext, RequestDelegate, Task>> Middleware { get; } = [];
+
+    /// <summary>The gateways' links to this node.</summary>
+    public GatewayLinks Links { get; } = new();
 
     public bool IsStarted => Process.IsAlive && _app.Lifetime.ApplicationStarted.IsCancellationRequested;
 
@@ -48,6 +52,7 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
     {
         Process = cluster.Network.Spawn(host);
         _app = build(this);
+        _app.Use((http, next) => GatewayLinks.IsOnLink(http) ? InterceptAsync(http, next) : next(http));
         cluster.Clock.Watch(RunAsync(Process, _app));
         cluster.Clock.Watch(ReleaseAsync(Process, _app.Services.GetRequiredService<IServer>(), _app.Services.GetService<IMeterFactory>()));
     }
@@ -98,8 +103,9 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         services.AddSingleton<StorageClientSetup>(client => StorageService.Connect(client, process, cluster.Accounts));
         services.AddSingleton(region.Queues.ClientOf(process));
         cluster.Log.Attach(builder.Logging, process);
+        Links.Decorate(services);
 
-        var machine = new Machine(cluster.Network, process, InterceptAsync);
+        var machine = new Machine(cluster.Network, process, (http, next) => InterceptAsync(http, call => Links.TrackAsync(call, next)));
         services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
         services.AddSingleton<IHostLifetime>(machine).AddSingleton<IStartupFilter>(machine);
 

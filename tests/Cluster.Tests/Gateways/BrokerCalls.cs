@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Text;
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
@@ -16,7 +17,33 @@ internal static class BrokerCalls
     public static Task<KafkaConnection> ConnectAsync(this TestCluster cluster, Region region, ClientOptions? options = null) =>
         KafkaConnection.OpenAsync(cluster.Network, cluster.Test, region.Address, options ?? Unknown);
 
-    public static Task<T> CallAsync<T>(this KafkaConnection broker, object request) => broker.CallAsync<T>(request, Timeout);
+    /// <summary>A connection on which nothing has been sent.</summary>
+    public static Task<KafkaConnection> ConnectWithoutLoginAsync(this TestCluster cluster, Region region) =>
+        KafkaConnection.ConnectAsync(cluster.Network, cluster.Test, region.Address);
+
+    public static Task<T> CallAsync<T>(this KafkaConnection broker, object request, short? version = null) =>
+        broker.CallAsync<T>(request, Timeout, version);
+
+    /// <summary>The response, or null if the broker closes the connection instead.</summary>
+    public static async Task<T?> TryCallAsync<T>(this KafkaConnection broker, object request, short? version = null)
+        where T : class
+    {
+        try
+        {
+            return await broker.CallAsync<T>(request, version);
+        }
+        catch (IOException e) when (e.InnerException is not TimeoutException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Starts a login with this token. Null if the broker closes the connection.</summary>
+    public static async Task<SaslAuthenticateResponse?> AuthenticateAsync(this KafkaConnection broker, string mechanism, string token)
+    {
+        await broker.TryCallAsync<SaslHandshakeResponse>(new SaslHandshakeRequest(mechanism));
+        return await broker.TryCallAsync<SaslAuthenticateResponse>(new SaslAuthenticateRequest(Encoding.UTF8.GetBytes(token)));
+    }
 
     /// <summary>All errors in the response, at any depth, in their order.</summary>
     public static async Task<List<KafkaError>> ErrorsAsync(this KafkaConnection broker, object request) =>

@@ -1,0 +1,81 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Edge.Compat;
+using Baton.Edge.Fetch;
+using Baton.Edge.Links;
+using Baton.Edge.Produce;
+using Baton.Kafka.Records;
+using Microsoft.AspNetCore.Http;
+
+namespace Baton.Cluster.Tests.Interception;
+
+/// <summary>A batch as a gateway has sent it.</summary>
+internal sealed record TappedBatch(BatchHeader Header, RecordBatch Batch);
+
+/// <summary>Gets a request and the node's handler. It may delay either, respond itself, or throw an <c>ApiException</c>.</summary>
+internal delegate Task<TResponse> LinkInterceptor<in TRequest, TResponse>(TRequest request, Func<Task<TResponse>> node);
+
+/// <summary>A <see cref="Tap"/> for the batches and fetches on a node's links. A call that the gateway cancels ends at once.</summary>
+internal static class LinkTap
+{
+    /// <summary>Records each batch. A delay before the node lets later batches overtake it, which a link never does.</summary>
+    public static LinkTap<TappedBatch> Batches(Server node, LinkInterceptor<TappedBatch, BatchResponse>? handle = null) =>
+        new(node, LinkApi.Produce, ReadBatch, handle is null ? null : async (batch, next) => ProduceMessages.Write(
+            await handle(batch, async () => ProduceMessages.ReadResponse(LinkMessages.Join(await next())))));
+
+    /// <summary>Records each read and each poll for changes. A poll names no channels.</summary>
+    public static LinkTap<SessionRequest> Fetches(Server node, LinkInterceptor<SessionRequest, SessionResponse>? handle = null) =>
+        new(node, LinkApi.Fetch, FetchMessages.ReadRequest, handle is null ? null : async (fetch, next) => FetchMessages.Write(
+            await handle(fetch, async () => FetchMessages.ReadResponse(LinkMessages.Join(await next())))));
+
+    /// <summary>Ends the gateways' links, and declines new ones as a node before 0.5.0 does.</summary>
+    public static Tap DeclineLinks(Server node)
+    {
+        node.Links.Reset();
+        return Tap.Intercept(node, $"GET {LinkPool.Path}", (http, next) =>
+            http.Request.Headers.Upgrade == LinkPool.GatewayProtocol ? Results.NotFound().ExecuteAsync(http) : next(http));
+    }
+
+    /// <summary>Declines the produce stream, as a still older node does.</summary>
+    public static Tap DeclineProduceStreams(Server node) =>
+        Tap.Reject(node, $"GET {ProduceStreamFrames.Path}", StatusCodes.Status404NotFound);
+
+    private static TappedBatch ReadBatch(ReadOnlyMemory<byte> request)
+    {
+        var (header, batchAt) = ProduceMessages.ReadHeader(request.Span);
+        return new TappedBatch(header, RecordBatch.First(request[batchAt..]));
+    }
+}
+
+/// <summary>The calls of one API on a node's links. Newer taps come first.</summary>
+internal sealed class LinkTap<TRequest>
+{
+    private readonly Server _node;
+    private readonly LinkApi _api;
+    private readonly Func<ReadOnlyMemory<byte>, TRequest> _read;
+    private readonly LinkInterceptor<TRequest, IReadOnlyList<ReadOnlyMemory<byte>>>? _handle;
+
+    public LinkTap(
+        Server node,
+        LinkApi api,
+        Func<ReadOnlyMemory<byte>, TRequest> read,
+        LinkInterceptor<TRequest, IReadOnlyList<ReadOnlyMemory<byte>>>? handle)
+    {
+        (_node, _api, _read, _handle) = (node, api, read, handle);
+        node.Links.Middleware.Add(Intercept);
+    }
+
+    public List<TRequest> Requests { get; } = [];
+
+    public int Count => Requests.Count;
+
+    public void Remove() => _node.Links.Middleware.Remove(Intercept);
+
+    private LinkCall Intercept(LinkApi api, LinkCall next) => api != _api ? next : (bytes, ct) =>
+    {
+        // The link reuses its buffer when the call has ended.
+        var copy = bytes.ToArray();
+        var request = _read(copy);
+        Requests.Add(request);
+        return _handle is null ? next(copy, ct) : _handle(request, () => next(copy, ct)).WaitAsync(ct);
+    };
+}
