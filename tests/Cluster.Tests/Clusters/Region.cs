@@ -1,9 +1,12 @@
 using System.Globalization;
 using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Mirror;
 using Baton.Functions.Tests.Doubles;
 using Baton.Gateway;
 using Baton.Node;
 using Baton.Node.Channels;
+using Baton.Node.Mirror;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal.Journals;
 using Baton.Testing;
@@ -59,6 +62,12 @@ internal sealed class Region
     /// <summary>The running node that has the most channels open, which is the coordinator where leaders are together.</summary>
     public Server BusiestNode =>
         Nodes.MaxBy(node => node.IsStarted ? node.Services.GetRequiredService<ChannelTable>().Held().Count : -1)!;
+
+    /// <summary>Its role in the pair, as its first node sees it.</summary>
+    public MirrorRoleView Role => Nodes[0].Services.GetRequiredService<MirrorRole>().View();
+
+    /// <summary>The test's HTTP client of this region.</summary>
+    public RegionClient Client => field ??= new RegionClient(_cluster, this);
 
     public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}";
 

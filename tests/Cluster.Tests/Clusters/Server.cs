@@ -32,6 +32,8 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
 
     public string Host => host;
 
+    public Region Region => region;
+
     /// <summary>The present process, or the last one.</summary>
     public VirtualProcess Process { get; private set; } = null!;
 

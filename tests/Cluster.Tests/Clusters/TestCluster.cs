@@ -2,6 +2,7 @@ using System.Net;
 using Azure.Storage.Blobs;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Scenarios;
 using Microsoft.Extensions.Logging;
 
 [assembly: CollectionBehavior(DisableTestParallelization = true)]
@@ -81,6 +82,9 @@ internal sealed class TestCluster
     public Region A => _regions[0];
 
     public Region B => _regions[1];
+
+    /// <summary>The roles of <see cref="A"/> and <see cref="B"/>.</summary>
+    public Pair Pair => field ??= new Pair(this);
 
     public TimeSpan Now => Clock.Elapsed;
 

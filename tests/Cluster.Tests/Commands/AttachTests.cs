@@ -101,8 +101,8 @@ public sealed class AttachTests
     {
         await SucceedAsync("attach b");
         CutBetweenRegions();
-        _cluster.CutOff(_cluster.A, SmallPair.PromotionTime);
-        await _cluster.PromoteAsync();
+        _cluster.CutOff(_cluster.A, Pair.PromotionTime);
+        await _cluster.Pair.PromoteAsync();
         await _cluster.Operator.InsistAsync("topics -c a");
 
         await AssertRefusedAsync("attach b", "baton attach a --cluster b");
@@ -192,7 +192,7 @@ public sealed class AttachTests
         return run.Error;
     }
 
-    private Task RunAsync(Func<Task> test) => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    private Task RunAsync(Func<Task> test) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         _cluster = cluster;
         await cluster.Operator.InsistAsync("create a-ch0 -c a");

@@ -65,9 +65,9 @@ public sealed class PrimaryProbeTests
         Assert.Contains($"\n{(isGone ? "pass" : "FAIL")}  the primary is gone", run.Output, StringComparison.Ordinal);
     }
 
-    private static Task RunAsync(Func<TestCluster, Task> test) => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    private static Task RunAsync(Func<TestCluster, Task> test) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         await test(cluster);
     });
 }

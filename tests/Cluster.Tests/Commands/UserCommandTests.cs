@@ -191,9 +191,8 @@ public sealed class UserCommandTests
     private int Accepting(string password) =>
         State.Users.Users["ann"].Verifiers.Count(verifier => verifier.Match(Encoding.UTF8.GetBytes(password)) is not null);
 
-    private async Task WriteAsync(params MetadataCommand[] commands) =>
-        (await _cluster.PostAsync(_cluster.A.Nodes[0], "metadata/commands", new MetadataCommandsRequest(commands)))
-            .As<MetadataCommandsResponse>();
+    private async Task<MetadataCommandsResponse> WriteAsync(params MetadataCommand[] commands) =>
+        (await _cluster.A.Nodes[0].PostAsync<MetadataCommandsResponse>("metadata/commands", new MetadataCommandsRequest(commands))).Value;
 
     private Task RunAsync(Func<Task> test) => TestCluster.RunAsync(new() { Nodes = 1, Gateways = 1 }, cluster =>
     {

@@ -195,7 +195,7 @@ public sealed partial class FailoverTests
 
     private static async Task<RegionClient> CreateChannelsAsync(TestCluster cluster)
     {
-        var a = new RegionClient(cluster, cluster.A);
+        var a = cluster.A.Client;
         foreach (var channel in Channels)
         {
             await a.CreateChannelAsync(channel, Math.Min(3, cluster.Plan.Nodes));

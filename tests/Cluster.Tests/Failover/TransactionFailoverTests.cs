@@ -22,7 +22,7 @@ public sealed class TransactionFailoverTests
     public Task Each_message_is_copied_once_while_partition_leaders_and_the_coordinator_are_killed() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             var load = await KafkaLoad.StartAsync(cluster);
 
             foreach (var channel in (string[])[$"{KafkaLoad.Output}-0", MetadataChannel.Name, $"{KafkaLoad.Input}-1", MetadataChannel.Name])
@@ -49,7 +49,7 @@ public sealed class TransactionFailoverTests
             await WriteToAllAsync("aborted");
             await EndAsync(commits: false);
             await WriteToAllAsync("committed");
-            (await new RegionClient(cluster, cluster.A).LeaderAsync(MetadataChannel.Name)).KillForNow();
+            (await cluster.A.Client.LeaderAsync(MetadataChannel.Name)).KillForNow();
             await EndAsync(commits: true);
 
             var (consumer, read) = (new Consumer(client), new List<(int Index, string Value)>());

@@ -85,7 +85,7 @@ public sealed class FailureReportTests
 
         await AppendAsync();
 
-        Assert.Equal(["m", "m"], await _cluster.TextsAsync(Witness, "ch"));
+        Assert.Equal(["m", "m"], await Witness.TextsAsync("ch"));
     });
 
     [Fact]
@@ -132,7 +132,7 @@ public sealed class FailureReportTests
         Assert.Empty(Reports);
     });
 
-    private Task<AppendResponse> AppendAsync() => _cluster.AppendAsync(Gateway, "ch");
+    private Task<AppendResponse> AppendAsync() => Gateway.AppendAsync("ch");
 
     // No timeout of the gateway's own ends an attempt.
     private Task RunAsync(Func<Task> test, int nodes = 2)

@@ -48,7 +48,7 @@ public sealed class RedirectTests
     public Task Readers_of_a_lagging_partition_go_to_the_primary_unless_that_is_off(string setting, int leader, KafkaError error) =>
         RunAsync([$"Kafka:RedirectsReaders={setting}"], async cluster =>
         {
-            await cluster.AttachAsync();
+            await cluster.Pair.AttachAndVerifyAsync();
             using var client = await ConnectAsync(cluster, cluster.B);
 
             // One fetch mirrors all partitions of a node, so no fault of the network holds back only one.
@@ -66,7 +66,7 @@ public sealed class RedirectTests
     [Fact]
     public Task A_secondary_without_nodes_names_the_primary_to_producers_and_readers() => RunAsync([NeverDrops], async cluster =>
     {
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         using var producer = await ConnectAsync(cluster, cluster.B);
         using var reader = await ConnectAsync(cluster, cluster.B);
 
@@ -80,11 +80,11 @@ public sealed class RedirectTests
     public Task A_held_batch_is_sent_to_the_promoted_cluster_and_an_unknown_topic_ends_the_connection() =>
         RunAsync([NeverDrops], async cluster =>
         {
-            await cluster.AttachAsync();
+            await cluster.Pair.AttachAndVerifyAsync();
             await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
             using var client = await ConnectAsync(cluster, cluster.A);
 
-            var superseding = cluster.SupersedeAsync();
+            var superseding = cluster.Pair.SupersedeAsync();
             var held = client.ProduceAsync(Topic);
             await superseding;
 
@@ -96,12 +96,12 @@ public sealed class RedirectTests
     [Trait("Gate", "true")]
     public Task Held_metadata_names_the_primary_as_of_its_response() => RunAsync([NeverDrops, "Gateway:HoldMs=120000"], async cluster =>
     {
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         using var client = await ConnectAsync(cluster, cluster.A);
 
-        cluster.A.Nodes[0].Kill(SmallPair.PromotionTime);
+        cluster.A.Nodes[0].Kill(Pair.PromotionTime);
         var held = client.LeadersAsync(Topic);
-        await cluster.SupersedeAsync();
+        await cluster.Pair.SupersedeAsync();
 
         Assert.Equal([B, B], await held);
     });
@@ -116,7 +116,7 @@ public sealed class RedirectTests
             await node.UntilStartedAsync();
             Assert.False(client.IsClosed);
 
-            await cluster.AttachAsync();
+            await cluster.Pair.AttachAndVerifyAsync();
             await client.MetadataAsync(Topic);
             node.Kill(downtime);
             await cluster.UntilAsync("the client is dropped", () => client.IsClosed, downtime);
@@ -130,7 +130,7 @@ public sealed class RedirectTests
     [Trait("Gate", "true")]
     public Task A_primary_that_may_have_been_replaced_drops_its_clients() => RunAsync([DropsSoon], async cluster =>
     {
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         await cluster.Operator.InsistAsync("rpo 0 -c a --yes");
         await cluster.Operator.InsistAsync($"witness set {cluster.WitnessUrl} --delay 10s -c a --yes");
         using var client = await ConnectAsync(cluster, cluster.A);
@@ -147,14 +147,14 @@ public sealed class RedirectTests
     {
         using var client = await cluster.ConnectAsync(cluster.B);
         var metadata = Tap.Reject(cluster.A.Nodes[0], "POST /mirror/metadata", 503);
-        var attaching = cluster.AttachAsync();
-        await cluster.UntilAsync("b is attaching", () => cluster.B.Role().IsAttaching);
+        var attaching = cluster.Pair.AttachAndVerifyAsync();
+        await cluster.UntilAsync("b is attaching", () => cluster.B.Role.IsAttaching);
 
         await Assert.ThrowsAsync<IOException>(() => client.CoordinatorAsync(Clients.KafkaClient.GroupKey));
         Assert.False(await ServesNewClientAsync(cluster, cluster.B));
 
         metadata.Remove();
-        await cluster.UntilAsync("b has its id", () => !cluster.B.Role().IsAttaching);
+        await cluster.UntilAsync("b has its id", () => !cluster.B.Role.IsAttaching);
         Assert.True(await ServesNewClientAsync(cluster, cluster.B));
         await attaching;
     });
@@ -168,7 +168,7 @@ public sealed class RedirectTests
         await plain.MetadataAsync(Topic);
         Assert.Equal(KafkaError.None, await plain.ProduceAsync(Topic));
 
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
 
         await cluster.UntilAsync("the reader is disconnected", () => reader.IsClosed);
         Assert.Equal(2, (await plain.MetadataAsync(Topic)).Brokers.Count);
@@ -178,14 +178,14 @@ public sealed class RedirectTests
     [Trait("Gate", "true")]
     public Task A_topic_that_waits_for_a_lost_primary_is_created_here_after_the_promotion() => RunAsync([], async cluster =>
     {
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         using var client = await ConnectAsync(cluster, cluster.B);
         cluster.A.Lose(TimeSpan.FromHours(1), isSilent: false);
         var creating = client.ErrorsAsync(new CreateTopicsRequest([new("new", 1, -1, [], [])], 120_000, false));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
         Assert.False(creating.IsCompleted);
 
-        await cluster.PromoteAsync();
+        await cluster.Pair.PromoteAsync();
 
         Assert.Empty(await creating);
         Assert.Equal([B], await client.LeadersAsync("new"));
@@ -216,7 +216,7 @@ public sealed class RedirectTests
     }
 
     private static Task RunAsync(string[] settings, Func<TestCluster, Task> test) =>
-        TestCluster.RunAsync(SmallPair.Plan with { Settings = ["Kafka:HoldMs=120000", .. settings] }, async cluster =>
+        TestCluster.RunAsync(Pair.Plan with { Settings = ["Kafka:HoldMs=120000", .. settings] }, async cluster =>
         {
             await cluster.Operator.InsistAsync($"topics create {Topic} --partitions 2 -c a");
             await test(cluster);

@@ -1,4 +1,3 @@
-using System.Net;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
@@ -64,7 +63,7 @@ public sealed class RouteFollowerTests
         Assert.Equal(_leader.Host, Routes.Find("__metadata")!.Leader!.NodeId);
         _leader.Kill(ForGood);
 
-        await _cluster.AppendAsync(Gateway, "ch");
+        await Gateway.AppendAsync("ch");
 
         Assert.Equal([""], ControlPlanePolls);
     });
@@ -97,8 +96,8 @@ public sealed class RouteFollowerTests
             await CreateAsync("new");
 
             await _cluster.UntilAsync("the next poll waits", () => HasNextPoll(_atControlPlane));
-            await _cluster.AppendAsync(Gateway, "new");
-            (await _cluster.TryAppendAsync(Gateway, "nothing")).Problem(ApiErrorCode.NotFound);
+            await Gateway.AppendAsync("new");
+            (await Gateway.TryAppendAsync("nothing")).AssertProblem(ApiErrorCode.NotFound);
         });
 
     [Fact]
@@ -109,7 +108,7 @@ public sealed class RouteFollowerTests
         await _cluster.Operator.InsistAsync("create new");
         await UntilPolledAsync("failed", "controlPlane");
 
-        await _cluster.AppendAsync(Gateway, "ch");
+        await Gateway.AppendAsync("ch");
         Assert.Null(Routes.Find("new"));
 
         resets.ForEach(tap => tap.Remove());
@@ -151,7 +150,7 @@ public sealed class RouteFollowerTests
             looks -= look;
         });
         _leader.Kill(ForGood);
-        var appends = Enumerable.Range(0, 50).Select(_ => _cluster.AppendAsync(Gateway, "ch")).ToArray();
+        var appends = Enumerable.Range(0, 50).Select(_ => Gateway.AppendAsync("ch")).ToArray();
         await _cluster.UntilAsync("a node looks", () => looks > 0);
         queue.Delivers = _ => true;
         await Task.WhenAll(appends);
@@ -171,7 +170,7 @@ public sealed class RouteFollowerTests
         var attempts = 0;
         Tap.Intercept(_leader, "GET /messages", (http, next) => attempts++ == 0 ? Reset(http, next) : next(http));
 
-        var read = _cluster.GetAsync(Gateway, "channels/ch/messages?from=1&waitMs=60000");
+        var read = Gateway.GetAsync<ReadResponse>("channels/ch/messages?from=1&waitMs=60000");
 
         await _cluster.UntilAsync("it waits there, and for no route", () => attempts == 2 && !Demand.Wanted.IsCompleted, Outage);
         Assert.False(read.IsCompleted);
@@ -190,10 +189,10 @@ public sealed class RouteFollowerTests
         for (var i = 0; i < 5; i++)
         {
             await _cluster.Operator.InsistAsync($"create new.{i}");
-            await _cluster.AppendAsync(Gateway, $"new.{i}");
+            await Gateway.AppendAsync($"new.{i}");
         }
 
-        (await _cluster.TryAppendAsync(Gateway, "nothing")).Problem(ApiErrorCode.NotFound);
+        (await Gateway.TryAppendAsync("nothing")).AssertProblem(ApiErrorCode.NotFound);
         Assert.Equal([""], ControlPlanePolls);
 
         async Task WaitInVainAsync(HttpContext http)
@@ -209,7 +208,7 @@ public sealed class RouteFollowerTests
         _cluster.A.Storage.Faults = (_, _) => StorageFault.Throttled;
         _cluster.A.ControlPlane.Kill(ForGood);
 
-        var problem = (await _cluster.TryAppendAsync(Gateway, "nothing")).Problem(ApiErrorCode.Unavailable);
+        var problem = (await Gateway.TryAppendAsync("nothing")).AssertProblem(ApiErrorCode.Unavailable);
 
         Assert.Contains("channel nothing is not known", problem.Detail, StringComparison.Ordinal);
         await UntilPolledAsync("failed", "node");
@@ -220,15 +219,15 @@ public sealed class RouteFollowerTests
     {
         var away = Tap.Intercept(_cluster.A.ControlPlane, Route, Reset);
         await Gateway.RestartAsync();
-        Assert.Equal(HttpStatusCode.ServiceUnavailable, (await _cluster.GetAsync(Gateway, "health")).Status);
+        Assert.Equal(503, (await Gateway.GetAsync<object>("health")).Status);
 
-        var (append, unknown) = (_cluster.AppendAsync(Gateway, "ch"), _cluster.TryAppendAsync(Gateway, "nothing"));
+        var (append, unknown) = (Gateway.AppendAsync("ch"), Gateway.TryAppendAsync("nothing"));
         await UntilMetricAsync("\nbaton_gateway_held_requests 2\n");
         away.Remove();
 
         await append;
-        (await unknown).Problem(ApiErrorCode.NotFound);
-        Assert.Equal(HttpStatusCode.OK, (await _cluster.GetAsync(Gateway, "health")).Status);
+        (await unknown).AssertProblem(ApiErrorCode.NotFound);
+        Assert.Equal(200, (await Gateway.GetAsync<object>("health")).Status);
     });
 
     private static Task Reset(HttpContext http, RequestDelegate next)
@@ -258,7 +257,7 @@ public sealed class RouteFollowerTests
     private async Task UntilMetricAsync(string text)
     {
         var deadline = _cluster.Now + Outage;
-        while (!(await _cluster.GetAsync(Gateway, "metrics")).Body.Contains(text, StringComparison.Ordinal))
+        while (!(await Gateway.GetAsync<object>("metrics")).Text.Contains(text, StringComparison.Ordinal))
         {
             Assert.True(_cluster.Now < deadline, $"The metrics lack {text}");
         }

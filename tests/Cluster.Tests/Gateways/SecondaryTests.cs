@@ -152,7 +152,7 @@ public sealed class SecondaryTests
     [Fact]
     public Task A_superseded_cluster_sends_readers_and_offset_fetches_to_the_primary_too() => RunAsync(async (cluster, _) =>
     {
-        await cluster.SupersedeAsync();
+        await cluster.Pair.SupersedeAsync();
         using var client = await cluster.ConnectAsync(cluster.A);
 
         Assert.Equal((B, KafkaError.NotLeaderOrFollower), await ReadAsync(client));
@@ -170,13 +170,13 @@ public sealed class SecondaryTests
     [LongFact]
     [Trait("Gate", "true")]
     public Task A_superseded_cluster_serves_no_named_user_even_for_a_topic_that_is_not_mirrored() =>
-        TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+        TestCluster.RunAsync(Pair.Plan, async cluster =>
         {
             await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
             await new AdminClient(new KafkaClient(cluster, "admin", new() { PinnedTo = cluster.A })).SetPasswordAsync("leaver", "secret");
             await cluster.Operator.InsistAsync($"users grant leaver --read --topic {Topic} -c a");
-            await cluster.AttachAsync("--include other");
-            await cluster.SupersedeAsync();
+            await cluster.Pair.AttachAndVerifyAsync("--include other");
+            await cluster.Pair.SupersedeAsync();
 
             using var user = await cluster.ConnectAsync(cluster.A, new ClientOptions { User = "leaver", Password = "secret" });
             using var superuser = await cluster.ConnectAsync(cluster.A);
@@ -187,7 +187,7 @@ public sealed class SecondaryTests
 
     [LongFact]
     [Trait("Gate", "true")]
-    public Task A_topic_has_the_id_of_its_origin_whatever_its_number_is_here() => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    public Task A_topic_has_the_id_of_its_origin_whatever_its_number_is_here() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
         await cluster.Operator.InsistAsync($"topics create {Topic} -c b");
@@ -195,7 +195,7 @@ public sealed class SecondaryTests
         await cluster.Operator.InsistAsync($"topics delete {Topic} -c a --yes");
         await cluster.Operator.InsistAsync($"topics delete {Topic} -c b --yes");
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         var (original, copy) = (await IdsAsync(cluster.A), await IdsAsync(cluster.B));
 
         Assert.Equal(first.Number, unrelated.Number);
@@ -217,10 +217,10 @@ public sealed class SecondaryTests
         (await LeaderAsync(client), (await client.FetchAsync(Topic))[0].Error);
 
     // The client is connected to b, the secondary.
-    private static Task RunAsync(Func<TestCluster, KafkaConnection, Task> test) => TestCluster.RunAsync(SmallPair.Plan, async cluster =>
+    private static Task RunAsync(Func<TestCluster, KafkaConnection, Task> test) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
-        await cluster.AttachAsync();
+        await cluster.Pair.AttachAndVerifyAsync();
         using var client = await cluster.ConnectAsync(cluster.B);
         await test(cluster, client);
     });

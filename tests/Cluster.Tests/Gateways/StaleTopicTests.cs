@@ -31,15 +31,15 @@ public sealed class StaleTopicTests
         RunAsync(async (cluster, _) =>
         {
             var (gateway, appends) = (cluster.A.Gateways[0], new List<string>());
-            var id = (await cluster.GetAsync(gateway, "metadata/topics/t")).As<MetadataAnswer>().Topic!.TopicId;
+            var id = (await gateway.GetAsync<MetadataAnswer>("metadata/topics/t")).Value.Topic!.TopicId;
             Tap.Intercept(cluster.A.Nodes[0], "POST /messages", (http, next) =>
             {
                 appends.Add($"{http.Request.Path.Value!.Split('/')[2]} {http.Request.Headers[BatonHeaders.TopicId]}");
                 return next(http);
             });
 
-            await cluster.AppendAsync(gateway, "t-0");
-            await cluster.AppendAsync(gateway, "t-0");
+            await gateway.AppendAsync("t-0");
+            await gateway.AppendAsync("t-0");
 
             Assert.Equal(["t-0 0", $"t-0-g2 {id}", $"t-0-g2 {id}"], appends);
         });

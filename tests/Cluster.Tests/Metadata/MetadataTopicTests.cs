@@ -118,7 +118,7 @@ public sealed class MetadataTopicTests
     /// <summary>The test gets the hosts of the three nodes, and then that of the gateway.</summary>
     private static Task RunAsync(Func<RegionClient, string[], Task> test) => TestCluster.RunAsync(new() { Gateways = 1 }, async cluster =>
     {
-        var a = new RegionClient(cluster, cluster.A);
+        var a = cluster.A.Client;
 
         // A node without the metadata does not create topics yet.
         foreach (var node in cluster.A.Nodes)

@@ -17,7 +17,7 @@ public sealed class ReusedTopicNameTests
     public Task A_frozen_gateway_uses_the_new_topic_and_not_the_one_that_was_restored_under_another_name() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             var topicId = (await a.RunAsync(new CreateTopic("orders", 1, 1))).FirstLsn;
             var producer = new Producer(new KafkaClient(cluster, "producer", new ClientOptions()), id: null);
             await producer.SendAsync("orders", 0, new Message(-1, "key", "old"));
@@ -40,7 +40,7 @@ public sealed class ReusedTopicNameTests
     public Task A_leader_and_a_gateway_that_were_both_frozen_acknowledge_nothing_for_the_deleted_topic() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             await a.RunAsync(new CreateTopic("clicks", 1, 1));
             var coordinator = await a.LeaderAsync(MetadataChannel.Name);
             var other = cluster.A.Nodes.Single(node => node != coordinator);
@@ -59,7 +59,7 @@ public sealed class ReusedTopicNameTests
     [Fact]
     public Task An_http_path_follows_the_name_of_its_topic() => TestCluster.RunAsync(Plan, async cluster =>
     {
-        var a = new RegionClient(cluster, cluster.A);
+        var a = cluster.A.Client;
         var topicId = (await a.RunAsync(new CreateTopic("views", 1, 1))).FirstLsn;
         await a.AppendAsync("views-0", "old");
         await a.RunAsync(new DeleteTopic("views"));

@@ -44,7 +44,7 @@ public sealed class MirrorFailoverTests
     public Task A_new_secondary_begins_where_retention_has_left_the_log_and_nothing_that_it_lacks_is_deleted() =>
         TestCluster.RunAsync(Pair.Plan with { Settings = Trimming }, async cluster =>
         {
-            var pair = new Pair(cluster);
+            var pair = cluster.Pair;
             var (a, b) = (pair.Primary, pair.Secondary);
             await a.RunAsync(new CreateTopic("t", 1));
             await TrimAsync(a, beyondLsn: 1);
@@ -74,7 +74,7 @@ public sealed class MirrorFailoverTests
     public Task Pings_replace_a_frozen_leader_of_a_secondary_and_its_successor_serves_what_retention_has_left() =>
         TestCluster.RunAsync(Pair.Plan with { Nodes = 2, Settings = [.. Trimming, .. OnlyPings] }, async cluster =>
         {
-            var pair = new Pair(cluster);
+            var pair = cluster.Pair;
             var (a, b) = (pair.Primary, pair.Secondary);
             await a.RunAsync(new CreateTopic("t", 1, 2));
             await TrimAsync(a, beyondLsn: 1);

@@ -20,7 +20,7 @@ public sealed class DrainTests
     public Task With_nobody_to_take_over_it_says_so_once_and_waits_for_nothing() => RunAsync(nodes: 1, [WaitsLong], async (cluster, node) =>
     {
         var (leaves, state) = (Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()), await cluster.A.StateAsync());
-        await cluster.AppendAsync(node, "ch", "a");
+        await node.AppendAsync("ch", "a");
 
         await node.TerminateAsync().WaitAsync(AtOnce, cluster.Test);
 
@@ -29,7 +29,7 @@ public sealed class DrainTests
         Assert.Equal((true, state.Nodes[node.Host].Incarnation), (heartbeat.Leaving, heartbeat.Incarnation));
         Assert.Equal((state.Channels["ch"].Term, "leader"), (held.Term, held.Role));
         await cluster.UntilAsync("the next process leads", () => node.Leads("ch"));
-        Assert.Equal(["a"], await cluster.TextsAsync(node, "ch"));
+        Assert.Equal(["a"], await node.TextsAsync("ch"));
     });
 
     [Theory]
@@ -42,23 +42,23 @@ public sealed class DrainTests
             var (next, leaves) = (cluster.A.OtherThan(node), Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()));
             var joins = Tap.Watch(cluster.A.ControlPlane, node.JoinRoute());
             List<string> texts = writes ? ["before", "meanwhile"] : ["before"];
-            await cluster.AppendAsync(node, "ch", "before");
+            await node.AppendAsync("ch", "before");
             next.Pause(AWhile);
 
             var stopping = node.TerminateAsync();
             await cluster.UntilAsync("it has said so, and says it again while it waits", () => leaves.Count >= 2);
             if (writes)
             {
-                await cluster.AppendAsync(node, "ch", "meanwhile");
+                await node.AppendAsync("ch", "meanwhile");
             }
 
-            Assert.Equal(texts, await cluster.TextsAsync(node, "ch"));
+            Assert.Equal(texts, await node.TextsAsync("ch"));
             Assert.False(stopping.IsCompleted);
 
             await stopping.WaitAsync(2 * AWhile, cluster.Test);
             Assert.False(next.Process.IsPaused);
             await cluster.UntilAsync("the other node leads", () => next.Leads("ch"), AtOnce);
-            Assert.Equal(texts, await cluster.TextsAsync(next, "ch"));
+            Assert.Equal(texts, await next.TextsAsync("ch"));
             Assert.Empty(joins.Requests);
         });
 
@@ -75,16 +75,16 @@ public sealed class DrainTests
             await cluster.UntilAsync("it has said so", () => leaves.Count > 0);
             var after = ReadAsync(from: 1);
             await cluster.UntilAsync("both readers wait", () => reads.Waiting == 2);
-            await cluster.AppendAsync(node, "ch");
+            await node.AppendAsync("ch");
 
-            Assert.Single((await before).As<ReadResponse>().Messages);
-            Assert.Single((await after).As<ReadResponse>().Messages);
+            Assert.Single((await before).Value.Messages);
+            Assert.Single((await after).Value.Messages);
             var left = ReadAsync(from: 2);
             await cluster.UntilAsync("a third reader waits", () => reads.Waiting == 1);
-            (await left).Problem(ApiErrorCode.Unavailable);
+            (await left).AssertProblem(ApiErrorCode.Unavailable);
             await stopping;
 
-            Task<ApiResponse> ReadAsync(long from) => cluster.GetAsync(node, $"channels/ch/messages?from={from}&waitMs=60000");
+            Task<Response<ReadResponse>> ReadAsync(long from) => node.GetAsync<ReadResponse>($"channels/ch/messages?from={from}&waitMs=60000");
         });
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed class DrainTests
 
         var stopping = node.TerminateAsync();
         await cluster.UntilAsync("it is said again and again", () => rejected.Count >= 5);
-        await cluster.AppendAsync(node, "ch", "served meanwhile");
+        await node.AppendAsync("ch", "served meanwhile");
         rejected.Remove();
 
         await stopping.WaitAsync(AWhile, cluster.Test);
@@ -159,7 +159,7 @@ public sealed class DrainTests
         var said = unheard.Count;
         await cluster.UntilAsync("it keeps sending heartbeats as leaving", () => unheard.Count > said + 1);
 
-        Assert.Equal("none", (await cluster.GetAsync(node, "channels/other/status")).As<ChannelStatus>().Role);
+        Assert.Equal("none", (await node.GetAsync<ChannelStatus>("channels/other/status")).Value.Role);
         unheard.Remove();
         await stopping.WaitAsync(AWhile, cluster.Test);
     });

@@ -47,11 +47,11 @@ public sealed class MembershipTests
             await rival.OpenAsync("lost", term, new WalReplay(_ => ValueTask.CompletedTask));
         }
 
-        (await cluster.TryAppendAsync(node, "lost")).Problem(ApiErrorCode.NotLeader);
+        (await node.TryAppendAsync("lost")).AssertProblem(ApiErrorCode.NotLeader);
         await cluster.AdvanceAsync(LongerThanThat);
 
         Assert.True(process.IsAlive);
-        Assert.Equal(1, (await cluster.AppendAsync(node, "ch")).FirstLsn);
+        Assert.Equal(1, (await node.AppendAsync("ch")).FirstLsn);
     });
 
     [Fact]
@@ -88,13 +88,13 @@ public sealed class MembershipTests
         var (process, other) = (node.Process, cluster.A.OtherThan(node));
         cluster.A.FailHeartbeatsOf(node);
         await cluster.UntilAsync("the other node leads", () => other.Leads("ch"));
-        (await cluster.TryAppendAsync(node, "ch")).Problem(ApiErrorCode.NotLeader);
+        (await node.TryAppendAsync("ch")).AssertProblem(ApiErrorCode.NotLeader);
         await cluster.AdvanceAsync(LongerThanThat);
 
         cluster.A.Storage.Faults = (_, _) => StorageFault.None;
         await cluster.Operator.InsistAsync($"move ch {node}");
 
-        await cluster.AppendAsync(node, "ch");
+        await node.AppendAsync("ch");
         Assert.True(process.IsAlive);
     });
 
@@ -102,13 +102,13 @@ public sealed class MembershipTests
     public Task A_drained_node_ends_with_4() => RunAsync(nodes: 2, [], async (cluster, node) =>
     {
         var (exit, joins) = (ExitCodeAsync(node), Tap.Watch(cluster.A.ControlPlane, node.JoinRoute()));
-        await cluster.AppendAsync(node, "ch", "before");
+        await node.AppendAsync("ch", "before");
 
         var draining = cluster.Operator.InsistAsync($"drain {node} --yes");
 
         Assert.Equal((Membership.RemovedExitCode, 0), (await exit, joins.Count));
         await draining;
-        Assert.Equal(["before"], await cluster.TextsAsync(cluster.A.Gateways[0], "ch"));
+        Assert.Equal(["before"], await cluster.A.Gateways[0].TextsAsync("ch"));
     });
 
     [Fact]
@@ -118,7 +118,7 @@ public sealed class MembershipTests
             var (exit, next) = (ExitCodeAsync(node), cluster.A.OtherThan(node));
             var joins = Tap.Watch(cluster.A.ControlPlane, node.JoinRoute());
             var leaves = Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute());
-            await cluster.AppendAsync(node, "ch", "before");
+            await node.AppendAsync("ch", "before");
             next.Pause(LongerThanThat);
 
             // The state that a drain ends with. A drain itself would wait for the successor.
@@ -133,11 +133,11 @@ public sealed class MembershipTests
                 },
                 CancellationToken.None);
             await cluster.UntilAsync("it leaves, and says so while it waits", () => leaves.Count >= 2);
-            await cluster.AppendAsync(node, "ch", "meanwhile");
+            await node.AppendAsync("ch", "meanwhile");
             Assert.False(exit.IsCompleted);
 
             Assert.Equal((Membership.RemovedExitCode, 0), (await exit, joins.Count));
-            Assert.Equal(["before", "meanwhile"], await cluster.TextsAsync(cluster.A.Gateways[0], "ch"));
+            Assert.Equal(["before", "meanwhile"], await cluster.A.Gateways[0].TextsAsync("ch"));
         });
 
     [Fact]
@@ -197,7 +197,7 @@ public sealed class MembershipTests
             Assert.Equal(Membership.IdInUseExitCode, await exit);
             Assert.Empty(channels.Held());
             Assert.Empty(leaves.Requests);
-            await cluster.AppendAsync(twin, "ch");
+            await twin.AppendAsync("ch");
         });
 
     [Fact]
@@ -205,13 +205,13 @@ public sealed class MembershipTests
     {
         var joins = Tap.Reject(cluster.A.ControlPlane, node.JoinRoute(), 503);
         await node.RestartAsync();
-        var asking = (await cluster.GetAsync(node, "health")).As<ProcessIdentity>();
+        var asking = (await node.GetAsync<ProcessIdentity>("health")).Value;
         joins.Remove();
         await cluster.UntilAsync("it has joined", () => node.Leads("ch"));
 
         var joined = (await cluster.A.StateAsync()).Nodes[node.Host];
         Assert.Equal(new ProcessIdentity(node.Host, "a", joined.Instance, 0), asking);
-        Assert.Equal(asking with { Incarnation = joined.Incarnation }, (await cluster.GetAsync(node, "health")).As<ProcessIdentity>());
+        Assert.Equal(asking with { Incarnation = joined.Incarnation }, (await node.GetAsync<ProcessIdentity>("health")).Value);
     });
 
     // Of the present process.

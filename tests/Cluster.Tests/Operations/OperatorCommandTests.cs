@@ -64,7 +64,7 @@ public sealed class OperatorCommandTests
     private static Task RunAsync(Func<TestCluster, RegionClient, Task> test) =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 1 }, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             await a.CreateChannelAsync(Channel, copies: 2);
             await a.UntilReplicatedAsync(Channel);
             await test(cluster, a);

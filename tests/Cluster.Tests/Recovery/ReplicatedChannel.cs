@@ -38,7 +38,7 @@ internal sealed class ReplicatedChannel(RegionClient region, string name, int co
     /// <summary>Completes when its replicas are in sync.</summary>
     public static async Task<ReplicatedChannel> CreateAsync(TestCluster cluster, string name, int copies)
     {
-        var channel = new ReplicatedChannel(new RegionClient(cluster, cluster.A), name, copies);
+        var channel = new ReplicatedChannel(cluster.A.Client, name, copies);
         await channel.Region.CreateChannelAsync(name, copies);
         await channel.UntilInSyncAsync();
         return channel;

@@ -62,6 +62,10 @@ internal static class Outages
         return process.Ended;
     }
 
+    /// <summary>Cuts a region off from everything but the test's own connections.</summary>
+    public static void CutOff(this TestCluster cluster, Region region, TimeSpan duration) => cluster.Network.Cut(
+        (from, to) => from != cluster.Test && to != cluster.Test && (from.Region == region.Id) != (to.Region == region.Id), duration);
+
     /// <summary>Every call gets 503, until <see cref="Heal"/>.</summary>
     public static void Throttle(this StorageService storage) => storage.Faults = (_, _) => StorageFault.Throttled;
 

@@ -9,18 +9,20 @@ internal sealed class Pair(TestCluster cluster)
     /// <summary>The smallest pair.</summary>
     public static ClusterPlan Plan { get; } = new() { Regions = 2, Nodes = 1, Gateways = 1 };
 
+    /// <summary>Enough for a forced promotion.</summary>
+    public static TimeSpan PromotionTime { get; } = TimeSpan.FromSeconds(10);
+
     public TestCluster Cluster => cluster;
 
-    public RegionClient Primary { get; private set; } = new(cluster, cluster.A);
+    public RegionClient Primary { get; private set; } = cluster.A.Client;
 
-    public RegionClient Secondary { get; private set; } = new(cluster, cluster.B);
+    public RegionClient Secondary { get; private set; } = cluster.B.Client;
 
     /// <summary>Runs a test on a pair that mirrors all topics.</summary>
     public static Task RunAsync(ClusterPlan plan, Func<Pair, Task> test) => TestCluster.RunAsync(plan, async cluster =>
     {
-        var pair = new Pair(cluster);
-        await pair.AttachAsync();
-        await test(pair);
+        await cluster.Pair.AttachAsync();
+        await test(cluster.Pair);
     });
 
     /// <summary>Attaches the secondary, or changes the options with which it is attached.</summary>
@@ -28,6 +30,13 @@ internal sealed class Pair(TestCluster cluster)
     {
         await cluster.Operator.InsistAsync($"attach {Secondary} --yes -c {Primary} {options}".TrimEnd());
         await UntilConnectedAsync();
+    }
+
+    /// <summary>Attaches the secondary, and waits until <c>baton verify</c> finds that it has everything.</summary>
+    public async Task AttachAndVerifyAsync(string options = "")
+    {
+        await AttachAsync(options);
+        await cluster.Operator.InsistAsync($"verify {Primary} {Secondary}");
     }
 
     public async Task SwitchOverAsync()
@@ -40,8 +49,17 @@ internal sealed class Pair(TestCluster cluster)
     /// <summary>Promotes the secondary by force. <see cref="Secondary"/> is then the former primary.</summary>
     public async Task PromoteAsync()
     {
-        await cluster.Operator.InsistAsync($"promote --force --yes -c {Secondary}");
+        await cluster.Operator.InsistAsync($"promote --force --primary-timeout 1 --yes -c {Secondary}");
         (Primary, Secondary) = (Secondary, Primary);
+    }
+
+    /// <summary>Cuts the primary off at once, promotes the secondary, and waits until the former primary has heard of that.</summary>
+    public async Task SupersedeAsync()
+    {
+        var former = Primary;
+        cluster.CutOff(former.Region, PromotionTime);
+        await PromoteAsync();
+        await cluster.UntilAsync($"{former} is superseded", () => former.Region.Nodes[0].IsStarted && former.Region.Role.IsSuperseded);
     }
 
     /// <summary>Starts the killed former primary, and attaches it as the secondary.</summary>

@@ -15,5 +15,12 @@ internal sealed record Response<T>(int Status, string Text)
 
     public Problem? Problem => IsSuccess ? null : JsonSerializer.Deserialize<Problem>(Text, BatonJson.Options);
 
+    /// <summary>Asserts that it is this error.</summary>
+    public Problem AssertProblem(ApiErrorCode code)
+    {
+        Assert.True(Status == code.Status() && Problem?.Code == $"{code}", $"Expected {code}, but got {this}");
+        return Problem;
+    }
+
     public override string ToString() => $"HTTP {Status}: {Text}";
 }

@@ -35,7 +35,7 @@ public sealed class VerifyTests
     {
         await BatonAsync("create a-ch0 -c a", "topics create orders -c b", "topics delete orders -c b --yes");
         await StartMirroringAsync();
-        await _cluster.SupersedeAsync();
+        await _cluster.Pair.SupersedeAsync();
         _client = await _cluster.ConnectAsync(_cluster.B);
         await WriteAsync("orders", 1);
         await BatonAsync("attach a -c b --yes", "verify a b");
@@ -91,7 +91,7 @@ public sealed class VerifyTests
     public Task Users_passwords_and_ACLs_are_compared() => RunAsync(async () =>
     {
         await BatonAsync("users add same -c a", "users add app -c a", "users add leaver -c a");
-        await _cluster.AttachAsync();
+        await _cluster.Pair.AttachAndVerifyAsync();
         StopMirroring();
         var acl = new CreateAclsRequest([new(2, "orders", 3, "User:app", "*", 3, 3)]);
         Assert.Empty(await _client.ErrorsAsync(acl));
@@ -188,7 +188,7 @@ public sealed class VerifyTests
     public Task A_tail_inside_the_gap_of_a_cluster_that_is_not_attached_is_found_without_waiting() => RunAsync(async () =>
     {
         await StartMirroringAsync();
-        var superseding = _cluster.SupersedeAsync();
+        var superseding = _cluster.Pair.SupersedeAsync();
         await WriteAsync("orders", 2);
         await superseding;
         _client = await _cluster.ConnectAsync(_cluster.B);
@@ -270,7 +270,7 @@ public sealed class VerifyTests
             Assert.Empty(await _client.ErrorsAsync(new ProduceRequest(null, -1, 30_000, [new("orders", all)])));
         }
 
-        await _cluster.AttachAsync();
+        await _cluster.Pair.AttachAndVerifyAsync();
         var requests = Damage(4);
 
         var run = await VerifyAsync("a b");
@@ -354,7 +354,7 @@ public sealed class VerifyTests
         await BatonAsync("topics create orders -c a");
         await WriteAsync("orders", 20);
         await CommitAsync("billing", 4);
-        await _cluster.AttachAsync();
+        await _cluster.Pair.AttachAndVerifyAsync();
     }
 
     private void StopMirroring() => _cluster.Network.Cut((from, to) => (from.Region, to.Region) is ("a", "b"), TimeSpan.FromHours(1));
@@ -363,7 +363,7 @@ public sealed class VerifyTests
     private async Task CompactAsync(int onB, int onA)
     {
         await BatonAsync($"topics create orders --config cleanup.policy=compact --config {CompactsSoon}=500 -c a");
-        await _cluster.AttachAsync();
+        await _cluster.Pair.AttachAndVerifyAsync();
         await WriteAsync("orders", onB);
         await UntilCompactedAsync(_cluster.B);
         _cluster.B.Nodes[0].Settings.Add("Node:CleanupIntervalMs=3600000");
@@ -375,7 +375,7 @@ public sealed class VerifyTests
     private async Task UntilCompactedAsync(Region region)
     {
         const string bounds = "channels/orders-0/checksum?from=1&through=0";
-        while ((await _cluster.GetAsync(region.Nodes[0], bounds)).As<ChannelChecksum>().CompactedLsn != _written)
+        while ((await region.Nodes[0].GetAsync<ChannelChecksum>(bounds)).Value.CompactedLsn != _written)
         {
             await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
         }
@@ -403,7 +403,7 @@ public sealed class VerifyTests
     }
 
     private Task RunAsync(Func<Task> test) =>
-        TestCluster.RunAsync(SmallPair.Plan with { Settings = ["Node:CleanupIntervalMs=500"] }, async cluster =>
+        TestCluster.RunAsync(Pair.Plan with { Settings = ["Node:CleanupIntervalMs=500"] }, async cluster =>
         {
             (_cluster, _client) = (cluster, await cluster.ConnectAsync(cluster.A));
             await test();
