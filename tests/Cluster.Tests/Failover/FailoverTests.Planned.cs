@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Drill;
@@ -85,6 +86,7 @@ public sealed partial class FailoverTests
     public Task A_drill_keeps_every_promise_and_leaves_the_cluster_as_it_was() => UnderLoadAsync(async (a, leader, _) =>
     {
         await a.Cluster.ExpectEventuallyAsync($"drill {leader} --dry-run");
+        var outages = Tap.Watch(leader, "POST /outage");
 
         var output = await a.Cluster.ExpectAsync($"drill {leader} --yes --json --seconds 4");
 
@@ -92,6 +94,9 @@ public sealed partial class FailoverTests
         Assert.Empty(report.Broken);
         Assert.NotEqual(leader.Host, report.NewLeader);
         Assert.Same(leader, await a.LeaderAsync(Channel));
-        Assert.Equal(2, (await a.TimelineAsync()).Count(e => e.Kind == "drill"));
+        Assert.Equal(new OutageRequest(4_000), Assert.Single(outages.Requests).BodyAs<OutageRequest>());
+        var entries = (await a.GetAsync<List<Functions.Timeline.TimelineEntry>>("api/timeline?last=100")).FindAll(e => e.Kind == "drill");
+        Assert.Equal(2, entries.Count);
+        Assert.All(entries, e => Assert.Equal($"{Environment.UserName}@{Environment.MachineName}", e.By));
     });
 }

@@ -13,7 +13,10 @@ internal sealed record TappedRequest(string Query, string Body)
 }
 
 /// <summary>Records one route of a real program, and may respond in its place, as a proxy, an older release or a fault would.</summary>
-/// <remarks>A route is a method and the end of a path, as in <c>GET /route</c> or <c>PUT *</c>. Newer taps come first.</remarks>
+/// <remarks>
+/// A route is a method and the end of a path, as in <c>GET /route</c> or <c>PUT *</c>, or a whole path, as in <c>GET ^/health</c>. Newer
+/// taps come first.
+/// </remarks>
 internal sealed class Tap
 {
     private readonly Server _server;
@@ -61,7 +64,7 @@ internal sealed class Tap
     private async Task InterceptAsync(HttpContext http, RequestDelegate next)
     {
         var request = http.Request;
-        if (request.Method != _route[0] || !request.Path.Value!.EndsWith(_route[1].TrimStart('*'), StringComparison.Ordinal))
+        if (request.Method != _route[0] || !$"^{request.Path.Value}".EndsWith(_route[1].TrimStart('*'), StringComparison.Ordinal))
         {
             await next(http);
             return;

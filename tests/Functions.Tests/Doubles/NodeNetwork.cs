@@ -32,9 +32,23 @@ internal sealed class NodeNetwork
 
     public static Uri EndpointOf(string nodeId) => new($"http://{nodeId}{Domain}/");
 
+    /// <summary>A <see cref="Delay"/> that only the sender's timeout ends.</summary>
+    public static Task Forever(NodeRequest request) => new TaskCompletionSource(request).Task;
+
     /// <summary>The requests whose path ends with <paramref name="pathEnd"/>.</summary>
     public IReadOnlyList<NodeRequest> RequestsTo(string nodeId, string pathEnd = "") =>
         [.. _requests.Where(request => request.NodeId == nodeId && request.Path.EndsWith(pathEnd, StringComparison.Ordinal))];
+
+    /// <summary>The channels of each request to open several.</summary>
+    public IReadOnlyList<IReadOnlyList<ChannelAtTerm>> OpenHintsTo(string nodeId) =>
+        [.. RequestsTo(nodeId, "/channels/open").Select(request => request.BodyAs<OpenChannelsRequest>().Channels)];
+
+    /// <summary>Asserts that one such request is all that was sent to the node.</summary>
+    public IReadOnlyList<ChannelAtTerm> SingleOpenHintTo(string nodeId)
+    {
+        Assert.Single(RequestsTo(nodeId));
+        return Assert.Single(OpenHintsTo(nodeId));
+    }
 
     public void Clear() => _requests.Clear();
 

@@ -10,9 +10,13 @@ internal static class NodeRows
     {
         foreach (var nodeId in nodeIds)
         {
-            Assert.Equal(200, (await plane.JoinAsync(nodeId, NodeNetwork.EndpointOf(nodeId))).Status);
+            Assert.Equal(200, (await plane.JoinProcessAsync(nodeId)).Status);
         }
     }
+
+    /// <summary>The join of one process of a node, at the node's usual address.</summary>
+    public static Task<Answer> JoinProcessAsync(this ControlPlane plane, string nodeId, string? instance = null) =>
+        plane.JoinAsync(nodeId, NodeNetwork.EndpointOf(nodeId), instance);
 
     /// <summary>Node n1 leads the metadata and ch1, and n2 leads ch2.</summary>
     public static async Task WithTwoChannelsAsync(this ControlPlane plane)

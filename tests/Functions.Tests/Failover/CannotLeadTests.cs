@@ -27,7 +27,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal(("n2", 2L), (after.Channels["ch1"].Leader, after.Channels["ch1"].Term));
         Assert.Equal(("n1", 1L), (after.Channels[MetadataChannel.Name].Leader, after.Channels[MetadataChannel.Name].Term));
         Assert.False(after.Nodes["n1"].Failed);
-        Assert.Equal([new ChannelAtTerm("ch1", 2)], Assert.Single(plane.Nodes[1].Calls).Many!);
+        Assert.Equal([new ChannelAtTerm("ch1", 2)], plane.Network.SingleOpenHintTo("n2"));
         Assert.Contains("cannot lead channel ch1", UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Summary, StringComparison.Ordinal);
     }
 
@@ -35,7 +35,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
     public async Task As_many_channels_as_a_report_lists_are_one_read_one_conditional_write_one_call_per_new_leader_and_one_small_message()
     {
         await using var plane = await StartAsync();
-        await plane.AddNodeAsync("n3");
+        await plane.JoinNodesAsync("n3");
         await plane.States.UpdateAsync(
             s => s with { Version = s.Version + 1, Channels = Enumerable.Range(0, 10_000).ToDictionary(i => $"channel-{i:D5}", i => new ChannelState("n1", 1 + (i % 7), 1, [], i), StringComparer.Ordinal) }, default);
         var before = await plane.StateAsync();
@@ -50,8 +50,8 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal(before.Version + 1, after.Version);
         Assert.All(said, c => Assert.Equal((true, c.Term + 1), (after.Channels[c.Channel].Leader is "n2" or "n3", after.Channels[c.Channel].Term)));
         Assert.Equal(10_000 - said.Length, after.Channels.Values.Count(c => c.Leader == "n1"));
-        Assert.Empty(plane.Nodes[0].Calls);
-        Assert.All(plane.Nodes.Skip(1), n => Assert.Equal(said.Length / 2, Assert.Single(n.Calls).Many!.Count));
+        Assert.Empty(plane.Network.RequestsTo("n1"));
+        Assert.All(["n2", "n3"], n => Assert.Equal(said.Length / 2, plane.Network.SingleOpenHintTo(n).Count));
         Assert.InRange(Encoding.UTF8.GetByteCount(outputs.Reconcile!), 1, 2_000);
         Assert.Equal(
             "Node n1 cannot lead channel channel-00000 and 199 others (the storage refuses): "
@@ -77,7 +77,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
     public async Task Without_another_node_nothing_changes()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
         var before = await plane.StateAsync();
 
@@ -164,7 +164,7 @@ public sealed class CannotLeadTests(ModelAccounts storage) : IClassFixture<Model
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
 }

@@ -15,14 +15,15 @@ public sealed class FailoverWarmUpTests(ModelAccounts storage) : IClassFixture<M
     public async Task The_warm_up_and_its_urgent_message_only_read(bool hasNodes)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await (hasNodes ? plane.WithTwoNodesAsync() : Task.CompletedTask);
+        await (hasNodes ? plane.WithTwoChannelsAsync() : Task.CompletedTask);
         var routine = plane.Sent.In(QueueNames.Routine);
         plane.ClearCalls();
 
-        await WarmUp(plane).RunAsync(CancellationToken.None);
+        await WarmUp(plane).StartAsync(CancellationToken.None);
+        await WarmUp(plane).ExecuteTask!;
 
         Assert.Equal(["GET ClusterState"], plane.Storage.Calls);
-        Assert.Equal(hasNodes ? ["health"] : [], plane.Nodes.SelectMany(n => n.Calls).Select(c => c.Verb));
+        Assert.Equal(hasNodes ? ["/health"] : [], plane.Network.Requests.Select(request => request.Path));
         Assert.Equal(routine, plane.Sent.In(QueueNames.Routine));
 
         plane.ClearCalls();

@@ -132,7 +132,7 @@ public sealed class LateReportTests(ModelAccounts storage) : IClassFixture<Model
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _time);
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
         Advance(3_000);
         return plane;

@@ -16,6 +16,8 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
 {
     private const int Channels = 10_000;
 
+    private static readonly string[] Nodes = ["n1", "n2", "n3"];
+
     [Theory]
     [InlineData(1)]
     [InlineData(Channels)]
@@ -30,8 +32,10 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
         Assert.Equal(["GET ClusterState", "PUT ClusterState"], plane.Storage.Calls);
         var state = await plane.StateAsync();
         var leaders = state.Channels.Values.Select(c => c.Leader).ToHashSet(StringComparer.Ordinal);
-        Assert.All(plane.Nodes, n => Assert.Equal(leaders.Contains(n.NodeId) ? 1 : 0, n.Calls.Count));
-        var told = plane.Nodes.SelectMany(n => n.Calls).SelectMany(c => c.Many!.Select(m => (m.Channel, m.Term, c.NodeId))).ToList();
+        Assert.All(Nodes, n => Assert.Equal(leaders.Contains(n) ? 1 : 0, plane.Network.RequestsTo(n).Count));
+        var told = plane.Network.Requests
+            .SelectMany(request => request.BodyAs<OpenChannelsRequest>().Channels.Select(c => (c.Channel, c.Term, request.NodeId)))
+            .ToList();
         Assert.Equal(channels, told.Count);
         Assert.All(told, t => Assert.Equal((t.NodeId, t.Term), (state.Channels[t.Channel].Leader, state.Channels[t.Channel].Term)));
         Assert.InRange(told.Count(t => t.NodeId == "n2"), (channels / 2) - 1, (channels / 2) + 1);
@@ -53,7 +57,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
             if (call == "PUT ClusterState" && !raced)
             {
                 raced = true;
-                Assert.Equal(200, (await other.JoinAsync("n4", new Uri("http://127.0.0.1:9/"))).Status);
+                await other.JoinNodesAsync("n4");
             }
         };
 
@@ -63,7 +67,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
         var state = await plane.StateAsync();
         Assert.True(state.Nodes.ContainsKey("n4"));
         Assert.DoesNotContain(state.Channels.Values, c => c.Leader == "n1");
-        Assert.All(plane.Nodes.Skip(1).SelectMany(n => Assert.Single(n.Calls).Many!.Select(m => (n.NodeId, m))), t => Assert.Equal(t.NodeId, state.Channels[t.m.Channel].Leader));
+        Assert.All(Nodes[1..], n => Assert.All(plane.Network.SingleOpenHintTo(n), c => Assert.Equal(n, state.Channels[c.Channel].Leader)));
     }
 
     [Theory]
@@ -78,10 +82,11 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
         await plane.AskAsync(message);
         Assert.InRange(plane.Storage.Calls.Count, 1, 4);
         Assert.Empty(plane.Engine.InstanceIds);
+        var deferred = plane.Sent.In(QueueNames.Routine)[^1];
 
-        await (opens ? plane.BeatAsync() : Task.CompletedTask);
+        await (opens ? plane.SendHeartbeatsAsync() : Task.CompletedTask);
         plane.Time.Advance(opens ? TimeSpan.Zero : OpeningLeaders.LongestDelay);
-        await plane.AskAsync(plane.Sent.In(QueueNames.Routine)[^1]);
+        await plane.AskAsync(deferred);
         await plane.PassIsOverAsync();
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Failover);
     }
@@ -105,9 +110,9 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
         await using var plane = await StartAsync(30, ("Failover:HeartbeatTimeoutMs", "600000"), ("Placement:LeaderPolicy", policy));
         plane.Time.Advance(TimeSpan.FromHours(1));
 
-        foreach (var node in plane.Nodes)
+        foreach (var nodeId in Nodes)
         {
-            Assert.Equal(200, (await plane.JoinAsync(node.NodeId, node.Endpoint, "restarted")).Status);
+            Assert.Equal(200, (await plane.JoinProcessAsync(nodeId, "restarted")).Status);
         }
 
         Assert.All((await plane.StateAsync()).PChannels.CountBy(c => c.Value.Leader!), led => Assert.Equal(ledByEach, led.Value));
@@ -117,11 +122,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
     private async Task<ControlPlane> StartAsync(int channels, params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
-        foreach (var nodeId in (string[])["n1", "n2", "n3"])
-        {
-            await plane.AddNodeAsync(nodeId);
-        }
-
+        await plane.JoinNodesAsync(Nodes);
         IReadOnlyList<ReplicaState> replicas = [new("n2", ReplicaMode.Sync, ReplicaProgress.InSync, 12_345), new("n3", ReplicaMode.Sync, ReplicaProgress.InSync, 12_345)];
         await plane.States.UpdateAsync(
             s => s with

@@ -38,7 +38,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
         output.WriteLine($"{status}: away for {Stopwatch.GetElapsedTime(began, back).TotalMilliseconds:0} ms, done {Stopwatch.GetElapsedTime(back).TotalMilliseconds:0} ms after the last refusal");
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
-        Assert.Single(plane.Nodes[1].Calls);
+        Assert.Single(plane.Network.RequestsTo("n2"));
         var steps = UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps;
         Assert.Equal(["Queue", "Wait", "Read", "Plan", "Write", "Open"], steps.Select(s => s.Name), StringComparer.Ordinal);
 
@@ -70,7 +70,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
 
         var after = await plane.StateAsync();
         Assert.Equal(before.Version + 1, after.Version);
-        Assert.Equal([new ChannelAtTerm(MetadataChannel.Name, 2), new ChannelAtTerm("ch1", after.Channels["ch1"].Term)], Assert.Single(plane.Nodes[1].Calls).Many!);
+        Assert.Equal([new ChannelAtTerm(MetadataChannel.Name, 2), new ChannelAtTerm("ch1", after.Channels["ch1"].Term)], plane.Network.SingleOpenHintTo("n2"));
         Assert.NotNull(UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover);
     }
 
@@ -79,7 +79,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
     {
         var time = new ObservedTime();
         await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), time);
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.Storage.Refuse = call => call.EndsWith("ClusterState", StringComparison.Ordinal) ? 503 : null;
 
         var handling = plane.HandleAsync(UrgentQueue.Report("n1"));
@@ -134,7 +134,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.ClearCalls();
         return plane;
     }

@@ -2,9 +2,7 @@ using System.Reflection;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
-using Baton.DevHost.Chaos.Network;
 using Baton.Functions.Failover;
-using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
@@ -19,42 +17,16 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task TRAP1_A_failed_node_that_swallows_everything_is_never_called()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "50"));
-        await using var hole = new TcpRelay();
-        await plane.JoinAsync("n1", hole.Address);
+        await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
-        await plane.AddNodeAsync("n2");
-        var connections = hole.Connections;
+        await plane.JoinNodesAsync("n2");
+        plane.ClearCalls();
+        plane.Network.Delay = NodeNetwork.Forever;
 
         await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
-        Assert.Equal(connections, hole.Connections);
-    }
-
-    [Fact]
-    public async Task TRAP1_A_new_leader_that_swallows_everything_costs_the_one_deadline_and_the_others_are_told()
-    {
-        await using var plane = await ControlPlane.StartAsync(
-            storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "3000"), ("Placement:LeaderPolicy", "Spread"));
-        await using var hole = new TcpRelay();
-        var n1 = await plane.AddNodeAsync("n1");
-        foreach (var channel in (string[])["ch1", "ch2", "ch3"])
-        {
-            await plane.AddChannelAsync(channel);
-        }
-
-        await plane.JoinAsync("n2", hole.Address);
-        var n3 = await plane.AddNodeAsync("n3");
-        await n1.KillAsync();
-
-        var outputs = await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
-
-        Assert.Equal(2, Assert.Single(n3.Calls).Many!.Count);
-        Assert.NotEqual(0, hole.Connections);
-        Assert.Contains(
-            "failed to notify 1 new leaders",
-            UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open").Detail,
-            StringComparison.Ordinal);
+        Assert.Empty(plane.Network.RequestsTo("n1"));
     }
 
     [Fact]
@@ -76,7 +48,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     {
         // At a time that stands still, whatever waits would wait for ever.
         await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), new FakeTimeProvider());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
 
         await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
 
@@ -89,7 +61,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await StartAsync();
         for (var life = 1; life <= 5; life++)
         {
-            Assert.Equal(200, (await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, $"process-{life}")).Status);
+            Assert.Equal(200, (await plane.JoinProcessAsync("n1", $"process-{life}")).Status);
             await plane.HandleAsync(UrgentQueue.Report("n1"));
             Assert.True((await plane.StateAsync()).Nodes["n1"].Failed, $"life {life}");
         }
@@ -99,7 +71,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task TRAP4_A_healthy_leader_that_is_reported_a_hundred_times_is_moved_away_from_once_in_a_cooldown()
     {
         await using var plane = await StartAsync();
-        await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-1");
+        await plane.JoinProcessAsync("n1", "process-1");
         var failures = 0;
         for (var i = 0; i < 100; i++)
         {
@@ -107,7 +79,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
             if ((await plane.StateAsync()).Nodes["n1"].Failed)
             {
                 failures++;
-                await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-1");
+                await plane.JoinProcessAsync("n1", "process-1");
             }
         }
 
@@ -126,7 +98,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         var offline = await plane.StateAsync();
         Assert.All(offline.Channels.Values, c => Assert.True(c.Offline));
 
-        await plane.JoinAsync("n2", plane.Nodes[1].Endpoint, "process-2");
+        await plane.JoinProcessAsync("n2", "process-2");
 
         var back = await plane.StateAsync();
         Assert.All(back.Channels, c => Assert.Equal(("n2", offline.Channels[c.Key].Term + 1), (c.Value.Leader, c.Value.Term)));
@@ -138,7 +110,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await StartAsync();
         for (var i = 0; i < 3; i++)
         {
-            await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "the-same");
+            await plane.JoinProcessAsync("n1", "the-same");
             await plane.HandleAsync(UrgentQueue.Report("n1") with { ObservedBy = "operator" });
             Assert.True((await plane.StateAsync()).Nodes["n1"].Failed);
         }
@@ -178,7 +150,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task TRAP11_Two_failovers_in_quick_succession_end_with_the_node_that_lives(bool atOnce)
     {
         await using var plane = await StartAsync();
-        await plane.AddNodeAsync("n3");
+        await plane.JoinNodesAsync("n3");
 
         var first = plane.HandleAsync(UrgentQueue.Report("n1"));
         if (!atOnce)
@@ -213,7 +185,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
             });
         }
 
-        await a.JoinAsync("n0", new Uri("http://127.0.0.1:9/"));
+        await a.JoinNodesAsync("n0");
         for (var i = 0; i < 10; i++)
         {
             await a.AddChannelAsync($"ch{i}");
@@ -240,7 +212,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         {
             for (var life = 0; life < 3; life++)
             {
-                Assert.Equal(200, (await (life % 2 == 0 ? a : b).JoinAsync($"n{n}", new Uri("http://127.0.0.1:9/"), $"process-{life}")).Status);
+                Assert.Equal(200, (await (life % 2 == 0 ? a : b).JoinProcessAsync($"n{n}", $"process-{life}")).Status);
                 await a.BeatAsync($"n{n}", life + 1);
             }
         }
@@ -267,7 +239,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
 }

@@ -17,7 +17,6 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     {
         await using var plane = await StartAsync();
         var before = await plane.StateAsync();
-        await plane.Nodes[0].KillAsync();
         plane.ClearCalls();
 
         var outputs = await plane.HandleAsync(UrgentQueue.Report("n1"));
@@ -29,9 +28,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         var moved = before.Channels.Where(c => c.Value.Leader == "n1").Select(c => c.Key).ToList();
         Assert.NotEmpty(moved);
         Assert.All(moved, c => Assert.Equal(("n2", before.Channels[c].Term + 1), (after.Channels[c].Leader, after.Channels[c].Term)));
-        var call = Assert.Single(plane.Nodes[1].Calls);
-        Assert.Equal("open-many", call.Verb);
-        Assert.Equal(moved.Select(c => new ChannelAtTerm(c, after.Channels[c].Term)), call.Many!);
+        Assert.Equal(moved.Select(c => new ChannelAtTerm(c, after.Channels[c].Term)), plane.Network.SingleOpenHintTo("n2"));
         Assert.Null(outputs.DeadLetter);
         Assert.Equal("n1", UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Scope!.NodeId);
     }
@@ -48,7 +45,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         var outputs = await plane.HandleAsync(report);
 
         Assert.Equal(["GET ClusterState"], plane.Storage.Calls);
-        Assert.Empty(plane.Nodes[1].Calls);
+        Assert.Empty(plane.Network.RequestsTo("n2"));
         Assert.Equal(once.Version, (await plane.StateAsync()).Version);
 
         // Sent again: the first delivery may have died before it was.
@@ -83,7 +80,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     public async Task The_queue_time_counts_from_the_observation_and_is_zero_without_one(string report, long queuedMs)
     {
         await using var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), ShiftedTime.Frozen());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
 
         var outputs = await plane.HandleAsync(Encoding.UTF8.GetBytes(report));
 
@@ -105,7 +102,8 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
         Assert.Equal(["GET ClusterState", "PUT ClusterState", "GET ClusterState"], first.Storage.Calls);
         var after = await first.StateAsync();
         Assert.Equal((before.Version + 1, before.Channels["ch1"].Term + 1), (after.Version, after.Channels["ch1"].Term));
-        Assert.Single(first.Nodes[1].Calls);
+        Assert.Empty(first.Network.Requests);
+        Assert.Single(second.Network.RequestsTo("n2"));
         Assert.NotNull(second.Sent.LastIn<ReconcileRequest>(QueueNames.Routine)!.Failover);
         Assert.Null(UrgentQueue.Json<ReconcileRequest>(loser.Reconcile!).Failover);
     }
@@ -115,7 +113,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     {
         await using var plane = await StartAsync();
         await plane.HandleAsync(UrgentQueue.Report("n1"));
-        await plane.JoinAsync("n1", plane.Nodes[0].Endpoint);
+        await plane.JoinNodesAsync("n1");
         var rejoined = await plane.StateAsync();
 
         var outputs = await plane.HandleAsync(
@@ -130,7 +128,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     {
         await using var plane = await StartAsync();
         await plane.HandleAsync(UrgentQueue.Report("n1"));
-        await plane.JoinAsync("n1", plane.Nodes[0].Endpoint);
+        await plane.JoinNodesAsync("n1");
 
         await plane.HandleAsync(UrgentQueue.Report("n1"));
         Assert.False((await plane.StateAsync()).Nodes["n1"].Failed);
@@ -143,29 +141,28 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     public async Task A_new_leader_that_does_not_answer_costs_no_more_than_the_one_deadline()
     {
         await using var plane = await StartAsync(("Failover:OpenTimeoutMs", "50"));
-        var silence = new TaskCompletionSource<ApiError?>();
-        plane.Nodes[1].Intercept = _ => silence.Task;
+        plane.Network.Delay = NodeNetwork.Forever;
 
         var outputs = await plane.HandleAsync(UrgentQueue.Report("n1")).WaitAsync(TimeSpan.FromSeconds(120));
-        silence.SetResult(null);
 
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
         var open = UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover!.Steps.Single(s => s.Name == "Open");
         Assert.Contains("failed to notify", open.Detail, StringComparison.Ordinal);
+        Assert.Single(plane.Network.OpenHintsTo("n2"));
     }
 
     [Fact]
     public async Task A_lost_race_is_planned_again_once_on_what_the_winner_wrote()
     {
         await using var plane = await StartAsync();
-        await plane.AddNodeAsync("n3");
+        await plane.JoinNodesAsync("n3");
         var raced = false;
         plane.Storage.Before = async call =>
         {
             if (call == "PUT ClusterState" && !raced)
             {
                 raced = true;
-                await plane.States.UpdateAsync(s => ClusterMembership.Join(s, "n4", new Uri("http://127.0.0.1:9/"), null, null).State, default);
+                await plane.States.UpdateAsync(s => ClusterMembership.Join(s, "n4", NodeNetwork.EndpointOf("n4"), null, null).State, default);
             }
         };
 
@@ -182,7 +179,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     public async Task Among_equals_the_policy_decides_who_leads(string policy, string leader)
     {
         await using var plane = await StartAsync(("Placement:LeaderPolicy", policy));
-        await plane.AddNodeAsync("n3");
+        await plane.JoinNodesAsync("n3");
         await plane.States.UpdateAsync(
             s => s with
             {
@@ -233,7 +230,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
 }

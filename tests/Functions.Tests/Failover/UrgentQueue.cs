@@ -35,6 +35,7 @@ internal static class UrgentQueue
     public static void ClearCalls(this ControlPlane plane)
     {
         plane.Storage.Clear();
+        plane.Network.Clear();
         foreach (var node in plane.Nodes)
         {
             node.Calls.Clear();

@@ -119,11 +119,7 @@ public sealed class HttpHeartbeatMonitorTests(ModelAccounts storage) : IClassFix
         // The machine has been up for a while.
         _time.Skip(TimeSpan.FromDays(1));
         var plane = await ControlPlane.StartAtAsync(storage.NewAccount(), _time);
-        foreach (var nodeId in nodeIds)
-        {
-            Assert.Equal(200, (await plane.JoinAsync(nodeId, new Uri("http://127.0.0.1:9/"))).Status);
-        }
-
+        await plane.JoinNodesAsync(nodeIds);
         return plane;
     }
 

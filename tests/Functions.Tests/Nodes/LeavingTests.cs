@@ -4,6 +4,7 @@ using Baton.Core.Api;
 using Baton.Functions.Compat;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.Failover;
 using Baton.Functions.Timeline;
 using Baton.Testing;
 
@@ -19,7 +20,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         var before = await plane.StateAsync();
         var mine = before.Channels.Where(c => c.Value.Leader == "n1").Select(c => new HeartbeatChannel(c.Key, c.Value.Term, "leader", 0, 0)).ToList();
         Assert.NotEmpty(mine);
-        Clear(plane);
+        plane.ClearCalls();
 
         var (answer, reconcile) = await LeaveAsync(plane, 1, mine);
 
@@ -28,7 +29,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         Assert.Empty(answer.Assignments);
         var after = await plane.StateAsync();
         Assert.All(mine, c => Assert.Equal(("n2", c.Term + 1), (after.Channels[c.Name].Leader, after.Channels[c.Name].Term)));
-        Assert.Equal(mine.Select(c => new ChannelAtTerm(c.Name, c.Term + 1)), Assert.Single(plane.Nodes[1].Of("open-many")).Many!);
+        Assert.Equal(mine.Select(c => new ChannelAtTerm(c.Name, c.Term + 1)), plane.Network.SingleOpenHintTo("n2"));
         Assert.Equal("n1", reconcile!.Scope!.NodeId);
     }
 
@@ -39,12 +40,12 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
         List<HeartbeatChannel> mine = [new("ch1", 1, "leader", 0, 0)];
         var (first, _) = await LeaveAsync(plane, 1, mine);
         var once = await plane.StateAsync();
-        Clear(plane);
+        plane.ClearCalls();
 
         var (again, reconcile) = await LeaveAsync(plane, 1, mine);
 
         Assert.Equal(["GET ClusterState"], plane.Storage.Calls);
-        Assert.Empty(plane.Nodes[1].Calls);
+        Assert.Empty(plane.Network.RequestsTo("n2"));
         Assert.Equal(once.Version, (await plane.StateAsync()).Version);
         Assert.Equal(first.TakenOver, again.TakenOver);
 
@@ -70,7 +71,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task An_old_incarnation_moves_nothing()
     {
         await using var plane = await StartAsync();
-        await JoinAgainAsync(plane);
+        await plane.JoinNodesAsync("n1");
         var before = await plane.StateAsync();
 
         var (answer, reconcile) = await LeaveAsync(plane, 1, [new("ch1", 1, "leader", 0, 0)]);
@@ -86,14 +87,14 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task With_no_other_node_the_answer_names_nothing_and_the_channels_come_back_with_the_next_join()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
 
         var (answer, _) = await LeaveAsync(plane, 1, [new("ch1", 1, "leader", 0, 0)]);
 
         Assert.Empty(answer.TakenOver!);
         Assert.True((await plane.StateAsync()).Channels["ch1"].Offline);
-        await JoinAgainAsync(plane);
+        await plane.JoinNodesAsync("n1");
         Assert.Equal(("n1", 2L), ((await plane.StateAsync()).Channels["ch1"].Leader, (await plane.StateAsync()).Channels["ch1"].Term));
     }
 
@@ -101,11 +102,9 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_new_leader_that_does_not_answer_costs_no_more_than_the_one_deadline()
     {
         await using var plane = await StartAsync(("Failover:OpenTimeoutMs", "50"));
-        var silence = new TaskCompletionSource<ApiError?>();
-        plane.Nodes[1].Intercept = _ => silence.Task;
+        plane.Network.Delay = NodeNetwork.Forever;
 
         var (answer, _) = await LeaveAsync(plane, 1, [new("ch1", 1, "leader", 0, 0)]).WaitAsync(TimeSpan.FromSeconds(120));
-        silence.SetResult(null);
 
         Assert.Equal(["ch1"], answer.TakenOver!);
     }
@@ -128,7 +127,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
     {
         await using var plane = await StartAsync();
         await LeaveAsync(plane, 1, []);
-        await JoinAgainAsync(plane);
+        await plane.JoinNodesAsync("n1");
 
         Assert.Equal((2L, false), ((await plane.StateAsync()).Nodes["n1"].Incarnation, (await plane.StateAsync()).Nodes["n1"].Failed));
         await plane.RunAsync<Functions.Failover.UrgentFailover, Functions.Failover.UrgentFailoverOutputs>(
@@ -142,20 +141,9 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
-
-    private static void Clear(ControlPlane plane)
-    {
-        plane.Storage.Clear();
-        foreach (var node in plane.Nodes)
-        {
-            node.Calls.Clear();
-        }
-    }
-
-    private static Task<Answer> JoinAgainAsync(ControlPlane plane) => plane.JoinAsync("n1", plane.Nodes[0].Endpoint);
 
     private static async Task<(HeartbeatResponse Answer, ReconcileRequest? Reconcile)> LeaveAsync(ControlPlane plane, long incarnation, IReadOnlyList<HeartbeatChannel> held)
     {

@@ -15,12 +15,12 @@ public sealed class NodeDrillTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task A_node_is_told_to_fail_only_where_another_could_lead_at_once()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
 
         var refused = await plane.SendAsync("POST nodes/n1/drill", "{}");
         Assert.Equal(409, refused.Status);
         Assert.Contains("none for ch1", refused.Problem.Detail, StringComparison.Ordinal);
-        Assert.Empty(plane.Nodes[0].Of("outage"));
+        Assert.Empty(plane.Network.RequestsTo("n1", "/outage"));
 
         await plane.ChangeChannelsAsync(c => c with
         {
@@ -29,21 +29,28 @@ public sealed class NodeDrillTests(ModelAccounts storage) : IClassFixture<ModelA
         });
         var dry = await plane.SendAsync("POST nodes/n1/drill?dryRun=true");
         Assert.All(dry.Read<DrillView>().Preconditions, p => Assert.True(p.Passed, p.Detail));
-        Assert.Empty(plane.Nodes[0].Of("outage"));
+        Assert.Empty(plane.Network.RequestsTo("n1", "/outage"));
 
-        var begun = await plane.SendAsync("POST nodes/n1/drill", """{"outageMs":5000}""", (BatonHeaders.By, "anna"));
+        var unreached = await plane.SendAsync("POST nodes/n1/drill", """{"outageMs":5000}""");
 
-        Assert.Equal(202, begun.Status);
-        Assert.Equal(new OutageRequest(5_000), Assert.Single(plane.Nodes[0].Of("outage")).Order);
+        Assert.Equal(new OutageRequest(5_000), Assert.Single(plane.Network.RequestsTo("n1", "/outage")).BodyAs<OutageRequest>());
+        Assert.Equal(503, unreached.Status);
+        Assert.DoesNotContain(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Drill);
+    }
+
+    [Fact]
+    public async Task The_report_of_a_drill_is_on_the_timeline_with_its_author_and_what_was_lost()
+    {
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         var report = """
             {"nodeId":"n1","channel":"ch1","newLeader":"n2","acknowledged":90,"longestGapMs":400,"errors":0,"lost":1,"doubled":0,
               "misplaced":0,"restored":true}
             """;
-        var id = begun.Read<DrillView>().DrillId;
-        Assert.Equal(200, (await plane.SendAsync($"PUT drills/{id}", report, (BatonHeaders.By, "anna"))).Status);
-        Assert.All((await plane.TimelineAsync()).Where(e => e.Kind == TimelineKinds.Drill), e => Assert.Equal("anna", e.By));
-        var said = (await plane.TimelineAsync()).Where(e => e.Kind == TimelineKinds.Drill).Select(e => e.Summary).ToList();
-        Assert.Equal(2, said.Count);
-        Assert.Contains(said, s => s.StartsWith("The drill of node n1 failed: 1 acknowledged writes are lost", StringComparison.Ordinal));
+
+        Assert.Equal(200, (await plane.SendAsync("PUT drills/drill-1", report, (BatonHeaders.By, "anna"))).Status);
+
+        var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Drill);
+        Assert.Equal("anna", entry.By);
+        Assert.StartsWith("The drill of node n1 failed: 1 acknowledged writes are lost", entry.Summary, StringComparison.Ordinal);
     }
 }

@@ -18,11 +18,11 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task A_node_that_joins_again_gets_a_new_incarnation_and_no_old_term()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
         var first = (await BeatAsync(plane, "n1", 1)).Assignments;
 
-        var again = (await JoinAsync(plane, "n1")).Read<JoinNodeResponse>();
+        var again = (await plane.JoinProcessAsync("n1")).Read<JoinNodeResponse>();
 
         Assert.Equal(2, again.Incarnation);
         Assert.Equal([MetadataChannel.Name, "ch1"], first.Select(a => a.Channel));
@@ -37,7 +37,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         plane.Sent.Away = true;
 
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
 
         Assert.Equal(1, (await plane.StateAsync()).Nodes["n1"].Incarnation);
     }
@@ -46,7 +46,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task A_node_counts_as_heard_of_where_the_replicate_configuration_cannot_be_read_and_a_join_changes_nothing_then()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         var before = await plane.StateAsync();
         var heard = (await plane.Get<HeartbeatStore>().ReadAllAsync(default))["n1"];
         plane.Storage.Before = call => call == "GET ReplicateConfig" ? throw new InvalidDataException("damaged") : Task.CompletedTask;
@@ -55,7 +55,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         Assert.Null(answer.Replication);
         Assert.True((await plane.Get<HeartbeatStore>().ReadAllAsync(default))["n1"] > heard);
-        await Assert.ThrowsAnyAsync<Exception>(() => JoinAsync(plane, "n1"));
+        await Assert.ThrowsAnyAsync<Exception>(() => plane.JoinProcessAsync("n1"));
         Assert.Equal(before.Version, (await plane.StateAsync()).Version);
     }
 
@@ -106,14 +106,14 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task A_channel_is_created_once_led_and_its_leader_told()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        var node = await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
 
         var created = await CreateAsync(plane, "ch1");
         var again = await CreateAsync(plane, "ch1");
 
         Assert.Equal((201, 200), (created.Status, again.Status));
         Assert.Equal(("n1", 1L, ChannelAvailability.Online), (created.Read<ChannelView>().Leader, created.Read<ChannelView>().Term, created.Read<ChannelView>().Status));
-        Assert.Equal(1, Assert.Single(node.Of("open")).Open!.Term);
+        Assert.Equal(1, Assert.Single(plane.Network.RequestsTo("n1", "/channels/ch1/open")).BodyAs<OpenChannelRequest>().Term);
     }
 
     [Fact]
@@ -122,29 +122,16 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
         Assert.Equal(ChannelAvailability.Offline, (await CreateAsync(plane, "ch1")).Read<ChannelView>().Status);
 
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
 
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
-    }
-
-    [Fact]
-    public async Task A_channel_is_created_while_clusters_replicate_and_does_not_stand_in_a_promotions_way()
-    {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-
-        var created = await CreateAsync(plane, "ch3");
-        var forced = await plane.UpdateAsync(Clusters.BAlone, force: true);
-
-        Assert.Equal((201, 200), (created.Status, forced.Status));
-        Assert.Equal(["ch1_vcontrol", "ch2", "ch3"], plane.Logs.Appended.Select(a => a.VChannel).Order(StringComparer.Ordinal), StringComparer.Ordinal);
     }
 
     [Fact]
     public async Task A_long_poll_of_the_route_ends_with_the_change_and_without_one_in_304()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var version = (await plane.StateAsync()).Version;
 
         var waiting = Enumerable.Range(0, 5).Select(_ => RouteAsync(plane, $"?since={version}&waitMs=60000")).ToList();
@@ -163,14 +150,14 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task The_route_names_each_leaders_incarnation_and_the_channels_that_have_none()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
         var online = (await RouteAsync(plane, "?since=0&waitMs=0")).Read<RouteView>();
         await plane.HandleAsync(UrgentQueue.Report("n1"));
         var offline = (await RouteAsync(plane, "?since=0&waitMs=0")).Read<RouteView>();
 
         Assert.Equal([MetadataChannel.Name, "ch1"], online.Channels.Keys.Order(StringComparer.Ordinal));
-        Assert.All(online.Channels.Values, c => Assert.Equal(new RouteEntry(plane.Nodes[0].Endpoint, "n1", 1, 1), c));
+        Assert.All(online.Channels.Values, c => Assert.Equal(new RouteEntry(NodeNetwork.EndpointOf("n1"), "n1", 1, 1), c));
         Assert.Empty(online.Offline!);
         Assert.Empty(offline.Channels);
         Assert.Equal([MetadataChannel.Name, "ch1"], offline.Offline!);
@@ -180,7 +167,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task Nobody_waiting_means_no_reads()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var version = (await plane.StateAsync()).Version;
         Assert.Equal(304, (await RouteAsync(plane, $"?since={version}&waitMs=30")).Status);
 
@@ -197,7 +184,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task The_topology_shows_nodes_channels_and_role()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         var view = (await plane.CallAsync<TopologyRead>((f, r) => f.RunAsync(r, default))).Read<TopologyView>();
 
@@ -211,8 +198,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task The_topology_shows_how_far_each_replica_is_by_its_own_account()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
-        await plane.AddNodeAsync("n2");
+        await plane.JoinNodesAsync("n1", "n2");
         await plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));
         var before = await ReplicaAsync(plane);
         var beat = new HeartbeatRequest(1, [new HeartbeatChannel("ch1", 1, "replica", 41, 42, 1, 7, FollowState.Following), new HeartbeatChannel("ch2", 1, "replica", 99, 99)]);
@@ -229,7 +215,7 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task Probes_tell_a_secondary_from_a_primary()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         Assert.Equal(200, (await PrimaryAsync(plane)).Status);
         await plane.PutInForceAsync(Clusters.AToB);
 
@@ -262,8 +248,6 @@ public sealed class NodeTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     private static Task<Answer> ReportAsync(ControlPlane plane) =>
         plane.CallAsync<NodeFailed>(
             (f, r) => f.RunAsync(r, default), new NodeFailedRequest("reset", "gateway", "e-1", 3), ("nodeId", "n1"));
-
-    private static Task<Answer> JoinAsync(ControlPlane plane, string nodeId) => plane.JoinAsync(nodeId, plane.Nodes[0].Endpoint);
 
     private static async Task<HeartbeatResponse> BeatAsync(ControlPlane plane, string nodeId, long incarnation) =>
         (

@@ -20,9 +20,9 @@ public sealed class WrongClockTests(ModelAccounts storage) : IClassFixture<Model
         var clock = new ShiftedTime();
         clock.Set(TimeSpan.FromHours(hours));
         await using var wrong = await ControlPlane.StartAtAsync(right.Account, new StorageTime(clock));
-        await right.AddNodeAsync("dead");
-        await right.AddNodeAsync("n1");
-        await wrong.AddNodeAsync("n2");
+        await right.JoinNodesAsync("dead");
+        await right.JoinNodesAsync("n1");
+        await wrong.JoinNodesAsync("n2");
         var deadSince = DateTimeOffset.UtcNow.AddHours(-Math.Abs(hours));
         await NodeRow.WriteAsync(right.Get<ControlPlaneTables>().Nodes, "dead", new(deadSince, []), default);
 

@@ -46,7 +46,7 @@ public sealed class RequestTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task TRAP2_An_urgent_message_is_handled_while_every_routine_one_and_the_pass_itself_are_stuck()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var stuck = new TaskCompletionSource();
         plane.Storage.Before = call => call.EndsWith("Operations", StringComparison.Ordinal) ? stuck.Task : Task.CompletedTask;
         var routine = Enumerable.Range(0, 500).Select(_ => plane.AskAsync()).ToList();

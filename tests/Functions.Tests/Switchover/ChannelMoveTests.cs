@@ -27,8 +27,8 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal(before.Version + 1, after.Version);
         Assert.Equal(("n2", before.Channels["ch1"].Term + 1), (after.Channels["ch1"].Leader, after.Channels["ch1"].Term));
         Assert.Equal(new ReplicaState("n1", ReplicaMode.Async, ReplicaProgress.Disconnected, 0), Assert.Single(after.Channels["ch1"].Replicas));
-        Assert.Equal([new ChannelAtTerm("ch1", 2)], Assert.Single(plane.Nodes[1].Calls).Many!);
-        Assert.Empty(plane.Nodes[0].Calls);
+        Assert.Equal([new ChannelAtTerm("ch1", 2)], plane.Network.SingleOpenHintTo("n2"));
+        Assert.Empty(plane.Network.RequestsTo("n1"));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Moved);
     }
 
@@ -84,6 +84,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
 
         Assert.Equal(OperationStatus.Succeeded, (await plane.Operations.ReadAsync(id, default))!.Status);
         Assert.Equal(("n2", 2L), ((await plane.StateAsync()).Channels["ch1"].Leader, (await plane.StateAsync()).Channels["ch1"].Term));
+        Assert.Contains(new ChannelAtTerm("ch1", 2), plane.Network.OpenHintsTo("n2").SelectMany(hint => hint));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Moved);
     }
 
@@ -99,7 +100,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
 
         Assert.True(lost);
         Assert.Equal(("n2", 2L), ((await plane.StateAsync()).Channels["ch1"].Leader, (await plane.StateAsync()).Channels["ch1"].Term));
-        Assert.Single(plane.Nodes[1].Of("open-many"));
+        Assert.Single(plane.Network.OpenHintsTo("n2"));
     }
 
     [Theory]
@@ -108,7 +109,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task A_failover_in_the_middle_wins(string before)
     {
         await using var plane = await StartAsync();
-        await plane.AddNodeAsync("n3");
+        await plane.JoinNodesAsync("n3");
         plane.Engine.BeforeActivity = async name =>
         {
             if (name == before)
@@ -154,7 +155,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
             }
             else if (looks == 4)
             {
-                await plane.BeatAllAsync();
+                await plane.SendHeartbeatsAsync();
             }
         };
 
@@ -207,7 +208,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     {
         await using var plane = await StartAsync();
         plane.Time.Stop();
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         plane.Storage.Before = _ =>
         {
             plane.Time.Advance(TimeSpan.FromSeconds(10));
@@ -220,8 +221,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
-        await plane.AddNodeAsync("n2");
+        await plane.JoinNodesAsync("n1", "n2");
         var created = await plane.CallAsync<Functions.Channels.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(2), ("name", "ch1"));
         Assert.Equal("n1", created.Read<ChannelView>().Leader);
         plane.ClearCalls();
@@ -230,7 +230,7 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     }
 
     // The nodes go on beating.
-    private static Task ConfirmAsync(ControlPlane plane, string activity) => activity == nameof(ConfirmMoved) ? plane.BeatAllAsync() : Task.CompletedTask;
+    private static Task ConfirmAsync(ControlPlane plane, string activity) => activity == nameof(ConfirmMoved) ? plane.SendHeartbeatsAsync() : Task.CompletedTask;
 
     private static Task<Answer> AskAsync(ControlPlane plane, string channel, string? to) =>
         plane.CallAsync<ChannelMove>((f, r) => f.RunAsync(r, plane.Engine, default), new MoveChannelRequest(to), ("name", channel));

@@ -23,7 +23,8 @@ public sealed class NodeDrainTests(ModelAccounts storage) : IClassFixture<ModelA
 
         Assert.Equal((OperationStatus.Succeeded, null), (operation.Status, operation.Error));
         Assert.Equal(["Drain", "Open", "Confirm", "Report"], operation.Steps.Select(s => s.Name));
-        Assert.Equal(200, (await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-2")).Status);
+        Assert.Contains(new ChannelAtTerm("ch1", 2), Assert.Single(plane.Network.OpenHintsTo("n2")));
+        Assert.Equal(200, (await plane.JoinProcessAsync("n1", "process-2")).Status);
         await plane.AddChannelAsync("ch3");
         var state = await plane.StateAsync();
         Assert.All(state.Channels.Values, c => Assert.Equal("n2", c.Leader));
@@ -79,13 +80,13 @@ public sealed class NodeDrainTests(ModelAccounts storage) : IClassFixture<ModelA
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.Engine.BeforeActivity = name => ConfirmAsync(plane, name);
         return plane;
     }
 
     private static Task ConfirmAsync(ControlPlane plane, string activity) =>
-        activity == nameof(ConfirmMoved) ? plane.BeatAllAsync() : Task.CompletedTask;
+        activity == nameof(ConfirmMoved) ? plane.SendHeartbeatsAsync() : Task.CompletedTask;
 
     private static async Task<Operation> DrainAsync(ControlPlane plane)
     {

@@ -31,8 +31,8 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal(before.Version + 2, after.Version);
         Assert.All(after.Channels.Values, c => Assert.Equal("n2", c.Leader));
         Assert.NotNull(after.Nodes["n1"].RemovedAt);
-        Assert.Single(plane.Nodes[1].Of("open-many"));
-        Assert.Empty(plane.Nodes[0].Calls);
+        Assert.Single(plane.Network.OpenHintsTo("n2"));
+        Assert.Empty(plane.Network.RequestsTo("n1"));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.NodeRemoved);
 
         // Its copies are made elsewhere by a reconciliation, which is asked for.
@@ -63,8 +63,8 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         await RemoveAsync(plane);
 
         var beat = (await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>();
-        var same = await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-1");
-        var other = await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-2");
+        var same = await plane.JoinProcessAsync("n1", "process-1");
+        var other = await plane.JoinProcessAsync("n1", "process-2");
 
         Assert.Equal((true, false), (beat.Removed, beat.MustRejoin));
         Assert.Equal((409, 200), (same.Status, other.Status));
@@ -81,7 +81,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.Equal(OperationStatus.Succeeded, (await RemoveAsync(plane)).Status);
         Assert.Equal(removed.Version, (await plane.StateAsync()).Version);
 
-        await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-2");
+        await plane.JoinProcessAsync("n1", "process-2");
         Assert.Equal(OperationStatus.Succeeded, (await RemoveAsync(plane)).Status);
         Assert.NotNull((await plane.StateAsync()).Nodes["n1"].RemovedAt);
     }
@@ -111,6 +111,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.NotNull(state.Nodes["n1"].RemovedAt);
         Assert.All(state.Channels.Values, c => Assert.Equal("n2", c.Leader));
         Assert.Equal(2, state.Channels["ch1"].Term);
+        Assert.Contains(new ChannelAtTerm("ch1", 2), plane.Network.OpenHintsTo("n2").SelectMany(hint => hint));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.NodeRemoved);
     }
 
@@ -118,7 +119,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task A_crash_between_the_state_and_its_note_still_waits_for_those_who_take_over_what_the_node_serves()
     {
         await using var plane = await StartAsync();
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         var lost = false;
         plane.Storage.Refuse = call => call == "POST Operations" && plane.States.ReadAsync(default).Result.State.Nodes["n1"].Draining && !lost && (lost = true) ? 400 : null;
 
@@ -134,7 +135,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task Without_another_live_node_it_is_refused_at_once()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
 
         var answer = await AskAsync(plane, "n1");
@@ -273,7 +274,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
 
             // By the test's clock, so that fewer looks fill the ten minutes.
             plane.Time.Advance(TimeSpan.FromSeconds(3));
-            return plane.BeatAllAsync();
+            return plane.SendHeartbeatsAsync();
         };
 
         var operation = await RemoveAsync(plane);
@@ -290,7 +291,6 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     {
         await using var plane = await StartAsync();
         Assert.Equal(404, (await AskAsync(plane, "nobody")).Status);
-        await plane.Nodes[0].KillAsync();
         await plane.HandleAsync(UrgentQueue.Report("n1"));
 
         Assert.Equal(OperationStatus.Succeeded, (await RemoveAsync(plane)).Status);
@@ -310,9 +310,9 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         await plane.AddChannelAsync("ch3");
-        Assert.Equal(200, (await plane.JoinAsync("n1", plane.Nodes[0].Endpoint, "process-1")).Status);
+        Assert.Equal(200, (await plane.JoinProcessAsync("n1", "process-1")).Status);
         await plane.States.UpdateAsync(
             s => s with
             {
@@ -330,7 +330,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
     private async Task<ControlPlane> StartWithCopiesAsync()
     {
         var plane = await StartAsync();
-        await plane.AddNodeAsync("n3");
+        await plane.JoinNodesAsync("n3");
         await plane.States.UpdateAsync(
             s => s with
             {
@@ -361,7 +361,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
 
     private static async Task<OperationHead> HeadAsync(ControlPlane plane, string id) => (await plane.Operations.ReadHeadAsync(id, default))!;
 
-    private static Task ConfirmAsync(ControlPlane plane, string activity) => activity == nameof(ConfirmMoved) ? plane.BeatAllAsync() : Task.CompletedTask;
+    private static Task ConfirmAsync(ControlPlane plane, string activity) => activity == nameof(ConfirmMoved) ? plane.SendHeartbeatsAsync() : Task.CompletedTask;
 
     private static async Task<TopologyView> TopologyAsync(ControlPlane plane) => (await plane.CallAsync<TopologyRead>((f, r) => f.RunAsync(r, default))).Read<TopologyView>();
 

@@ -1,18 +1,18 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
+using Baton.Functions.Cdc;
 using Baton.Functions.Switchover;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Timeline;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Switchover;
 
-/// <summary><c>/api/switchover</c>: b is the primary of a.</summary>
+/// <summary><c>/api/switchover</c>: b is the primary of a. Cluster.Tests has the switchovers that run to their end.</summary>
 public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
-    public async Task At_its_time_and_not_before_the_clusters_change_places()
+    public async Task At_its_time_and_not_before_its_operation_starts()
     {
         await using var plane = await StartAsync();
         await ScheduleAsync(plane, TimeSpan.FromHours(1));
@@ -20,14 +20,13 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         Assert.Null(await LookAsync(plane));
         plane.Time.Advance(TimeSpan.FromMinutes(55));
         Assert.InRange((await LookAsync(plane))!.Value.TotalSeconds, 1, 300);
-        Assert.Equal(ClusterRole.Primary, await RoleAsync(plane));
+        Assert.Empty(plane.Engine.InstanceIds);
         plane.Time.Advance(TimeSpan.FromMinutes(5));
         await BeatAsync(plane, CdcPhase.Shipping);
         Assert.Null(await LookAsync(plane));
 
         var begun = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Switchover && e.OperationId is not null);
-        await ForcedPromotionTests.FinishedAsync(plane, begun.OperationId!);
-        Assert.Equal(ClusterRole.Secondary, await RoleAsync(plane));
+        Assert.Equal([$"{begun.OperationId}-1"], plane.Engine.InstanceIds);
         Assert.Null((await plane.SendAsync("GET switchover")).Read<SwitchoverView>().Scheduled);
     }
 
@@ -44,7 +43,7 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
 
         await LookAsync(plane);
 
-        Assert.Equal(ClusterRole.Primary, await RoleAsync(plane));
+        Assert.Empty(plane.Engine.InstanceIds);
         Assert.Contains(
             await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Switchover && e.Summary.Contains(reason, StringComparison.Ordinal));
         Assert.Equal(404, (await plane.SendAsync("DELETE switchover")).Status);
@@ -65,29 +64,14 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         Assert.Equal((409, 400), ((await PutAsync(plane, "c", at)).Status, (await PutAsync(plane, "a", at.AddDays(-1))).Status));
     }
 
-    [Fact]
-    public async Task One_whose_look_died_after_it_was_decided_is_the_same_operation_in_the_next()
-    {
-        await using var plane = await StartAsync();
-        await ScheduleAsync(plane, TimeSpan.FromMinutes(1));
-        plane.Time.Advance(TimeSpan.FromMinutes(1));
-        await BeatAsync(plane, CdcPhase.Shipping);
-        plane.Storage.Refuse = call => call == "POST Timeline" ? 403 : null;
-        await Assert.ThrowsAnyAsync<Exception>(() => LookAsync(plane));
-        plane.Storage.Refuse = _ => null;
-
-        await LookAsync(plane);
-
-        var begun = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Switchover && e.OperationId is not null);
-        await ForcedPromotionTests.FinishedAsync(plane, begun.OperationId!);
-        Assert.Equal(ClusterRole.Secondary, await RoleAsync(plane));
-    }
-
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        await plane.WithTwoChannelsAsync();
+        await plane.PutInForceAsync(Clusters.BToA);
+        var version = (await plane.MetaAsync()).Version;
+        var task = new CdcTask("ch1", "a", "x1", Clusters.A.Uri!, "", 1, 1, 1, version, CdcTaskState.Running, plane.Time.GetUtcNow());
+        await plane.Get<CdcTaskStore>().WriteAsync([], [task, task with { Channel = "ch2", TargetChannel = "x2" }], default);
         return plane;
     }
 
@@ -103,9 +87,6 @@ public sealed class ScheduledSwitchoverTests(ModelAccounts storage) : IClassFixt
         (f, r) => f.RunAsync(r, default), new ScheduleSwitchoverRequest(to, at));
 
     private static Task<TimeSpan?> LookAsync(ControlPlane plane) => plane.Get<SwitchoverSchedule>().RunAsync(plane.Engine, default);
-
-    private static async Task<ClusterRole> RoleAsync(ControlPlane plane) =>
-        ReplicateRoles.RoleOf((await plane.MetaAsync()).Configuration, ControlPlane.ClusterId);
 
     // Both leaders say how their tasks stand.
     private static async Task BeatAsync(ControlPlane plane, CdcPhase phase)

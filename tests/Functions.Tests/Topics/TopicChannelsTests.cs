@@ -19,9 +19,9 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task The_first_join_brings_the_metadata_and_every_answer_says_who_leads_it()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        var n1 = await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
 
-        var joined = (await plane.JoinAsync("n2", n1.Endpoint)).Read<JoinNodeResponse>();
+        var joined = (await plane.JoinProcessAsync("n2")).Read<JoinNodeResponse>();
         var beat = (await plane.BeatAsync("n2", 1)).Read<HeartbeatResponse>();
         var state = await plane.StateAsync();
         await plane.HandleAsync(UrgentQueue.Report("n2"));
@@ -30,7 +30,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
 
         Assert.Equal((-1, "n1", 1L, 1), (state.Channels[MetadataChannel.Name].Index, state.Channels[MetadataChannel.Name].Leader, state.Channels[MetadataChannel.Name].Term, state.Channels.Count));
         Assert.Equal(2, state.Version);
-        Assert.Equal(new LeaderHint("n1", n1.Endpoint, 1), joined.Metadata);
+        Assert.Equal(new LeaderHint("n1", NodeNetwork.EndpointOf("n1"), 1), joined.Metadata);
         Assert.Equal(joined.Metadata, beat.Metadata);
         Assert.Null(alone.Metadata);
     }
@@ -39,12 +39,12 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task A_cluster_of_an_older_version_gets_the_metadata_with_its_next_join()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         await plane.States.UpdateAsync(s => s with { Version = s.Version + 1, Channels = s.PChannels.ToDictionary(StringComparer.Ordinal) }, default);
         Assert.Null((await plane.BeatAsync("n1", 1)).Read<HeartbeatResponse>().Metadata);
         var before = await plane.StateAsync();
 
-        var joined = (await plane.JoinAsync("n1", plane.Nodes[0].Endpoint)).Read<JoinNodeResponse>();
+        var joined = (await plane.JoinProcessAsync("n1")).Read<JoinNodeResponse>();
 
         var after = await plane.StateAsync();
         Assert.Equal(before.Version + 1, after.Version);
@@ -56,7 +56,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task The_metadata_is_no_channel_of_the_clients_but_can_be_moved()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
 
         var created = await plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", MetadataChannel.Name));
         var configured = await plane.UpdateAsync(Clusters.BAlone, dryRun: true);
@@ -65,7 +65,8 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         await Until.TrueAsync(async () => (await plane.StateAsync()).Channels[MetadataChannel.Name] is { Leader: "n2", Term: 2 });
 
         Assert.Equal((400, 200, 400, 202), (created.Status, configured.Status, named.Status, moved.Status));
-        await Until.TrueAsync(() => Task.FromResult(plane.Nodes[1].Open.GetValueOrDefault(MetadataChannel.Name) == 2));
+        await Until.TrueAsync(() => Task.FromResult(plane.Network.OpenHintsTo("n2").Count > 0));
+        Assert.Equal([new ChannelAtTerm(MetadataChannel.Name, 2)], plane.Network.OpenHintsTo("n2")[0]);
     }
 
     [Fact]
@@ -86,7 +87,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Equal(["orders-0", "orders-1", "orders-2", "orders-3"], created.Channels.Select(c => c.Name));
         Assert.All(created.Channels, c => Assert.Equal((5L, 1L, 1, ChannelAvailability.Online), (c.TopicId, c.Term, c.Replicas.Count, c.Status)));
         Assert.Equal(created.Channels.Select(c => (c.Name, c.Leader)), again.Channels.Select(c => (c.Name, c.Leader)));
-        Assert.All(plane.Nodes, n => Assert.Equal([2, 2], n.Of("open-many").Select(c => c.Many!.Count)));
+        Assert.All(["n1", "n2"], n => Assert.Equal([2, 2], plane.Network.OpenHintsTo(n).Select(hint => hint.Count)));
         Assert.Equal([0, 1, 2, 3], (await plane.StateAsync()).PChannels.Select(c => c.Value.Index).Order());
         Assert.Equal(5, (await TopologyAsync(plane)).Channels.Single(c => c.Name == "orders-3").TopicId);
     }
@@ -105,10 +106,10 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task Leaders_that_cannot_be_told_are_no_reason_to_fail()
     {
         await using var plane = await StartAsync();
-        await plane.Nodes[0].KillAsync();
 
         var created = await CreateAsync(plane, Orders);
 
+        Assert.Single(plane.Network.OpenHintsTo("n1"));
         Assert.Equal((200, 4), (created.Status, created.Read<TopicChannelsResponse>().Channels.Count));
     }
 
@@ -227,15 +228,14 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
 
         Assert.Equal((200, 400, 200), (created.Status, refused.Status, deleted.Status));
         Assert.Equal([500, 500], created.Read<TopicChannelsResponse>().Channels.CountBy(c => c.Leader!).Select(c => c.Value));
-        Assert.All(plane.Nodes, n => Assert.Equal(500, Assert.Single(n.Of("open-many")).Many!.Count));
+        Assert.All(["n1", "n2"], n => Assert.Equal(500, plane.Network.SingleOpenHintTo(n).Count));
         Assert.Empty((await plane.StateAsync()).PChannels);
     }
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
-        await plane.AddNodeAsync("n1");
-        await plane.AddNodeAsync("n2");
+        await plane.JoinNodesAsync("n1", "n2");
         return plane;
     }
 

@@ -14,7 +14,7 @@ public sealed class FullStateRowTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task A_cluster_above_the_limit_refuses_channels_by_both_routes_and_still_accepts_a_join()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        var node = await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         var before = await AddChannelsAsync(plane, 7_000, i => new ChannelState("elsewhere", 1, 7, [], i));
 
         var channel = await plane.CallAsync<ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", "more"));
@@ -22,7 +22,7 @@ public sealed class FullStateRowTests(ModelAccounts storage) : IClassFixture<Mod
             (f, r) => f.RunAsync(r, default), new CreateTopicChannelsRequest(1, [new TopicChannel("orders-0", 5, 1)]));
 
         Assert.Equal((409, 409, before.Version), (channel.Status, topic.Status, (await plane.StateAsync()).Version));
-        Assert.Equal(200, (await plane.JoinAsync("n2", node.Endpoint)).Status);
+        Assert.Equal(200, (await plane.JoinProcessAsync("n2")).Status);
     }
 
     [Fact]
