@@ -7,9 +7,13 @@ namespace Baton.Cli;
 /// <param name="Transport">The network.</param>
 /// <param name="Variable">The environment's variables.</param>
 /// <param name="Output">Standard output.</param>
-/// <param name="Error">Standard error. There is no input.</param>
+/// <param name="Error">Standard error.</param>
 internal sealed record MachinePorts(
-    TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output, TextWriter Error);
+    TimeProvider Time, ITransport Transport, Func<string, string?> Variable, TextWriter Output, TextWriter Error)
+{
+    /// <summary>Standard input.</summary>
+    public TextReader Input { get; init; } = TextReader.Null;
+}
 
 /// <summary>What the running command takes from its machine. Commands are static, so it flows with their calls.</summary>
 internal static class Machine
@@ -25,7 +29,7 @@ internal static class Machine
 
     public static TextWriter Error => Ports.Value?.Error ?? Console.Error;
 
-    public static TextReader Input => Ports.Value is null ? Console.In : TextReader.Null;
+    public static TextReader Input => Ports.Value?.Input ?? Console.In;
 
     public static string? Variable(string name) =>
         Ports.Value is { } ports ? ports.Variable(name) : Environment.GetEnvironmentVariable(name);

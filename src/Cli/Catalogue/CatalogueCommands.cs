@@ -32,31 +32,35 @@ internal static class CatalogueCommands
 
         var groups = await MetadataClient.AllAsync(asked.Cluster, "groups", a => a.Groups, cancellationToken);
         var lag = await GroupLag.ReadAsync(asked.Cluster, null, cancellationToken);
-        asked.Print(groups.Select(lag.AddTo), () =>
-        {
-            var table = Lines.Columns("GROUP", "STATE", "MEMBERS", "GENERATION", "LEADER", "PROTOCOL");
-            foreach (var group in groups)
-            {
-                table.AddRow(
-                    Printable.Cell(group.GroupId),
-                    StateOf(group),
-                    Lines.Number(group.Members.Count),
-                    Lines.Number(group.Generation),
-                    Printable.Cell(group.Leader ?? "-"),
-                    Printable.Cell(group.Type ?? "classic"));
-            }
-
-            asked.Output.Rows(table, "group");
-            lag.Print(asked.Output);
-        });
+        asked.Print(groups.Select(lag.AddTo), () => Print(asked.Output, groups, lag));
         return ExitCode.Clean;
+    }
+
+    /// <summary>Prints one row for each group.</summary>
+    public static void Print(Output output, IEnumerable<GroupView> groups, GroupLag lag)
+    {
+        var table = Lines.Columns("GROUP", "STATE", "MEMBERS", "GENERATION", "LEADER", "PROTOCOL");
+        foreach (var group in groups)
+        {
+            table.AddRow(
+                Printable.Cell(group.GroupId),
+                StateOf(group),
+                Lines.Number(group.Members.Count),
+                Lines.Number(group.Generation),
+                Printable.Cell(group.Leader ?? "-"),
+                Printable.Cell(group.Type ?? "classic"));
+        }
+
+        output.Rows(table, "group");
+        lag.Print(output);
     }
 
     // The API has only the classic protocol's states, since earlier releases cannot read others.
     private static string StateOf(GroupView group) =>
         group is { Type: not null, State: GroupState.CompletingRebalance } ? "Reconciling" : $"{group.State}";
 
-    private static void Print(Output output, GroupView group, GroupLag lag)
+    /// <summary>Prints a group with its members and offsets.</summary>
+    public static void Print(Output output, GroupView group, GroupLag lag)
     {
         var protocol = group.Type is null ? "" : $", {group.Type} protocol{(group.Assignor is { } name ? $", {name} assignor" : "")}";
         output.Line(Printable.Plain($"{group.GroupId}  {StateOf(group)}, generation {group.Generation}{protocol}"));

@@ -31,7 +31,8 @@ internal static class OidcFindings
         return Compare(servers, [.. notChecked.OfType<string>()]);
     }
 
-    private static Finding Compare(List<Server> servers, List<string> notChecked)
+    /// <summary>The finding for the servers that have reported their settings.</summary>
+    public static Finding Compare(List<Server> servers, List<string> notChecked)
     {
         var groups = servers.GroupBy(s => s.Oidc.Digest, StringComparer.Ordinal).ToList();
         if (groups.Count > 1)
@@ -69,5 +70,6 @@ internal static class OidcFindings
         return [.. (await Task.WhenAll(samples)).OfType<GatewayHealth>().Distinct()];
     }
 
-    private sealed record Server(string Name, OidcSummary Oidc);
+    /// <summary>A gateway or a node.</summary>
+    public sealed record Server(string Name, OidcSummary Oidc);
 }

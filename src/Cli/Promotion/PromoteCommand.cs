@@ -142,7 +142,7 @@ internal static class PromoteCommand
                 }
                 else
                 {
-                    Print(asked, answer, source, hasWonWitness: witness is not null);
+                    PrintResult(asked.Output, answer, source, asked.Cluster.Now, asked.Parsed.GetValue(KeepAll), witness is not null);
                 }
             });
         }
@@ -254,9 +254,11 @@ internal static class PromoteCommand
     private static string ClientsSwitch(string id) =>
         $"Kafka clients that have {id} in bootstrap.servers switch automatically. Point other writers at {id}.";
 
-    private static void Print(Asked asked, UpdateReplicateConfigurationResponse answer, string source, bool hasWonWitness)
+    /// <summary>Prints the report of a secondary's promotion.</summary>
+    public static void PrintResult(
+        Output output, UpdateReplicateConfigurationResponse answer, string source, DateTimeOffset now, bool keepsAll, bool hasWonWitness)
     {
-        var (output, losesNothing) = (asked.Output, hasWonWitness && IsLossless(answer.Promotion));
+        var losesNothing = hasWonWitness && IsLossless(answer.Promotion);
         output.Console.MarkupLine($"[green]{Printable.Cell(answer.Meta.ClusterId)} accepts writes.[/]");
         if (answer.Promotion is { } report)
         {
@@ -267,8 +269,8 @@ internal static class PromoteCommand
             output.Line(losesNothing ? NoLoss(source) : PossibleLoss.Summary(report, source));
             if (!losesNothing && report.Topics is { } topics)
             {
-                PartitionLoss.Print(output, topics, source, asked.Cluster.Now);
-                foreach (var line in PromotionModeText.After(topics, source, asked.Parsed.GetValue(KeepAll)))
+                PartitionLoss.Print(output, topics, source, now);
+                foreach (var line in PromotionModeText.After(topics, source, keepsAll))
                 {
                     output.Line(Printable.Plain(line));
                 }

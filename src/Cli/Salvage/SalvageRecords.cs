@@ -25,6 +25,12 @@ internal static class SalvageRecords
         }
     }
 
+    /// <summary>Whether a partition's message belongs to the range.</summary>
+    /// <remarks>The other cluster may have an HTTP transaction's messages and lack its commit, so the commit's LSN counts.</remarks>
+    public static bool IsSalvage(ReadMessage message, SalvageRange range) => message.Type != WalRecordType.AlterReplicateConfig
+        && Holds(range, message.CommitLsn ?? message.Lsn)
+        && (range.TxnId is null || message.TxnId == range.TxnId);
+
     // A transaction's messages come where it was committed, which may be far behind the range that they stand in.
     private static async Task OfChannelAsync(Output output, ChannelClient client, string channel, SalvageRange range, CancellationToken ct)
     {
@@ -47,7 +53,6 @@ internal static class SalvageRecords
         }
     }
 
-    // The other cluster may have an HTTP transaction's messages and lack its commit, so a message belongs where it became visible.
     private static async Task OfPartitionAsync(
         Output output, ChannelClient client, ChannelSalvage partition, SalvageRange range, CancellationToken ct)
     {
@@ -55,8 +60,7 @@ internal static class SalvageRecords
         while (from <= range.LastLsn)
         {
             var read = await client.GetAsync<ReadResponse>(channel, $"messages?from={from}&max={Page}&salvage=true", ct);
-            var messages = read.Messages.Where(m => m.Type != WalRecordType.AlterReplicateConfig && Holds(range, m.CommitLsn ?? m.Lsn));
-            foreach (var message in messages.Where(m => range.TxnId is null || m.TxnId == range.TxnId))
+            foreach (var message in read.Messages.Where(m => IsSalvage(m, range)))
             {
                 output.Line(JsonSerializer.Serialize(new { topic, channel, offset = Offsets.Of(message.Lsn), message }, BatonJson.Options));
             }

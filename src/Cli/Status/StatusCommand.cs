@@ -58,20 +58,23 @@ internal static class StatusCommand
         var sight = asked.Parsed.GetValue(Watch)
             ? await ClusterSight.LookAsync(asked.Cluster, TimeSpan.Zero, replicas, cancellationToken)
             : await ClusterSight.SettledAsync(asked.Cluster, cancellationToken);
-        asked.Print(sight, () => Print(asked, sight));
+        asked.Print(sight, () =>
+        {
+            if (asked.Parsed.GetValue(Watch))
+            {
+                asked.Output.Clear();
+            }
+
+            var most = asked.Parsed.GetValue(All) ? int.MaxValue : MostRows;
+            Print(asked.Output.Console, sight, most, id => OperationWatch.Following(asked, id));
+        });
         asked.Output.Flush();
         return sight.Problems.Count == 0 ? ExitCode.Clean : ExitCode.Wrong;
     }
 
-    private static void Print(Asked asked, ClusterSight sight)
+    /// <summary>Prints the screen, with at most <paramref name="most"/> rows in a table.</summary>
+    public static void Print(IAnsiConsole console, ClusterSight sight, int most, Func<string, string> commandToFollow)
     {
-        var console = asked.Output.Console;
-        var most = asked.Parsed.GetValue(All) ? int.MaxValue : MostRows;
-        if (asked.Parsed.GetValue(Watch))
-        {
-            asked.Output.Clear();
-        }
-
         var configuration = sight.Configuration;
         console.MarkupLine(
             $"[bold]{Printable.Cell(configuration.ClusterId)}[/]  {Role(sight)}, configuration {Lines.Number(configuration.Version)}"
@@ -103,7 +106,7 @@ internal static class StatusCommand
 
         foreach (var operation in sight.Operations.Take(MostOperations))
         {
-            var doing = $"{operation.Id}, {OperationCommand.StepOf(operation)}. {OperationWatch.Following(asked, operation.Id)}";
+            var doing = $"{operation.Id}, {OperationCommand.StepOf(operation)}. {commandToFollow(operation.Id)}";
             console.MarkupLine($"[yellow]Running:[/] {Printable.Cell(doing)}");
         }
 

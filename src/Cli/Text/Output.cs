@@ -10,7 +10,8 @@ internal sealed class Output : IDisposable
     private const int RedirectedWidth = 200;
     private readonly TextWriter _writer;
 
-    private Output(TextWriter writer)
+    /// <summary>Commands get theirs from <see cref="ToAsync"/>.</summary>
+    public Output(TextWriter writer)
     {
         _writer = writer;
         var redirected = IsRedirected;
