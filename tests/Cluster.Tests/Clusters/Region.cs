@@ -30,7 +30,10 @@ internal sealed class Region
         Queues = new QueueService(cluster.Network, id);
         var host = new FunctionsHost(cluster.Network, id, Queues);
         Engine = host.Engine;
-        ControlPlane = new Server(cluster, this, $"{id}-functions", s => host.Build(ControlPlaneSettings(), s.Configure, s.Process));
+
+        // The function app reads its settings before it is configured.
+        ControlPlane = new Server(
+            cluster, this, $"{id}-functions", s => host.Build([.. ControlPlaneSettings(), .. s.Settings], s.Configure, s.Process));
         Nodes = [.. Enumerable.Range(1, cluster.Plan.Nodes).Select(number => NewNode($"{id}-node{number}"))];
         Gateways = [.. Enumerable.Range(1, cluster.Plan.Gateways).Select(number => NewGateway($"{id}-gateway{number}"))];
         cluster.Network.Balance(Address, Gateways.Select(gateway => gateway.Host));
