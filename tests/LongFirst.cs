@@ -10,7 +10,6 @@ public sealed class LongFirst : ITestCollectionOrderer
         "ReleasedClustersTests",
         "ReleasedKafkaPairTests",
         "WalCommandTests",
-        "RegionDrillTests",
         "GroupModelTests",
         "MirrorModelTests",
         "JournalInterleavingTests",

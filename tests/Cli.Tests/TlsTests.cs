@@ -1,7 +1,10 @@
+extern alias cli;
+
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;
 using Baton.Testing;
+using cli::Baton.Cli.Promotion;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cli.Tests;
@@ -9,9 +12,7 @@ namespace Baton.Cli.Tests;
 /// <summary>Clusters whose certificates come from a private CA.</summary>
 public sealed class TlsTests : IDisposable
 {
-    private const string Name = LocalCertificates.NodeName;
-
-    private static readonly TopologyView Topology = new("a", 1, ClusterRole.Standalone, [], []);
+    private const string Name = LocalCertificates.NodeName, Key = "the-function-key";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-cli-").FullName;
     private readonly Operator _operator;
@@ -20,8 +21,8 @@ public sealed class TlsTests : IDisposable
     public TlsTests()
     {
         _certificates = LocalCertificates.Create(Path.Combine(_folder, "tls"));
-        _operator = new Operator(_folder, ScriptedControlPlane.Key);
-        _operator.Environment["BATON_FUNCTION_KEY"] = ScriptedControlPlane.Key;
+        _operator = new Operator(_folder, Key);
+        _operator.Environment["BATON_FUNCTION_KEY"] = Key;
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -31,6 +32,7 @@ public sealed class TlsTests : IDisposable
     {
         await using var server = await ServerAsync("node.pem");
         var withKey = Path.Combine(_folder, "tls", "ca-key.pem");
+        Serve(server, new TopologyView("a", 1, ClusterRole.Standalone, [], []));
 
         var without = await _operator.RunAsync("connect", "--url", $"{server.Address}");
         Assert.Equal((2, 0), (without.ExitCode, server.Requests));
@@ -38,6 +40,7 @@ public sealed class TlsTests : IDisposable
 
         var with = await _operator.RunAsync("connect", "--url", $"{server.Address}", "--ca-file", withKey, "--tls-server-name", Name);
         File.Delete(withKey);
+        Serve(server, Array.Empty<string>());
         var later = await _operator.RunAsync("timeline");
 
         Assert.Equal((0, "", 0, ""), (with.ExitCode, with.Error, later.ExitCode, later.Error));
@@ -51,6 +54,7 @@ public sealed class TlsTests : IDisposable
     public async Task Public_CAs_stay_trusted_beside_a_private_one_but_not_for_the_server_name(string file, int exitCode, string error)
     {
         await using var server = await ServerAsync(file);
+        Serve(server, Array.Empty<string>());
         _operator.Environment["SSL_CERT_FILE"] = _certificates.CaFile;
         _operator.Environment["BATON_URL"] = $"{server.Address}";
         _operator.Environment["BATON_CA_FILE"] = LocalCertificates.Create(Path.Combine(_folder, "private")).CaFile;
@@ -66,33 +70,30 @@ public sealed class TlsTests : IDisposable
     public async Task A_primary_with_an_untrusted_certificate_is_not_gone()
     {
         await using var primary = await ServerAsync("server.pem");
-        await using var pair = await ScriptedPair.StartAsync();
-        pair.FollowA(primary.Address);
+        using var terminal = new Terminal();
+        var entry = new ReplicateCluster("a", $"{primary.Address}", ["a-ch0"]);
 
-        var run = await pair.Operator.RunAsync("promote", "--cluster", "b", "--dry-run");
+        var (isGone, detail) = await PrimaryProbe.RunAsync(terminal.Command, entry, TimeSpan.FromMinutes(1), CancellationToken.None);
 
-        Assert.Equal(1, run.ExitCode);
-        Assert.Matches("FAIL  the primary is gone .*failed the TLS handshake", run.Output);
+        Assert.False(isGone);
+        Assert.Contains("failed the TLS handshake", detail, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Doctor_says_why_a_server_failed_the_handshake()
+    public async Task A_probe_keeps_the_reason_why_a_server_failed_the_handshake()
     {
         await using var gateway = await ServerAsync("server.pem");
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Show(Topology);
-        await _operator.RunAsync("connect", "--url", $"{plane.Address}", "--gateway", $"{gateway.Address}");
+        using var terminal = new Terminal();
+        var api = terminal.Command.Cluster;
 
-        var run = await _operator.RunAsync("doctor");
+        using var response = await api.ProbeAsync(gateway.Address, TimeSpan.FromMinutes(1), CancellationToken.None);
 
-        Assert.Contains($"{gateway.Address.Authority} failed the handshake: the certificate of", run.Output, StringComparison.Ordinal);
+        Assert.Null(response);
+        Assert.StartsWith("the certificate of", api.TlsRejections[gateway.Address.Authority], StringComparison.Ordinal);
     }
 
-    private async Task<TlsServer> ServerAsync(string file)
-    {
-        var server = await TlsServer.StartAsync(("Tls:CertificateFile", Path.Combine(_folder, "tls", file)));
-        server.Respond = context => context.Response.WriteAsJsonAsync<object>(
-            context.Request.Path == "/api/topology" ? Topology : Array.Empty<string>(), BatonJson.Options);
-        return server;
-    }
+    private static void Serve(TlsServer server, object body) =>
+        server.Respond = context => context.Response.WriteAsJsonAsync(body, BatonJson.Options);
+
+    private Task<TlsServer> ServerAsync(string file) => TlsServer.StartAsync(("Tls:CertificateFile", Path.Combine(_folder, "tls", file)));
 }

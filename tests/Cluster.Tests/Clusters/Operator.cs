@@ -18,6 +18,14 @@ internal sealed record CommandResult(int ExitCode, string Printed, string Error)
         [.. Printed.Split('\n').Where(line => line != "").Select(line => string.Join(' ', line.Split(' ').Where(cell => cell != "")))];
 
     public bool Succeeded => ExitCode == 0;
+
+    /// <summary>Asserts that exactly one row begins so, and returns it.</summary>
+    public string Row(string beginning)
+    {
+        var rows = Array.FindAll(Rows, row => row.StartsWith(beginning, StringComparison.Ordinal));
+        Assert.True(rows.Length == 1, $"Expected one row that begins with \"{beginning}\" in:\n{Output}");
+        return rows[0];
+    }
 }
 
 /// <summary>Runs the real <c>baton</c> on a machine outside the regions. Its profiles are files in a temporary folder.</summary>
@@ -29,14 +37,29 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     private readonly VirtualProcess _process = cluster.Network.Spawn("operator");
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("baton-operator-");
 
+    /// <summary>The variables of the commands that follow.</summary>
+    public Dictionary<string, string> Variables { get; } = new(StringComparer.Ordinal);
+
+    public string ProfilesFile => PathOf("config.json");
+
+    /// <summary>The path of a file in the operator's folder.</summary>
+    public string PathOf(string name) => Path.Combine(_folder.FullName, name);
+
     /// <summary>Runs a command line, whose arguments have no spaces.</summary>
-    public async Task<CommandResult> RunAsync(string command)
+    public Task<CommandResult> RunAsync(string command) => RunAsync(command.Split(' '));
+
+    /// <summary>Runs a command. No command may print a secret or a control character.</summary>
+    public async Task<CommandResult> RunAsync(string[] arguments)
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
-        var exitCode = await CommandLine.RunAsync(command.Split(' '), PortsWith(output, error));
+        var exitCode = await CommandLine.RunAsync(arguments, PortsWith(output, error));
         var result = new CommandResult(exitCode, output.ToString().TrimEnd(), error.ToString().TrimEnd());
-        cluster.Log.Write(_process.Host, $"baton {command}: {result.ExitCode}: {Summarize(result.Output)}");
+        cluster.Log.Write(_process.Host, $"baton {string.Join(' ', arguments)}: {result.ExitCode}: {Summarize(result.Output)}");
+        string[] secrets =
+            [FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, .. cluster.Regions.Select(r => r.ReplicationSecret)];
+        Assert.All(secrets, secret => Assert.DoesNotContain(secret, result.Output, StringComparison.Ordinal));
+        Assert.DoesNotContain(result.Output.ReplaceLineEndings(""), char.IsControl);
         return result;
     }
 
@@ -62,12 +85,18 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
         }
     }
 
+    /// <summary>Writes the region's secrets file, with the right secrets unless they are changed, and returns its path.</summary>
+    public string SaveSecrets(Region region, Func<ClusterSecrets, ClusterSecrets>? change = null)
+    {
+        var file = PathOf($"{region.Id}.json");
+        var secrets = new ClusterSecrets(FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, region.ReplicationSecret);
+        PrivateFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(change?.Invoke(secrets) ?? secrets, BatonJson.Options));
+        return file;
+    }
+
     public async Task ConnectAsync(Region region)
     {
-        var file = Path.Combine(_folder.FullName, $"{region.Id}.json");
-        var secrets = new ClusterSecrets(FunctionsHost.FunctionKey, FunctionsHost.AdminKey, Region.ClientSecret, region.ReplicationSecret);
-        PrivateFile.Write(file, JsonSerializer.SerializeToUtf8Bytes(secrets, BatonJson.Options));
-        await InsistAsync($"connect {file} --url {region.ControlPlaneUrl} --gateway http://{region.Address}");
+        await InsistAsync($"connect {SaveSecrets(region)} --url {region.ControlPlaneUrl} --gateway http://{region.Address}");
         await InsistAsync($"status -c {region}");
     }
 
@@ -100,5 +129,5 @@ internal sealed class Operator(TestCluster cluster) : IDisposable
     private MachinePorts PortsWith(TextWriter output, TextWriter error) =>
         new(_process, cluster.Network.TransportOf(_process), Variable, output, error);
 
-    private string? Variable(string name) => name == ClusterProfiles.PathVariable ? Path.Combine(_folder.FullName, "config.json") : null;
+    private string? Variable(string name) => name == ClusterProfiles.PathVariable ? ProfilesFile : Variables.GetValueOrDefault(name);
 }

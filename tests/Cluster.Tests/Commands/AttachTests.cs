@@ -43,6 +43,9 @@ public sealed class AttachTests
         await AssertRefusedAsync("attach b --include orders/1", "orders/1");
         await AssertRefusedAsync("attach b --pchannels --include orders", "--refill");
         await AssertRefusedAsync("attach b --pchannels --refill", "--refill");
+
+        _cluster.Operator.SaveSecrets(_cluster.A, secrets => secrets with { ReplicationSecret = null });
+        await AssertRefusedAsync("attach b --rotate-tokens", "replicationSecret of a");
     });
 
     [Fact]

@@ -8,6 +8,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Metadata;
 using Baton.Testing;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Commands;
@@ -134,6 +135,7 @@ public sealed class UserCommandTests
             ("grant anne --read --topic t", 1, "no user anne"),
             ("add a:b", 1, "colon"),
             ("rotate ann --finish --cancel", 2, "exclude each other"),
+            ("remove ann", 1, "--yes"),
         ];
         await WriteAsync(Ann());
         var writes = Tap.Watch(Gateway, Writes);
@@ -145,6 +147,16 @@ public sealed class UserCommandTests
             Assert.Equal((line, exitCode, 0), (line, run.ExitCode, writes.Count));
             Assert.Contains(named, run.Error, StringComparison.Ordinal);
         }
+    });
+
+    [Fact]
+    public Task A_cluster_of_an_earlier_version_is_named_as_such() => RunAsync(async () =>
+    {
+        var problem = Problem.From(new ApiError(ApiErrorCode.NotFound, "no such path"));
+        var notFound = Results.Json(problem, BatonJson.Options, Problem.MediaType, problem.Status);
+        Tap.Intercept(Gateway, "GET /metadata/users", (http, _) => notFound.ExecuteAsync(http));
+
+        await _cluster.ExpectAsync("users add ann", 1, "a version without users");
     });
 
     [Fact]

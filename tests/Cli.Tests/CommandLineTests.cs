@@ -1,0 +1,91 @@
+extern alias cli;
+
+using System.Diagnostics;
+using Baton.Testing;
+using cli::Baton.Cli.Operations;
+using Microsoft.AspNetCore.Http;
+
+namespace Baton.Cli.Tests;
+
+/// <summary>Arguments, prompts and signals, which need no cluster.</summary>
+public sealed class CommandLineTests : IDisposable
+{
+    private const string Key = "the-function-key", Signature = "c2VjcmV0", Blob = "https://third.example/witness/pair";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("baton-cli-").FullName;
+    private readonly Operator _operator;
+
+    public CommandLineTests() => _operator = new Operator(_folder, Key, Signature);
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData("--reason", "pause", "--for", "2h")]
+    [InlineData("--for is \"2 hours\": give 1m to 7d", "pause", "--for", "2 hours", "--reason", "r")]
+    [InlineData("--for is \"8d\": give 1m to 7d", "pause", "--for", "8d", "--reason", "r")]
+    [InlineData("5s", "rpo", "5s", "--yes")]
+    [InlineData("86400000", "rpo", "86400001", "--yes")]
+    [InlineData("give 10s to 1h", "witness", "set", "--yes", "--delay", "9s")]
+    [InlineData("See --help", "witness", "set", "--yes", Blob, $"{Blob}?sv=2025&sig={Signature}")]
+    public async Task An_invalid_argument_is_rejected_before_a_cluster_is_chosen(string error, params string[] arguments)
+    {
+        var run = await _operator.RunAsync(arguments);
+
+        Assert.Equal(2, run.ExitCode);
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+        Assert.EndsWith("See --help.", run.Error.TrimEnd(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Without_a_cluster_it_says_how_to_connect_one()
+    {
+        var none = await _operator.RunAsync("status");
+        var unknown = await _operator.RunAsync("status", "--cluster", "prod");
+
+        Assert.Equal((2, 2), (none.ExitCode, unknown.ExitCode));
+        Assert.Contains("baton connect", none.Error, StringComparison.Ordinal);
+        Assert.StartsWith("--cluster is \"prod\": no cluster of that name is connected", unknown.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_line_that_is_being_typed_is_completed()
+    {
+        var run = await _operator.RunAsync("[suggest:9]", "baton swi");
+
+        Assert.Equal((0, "switchover\n"), (run.ExitCode, run.Output));
+    }
+
+    [Theory]
+    [InlineData("orders\n", true, "Type orders to go on: ")]
+    [InlineData("y\n", false, "the name does not match")]
+    [InlineData("", false, "Use --yes")]
+    public async Task Only_the_typed_name_confirms(string input, bool isConfirmed, string error)
+    {
+        using var terminal = new Terminal(input);
+
+        Assert.Equal(isConfirmed, await Confirmation.AskAsync(terminal.Command, "orders", "It will be deleted.", CancellationToken.None));
+        Assert.Contains(error, terminal.Error, StringComparison.Ordinal);
+    }
+
+    [UnixFact]
+    public async Task Ctrl_C_leaves_an_operation_running_and_says_how_to_follow_it()
+    {
+        await using var proxy = await TlsServer.StartAsync();
+        proxy.Respond = context => Results.StatusCode(503).ExecuteAsync(context);
+        _operator.Environment["BATON_URL"] = $"{proxy.Address}";
+        _operator.Environment["BATON_FUNCTION_KEY"] = Key;
+        using var process = _operator.Start("operation", "move-1", "--wait");
+        var first = await process.StandardOutput.ReadLineAsync();
+
+        // A process that was started in the background ignores SIGINT. The program handles SIGTERM in the same way.
+        using (var interrupt = Process.Start("/bin/kill", ["-TERM", $"{process.Id}"]))
+        {
+            await interrupt.WaitForExitAsync();
+        }
+
+        var run = await _operator.EndAsync(process);
+        Assert.Contains("The operation continues when the control plane is back.", first, StringComparison.Ordinal);
+        Assert.Equal(
+            (2, "Operation move-1 continues in the background. Follow it: baton operation move-1 --wait\n"), (run.ExitCode, run.Error));
+    }
+}

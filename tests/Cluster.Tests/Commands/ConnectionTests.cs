@@ -1,0 +1,73 @@
+using System.Runtime.Versioning;
+using Baton.Cli.Tests;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Scenarios;
+using Microsoft.AspNetCore.Http;
+
+namespace Baton.Cluster.Tests.Commands;
+
+/// <summary>Where <c>baton</c> keeps and sends its keys, and what it says when a request fails.</summary>
+public sealed class ConnectionTests
+{
+    private const string Timeline = "GET /api/timeline";
+
+    private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
+
+    [Fact]
+    public Task Each_failure_has_its_exit_code_and_says_what_to_do() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        var variables = cluster.Operator.Variables;
+        (variables["BATON_URL"], variables["BATON_FUNCTION_KEY"]) = ($"{cluster.A.ControlPlaneUrl}", "wrong");
+        await AssertFailsAsync("timeline", 2, "rejected the function key from BATON_FUNCTION_KEY");
+
+        // A key that was read from a file ends with a line break.
+        variables["BATON_FUNCTION_KEY"] = $"{FunctionsHost.FunctionKey}\n";
+        await AssertFailsAsync("operation move-1", 1, "Refused: ");
+
+        var proxy = Tap.Intercept(
+            cluster.A.ControlPlane, Timeline, (http, _) => Results.Content("<html>Welcome</html>", "text/html").ExecuteAsync(http));
+        await AssertFailsAsync("timeline", 2, "returned an unexpected response");
+        proxy.Remove();
+
+        cluster.A.Storage.Throttle();
+        await AssertFailsAsync("timeline", 2, "is temporarily unavailable: ");
+
+        async Task AssertFailsAsync(string command, int exitCode, string error)
+        {
+            var run = await cluster.Operator.RunAsync(command);
+            Assert.Contains(error, run.Error, StringComparison.Ordinal);
+            Assert.Equal((exitCode, ""), (run.ExitCode, run.Printed));
+        }
+    });
+
+    [Fact]
+    public Task A_key_is_not_sent_on_to_another_address() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        var other = $"http://{cluster.A.Address}/api/timeline";
+        Tap.Intercept(cluster.A.ControlPlane, Timeline, (http, _) => Results.Redirect(other).ExecuteAsync(http));
+        var followed = Tap.Watch(cluster.A.Gateways[0], Timeline);
+
+        await cluster.ExpectAsync("timeline", 2, $"redirected to {other}");
+
+        Assert.Empty(followed.Requests);
+    });
+
+    [UnixFact]
+    [UnsupportedOSPlatform("windows")]
+    public Task Secrets_that_others_may_read_are_not_used_and_the_profiles_are_the_owners_alone() =>
+        TestCluster.RunAsync(Plan, async cluster =>
+        {
+            const UnixFileMode ownersAlone = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+            var (file, profiles) = (cluster.Operator.SaveSecrets(cluster.A), cluster.Operator.ProfilesFile);
+            File.SetUnixFileMode(file, ownersAlone | UnixFileMode.GroupRead);
+
+            await cluster.ExpectAsync($"connect {file} --url {cluster.A.ControlPlaneUrl}", 2, $"chmod 600 {file}");
+            File.SetUnixFileMode(file, ownersAlone);
+            await cluster.ExpectAsync($"connect {file} --url {cluster.A.ControlPlaneUrl}");
+
+            Assert.Equal(ownersAlone, File.GetUnixFileMode(profiles));
+            Assert.DoesNotContain(FunctionsHost.FunctionKey, await File.ReadAllTextAsync(profiles), StringComparison.Ordinal);
+        });
+}

@@ -1,0 +1,119 @@
+using System.Text.Json.Nodes;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Queues;
+using Baton.Functions.Timeline;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Baton.Cluster.Tests.Commands;
+
+/// <summary>What <c>doctor</c> reports of its probe, webhooks, TLS and topics. Its first finding here is always the plain HTTP.</summary>
+public sealed class DoctorCommandTests
+{
+    private const string Probe = "POST /api/probes", Topics = "GET /metadata/topics";
+
+    private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1 };
+
+    [Fact]
+    public Task A_probe_that_is_not_handled_or_not_sent_is_a_problem_unless_the_control_plane_is_too_old() =>
+        TestCluster.RunAsync(Plan, async cluster =>
+        {
+            cluster.A.Queues.Triggers.Remove(QueueNames.Urgent);
+            var run = await cluster.Operator.RunAsync("doctor --probe-timeout 1");
+            run.Row("ok durable: handled a probe");
+            run.Row("WRONG urgent-failover: did not handle a probe within 1 s. Failed nodes are not replaced unless");
+            Assert.Equal((1, "2 problems to fix."), (run.ExitCode, run.Rows[^1]));
+
+            cluster.Network.Cut((_, to) => to.Host == cluster.A.Queues.Host, TimeSpan.FromHours(1));
+            await cluster.ExpectAsync("doctor", 1, "\nWRONG  probe: The control plane at http://a-functions/ is temporarily unavailable");
+
+            foreach (var body in (string[])["", """{"code": "NotFound", "detail": "No function has this path."}"""])
+            {
+                Tap.Intercept(cluster.A.ControlPlane, Probe, (http, _) => Results.Text(body, statusCode: 404).ExecuteAsync(http));
+                await cluster.ExpectAsync("doctor", 1, "\nnote   probe: could not check");
+            }
+        });
+
+    [Fact]
+    public Task A_webhook_that_fails_is_named_until_one_is_delivered() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        const string failed = "Webhook cluster.primary (msg_1) could not be delivered: hooks.example returned HTTP 500.";
+        var timeline = cluster.A.ControlPlane.Services.GetRequiredService<TimelineStore>();
+
+        await timeline.AddAsync(new("msg_1-3", TimelineKinds.HookFailed, cluster.Test.GetUtcNow(), failed), CancellationToken.None);
+        await cluster.ExpectAsync("doctor", 1, $"\nWRONG  webhooks: {failed}");
+
+        await timeline.AddAsync(new("msg_1-4", TimelineKinds.HookDelivered, cluster.Test.GetUtcNow(), "Done."), CancellationToken.None);
+        Assert.DoesNotContain("webhooks", await cluster.ExpectAsync("doctor", 1, "\nok     queues"), StringComparison.Ordinal);
+    });
+
+    [Fact]
+    public Task A_server_that_fails_the_TLS_handshake_is_named() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        var (a, plainPort) = (cluster.A, $"{cluster.A.Address}:{Server.HttpPort}");
+        await cluster.ExpectAsync($"connect {cluster.Operator.SaveSecrets(a)} --url {a.ControlPlaneUrl} --gateway https://{plainPort}");
+
+        await cluster.ExpectAsync("doctor", 1, $"\nWRONG  TLS: {plainPort} failed the handshake: ");
+    });
+
+    [Fact]
+    public Task Before_and_after_an_upgrade_it_names_the_commands_that_keep_the_records() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        string[] commands =
+        [
+            "baton topics alter prices --config retention.ms=-1 --config retention.bytes=-1 --config cleanup.policy=delete",
+            "baton topics alter quiet --config retention.ms=-1",
+            "baton topics alter short --config retention.ms=-1",
+            "baton topics alter small --config retention.ms=-1 --config retention.bytes=-1",
+        ];
+        await cluster.ExpectAsync("topics create kept --config retention.ms=-1");
+        await cluster.ExpectAsync("topics create prices --config cleanup.policy=compact");
+        await cluster.ExpectAsync("topics create quiet");
+        await cluster.ExpectAsync("topics create short --config retention.ms=60000");
+        await cluster.ExpectAsync("topics create small --config retention.ms=-1 --config retention.bytes=1000");
+
+        var earlierRelease = Tap.Rewrite<MetadataAnswer>(cluster.A.Gateways[0], Topics, (_, page) => page with { Defaults = null });
+        Assert.Equal(commands, await AdvisedAsync());
+        earlierRelease.Remove();
+
+        ShowUpgraded(cluster, daysAgo: 1);
+        Assert.Equal(commands, await AdvisedAsync());
+
+        async Task<IEnumerable<string>> AdvisedAsync() => (await cluster.Operator.RunAsync("doctor")).Rows
+            .Where(row => row.StartsWith("note upgrade", StringComparison.Ordinal))
+            .Select(row => row.Split('`')[1]);
+    });
+
+    [Fact]
+    public Task On_a_fresh_cluster_and_long_after_an_upgrade_it_names_only_values_that_are_not_in_force() =>
+        TestCluster.RunAsync(Plan, async cluster =>
+        {
+            await cluster.ExpectAsync("topics create short --config retention.ms=60000");
+            await cluster.ExpectAsync("topics create typo");
+
+            // Only earlier releases store an invalid value.
+            Tap.Rewrite<JsonNode>(cluster.A.Gateways[0], Topics, (_, page) =>
+            {
+                page["topics"]![1]!["config"]!["retention.ms"] = "soon";
+                return page;
+            });
+
+            await AssertOnlyTheTypoIsNamedAsync();
+            ShowUpgraded(cluster, daysAgo: 8);
+            await AssertOnlyTheTypoIsNamedAsync();
+
+            async Task AssertOnlyTheTypoIsNamedAsync() => Assert.StartsWith(
+                "note topic config: typo: the stored retention.ms='soon' is invalid and not in force",
+                Assert.Single((await cluster.Operator.RunAsync("doctor")).Rows, row => row.Contains("topic", StringComparison.Ordinal)),
+                StringComparison.Ordinal);
+        });
+
+    /// <summary>As if an earlier release had written the logs.</summary>
+    private static void ShowUpgraded(TestCluster cluster, int daysAgo) => Tap.Rewrite<OffsetsAnswer>(
+        cluster.A.Gateways[0],
+        "POST /channels/offsets",
+        (_, found) => new([.. found.Channels.Select(log => log with { UpgradedAt = cluster.Test.GetUtcNow().AddDays(-daysAgo) })]));
+}

@@ -1,0 +1,89 @@
+using Azure.Storage.Blobs;
+using Azure.Storage.Blobs.Specialized;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Platform;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Metadata;
+using Baton.Core.Repair;
+using Baton.Storage.Wal;
+
+namespace Baton.Cluster.Tests.Commands;
+
+/// <summary>What <c>repair</c> shows and asks before it changes a log.</summary>
+public sealed class RepairCommandTests
+{
+    private const string Channel = "t-0";
+
+    /// <summary>Each append is a block of its channel's own segment, and no node keeps it in memory.</summary>
+    private static readonly ClusterPlan Plan =
+        new() { Nodes = 1, Gateways = 1, Settings = ["Node:UseJournal=false", "Node:MaxRecentBytes=0"] };
+
+    [Fact]
+    public Task A_repair_that_loses_records_shows_their_offsets_and_needs_confirmation() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        var a = await DamagedAsync(cluster);
+
+        Assert.Contains("Type a to go on", await cluster.ExpectAsync("repair", 1, "loses offsets 1 to 2."), StringComparison.Ordinal);
+        await cluster.ExpectAsync("repair --yes", 0, "loses offsets 1 to 2.");
+
+        Assert.Equal("first fourth", await a.TextsAsync(Channel));
+    });
+
+    [Fact]
+    public Task A_repair_from_a_replica_needs_no_confirmation_and_a_dry_run_changes_nothing() =>
+        TestCluster.RunAsync(Plan with { Nodes = 2 }, async cluster =>
+        {
+            var a = await DamagedAsync(cluster);
+            var restores = $"restores offsets 1 to 2 from node {(await a.ChannelAsync(Channel)).Replicas[0].NodeId}.";
+
+            await cluster.ExpectAsync($"repair {Channel} --dry-run --yes", 1, restores);
+            await cluster.ExpectAsync($"repair {Channel}", 0, restores);
+
+            Assert.Equal("first second third fourth", await a.TextsAsync(Channel));
+        });
+
+    // A node of 0.4.0 does not report that its job has died.
+    [Fact]
+    public Task A_job_that_ends_before_its_channels_do_is_a_failure() => TestCluster.RunAsync(Plan, async cluster =>
+    {
+        await new RegionClient(cluster, cluster.A).CreateChannelAsync(Channel, copies: 1);
+        (RepairView, string)[] endings =
+        [
+            (new(Running: false, Scanned: 0, [], []), "The scan failed for 1 channel"),
+            (new(Running: false, Scanned: 1, [], [new(Channel, RepairStatus.Damaged)]), "0 channels of 1 repaired"),
+        ];
+
+        foreach (var (view, summary) in endings)
+        {
+            Tap.Rewrite<RepairView>(cluster.A.Nodes[0], "POST /repair", (_, real) => real.Running ? real : view);
+
+            var output = await cluster.ExpectAsync($"repair {Channel}", 1, summary);
+
+            Assert.Contains("t-0 failed: The job on node a-node1 ended early.", output, StringComparison.Ordinal);
+        }
+    });
+
+    /// <summary>Writes three blocks to a partition with a replica on each node, and flips a bit in the second.</summary>
+    private static async Task<RegionClient> DamagedAsync(TestCluster cluster)
+    {
+        var a = new RegionClient(cluster, cluster.A);
+        await a.RunAsync(new CreateTopic("t", 1, cluster.Plan.Nodes));
+        await cluster.Operator.InsistAsync("status");
+        await a.AppendAsync(Channel, "first");
+        await a.AppendAsync(Channel, "second", "third");
+        await a.AppendAsync(Channel, "fourth");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var options = new BlobClientOptions();
+        StorageService.Connect(options, cluster.Test, cluster.Accounts);
+        var blob = new AppendBlobClient(cluster.A.Storage.ConnectionString, "wal", new WalSegment(1, 1).BlobName(Channel), options);
+        var bytes = (await blob.DownloadContentAsync()).Value.Content.ToArray();
+        bytes[bytes.AsSpan().IndexOf("second"u8)] ^= 1;
+        await blob.DeleteAsync();
+        await blob.CreateAsync();
+        using var damaged = new MemoryStream(bytes);
+        await blob.AppendBlockAsync(damaged);
+        return a;
+    }
+}

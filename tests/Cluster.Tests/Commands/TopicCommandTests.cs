@@ -1,0 +1,149 @@
+using System.Text.Json.Nodes;
+using Baton.Cli.Text;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+
+namespace Baton.Cluster.Tests.Commands;
+
+/// <summary><c>baton topics</c> and <c>baton groups</c>.</summary>
+public sealed class TopicCommandTests
+{
+    private const string Writes = "POST /metadata/commands", Sizes = "POST /channels/offsets";
+
+    [Fact]
+    public Task Topics_show_size_retention_and_cleanup_policy() => RunAsync(async (cluster, a) =>
+    {
+        await cluster.ExpectAsync("topics create orders");
+        await cluster.ExpectAsync("topics create prices --partitions 2 --config cleanup.policy=compact");
+        await cluster.ExpectAsync("topics create silent --config retention.ms=-1");
+        await a.AppendAsync("orders-0", new string('x', 2_000));
+        await cluster.ExpectAsync("status");
+        Tap.Rewrite<OffsetsAnswer>(cluster.A.Gateways[0], Sizes, (_, found) =>
+            new([.. found.Channels.Select(log => log.Channel == "silent-0" ? new(log.Channel, ApiErrorCode.NotLeader) : log)]));
+
+        var run = await cluster.Operator.RunAsync("topics");
+        var json = JsonNode.Parse(await cluster.ExpectAsync("topics --json"))!;
+
+        var size = (long)json[0]!["sizeBytes"]!;
+        Assert.InRange(size, 2_000, 4_000);
+        Assert.Equal(
+            [
+                $"orders 1 3 0 {Lines.Bytes(size)} 7 d, 64 GiB delete",
+                "prices 2 3 0 0 B unlimited compact",
+                "silent 1 3 0 unknown 64 GiB delete",
+            ],
+            run.Rows.Skip(1));
+        Assert.Equal((-1, "prices-1"), ((long)json[1]!["retentionMs"]!, (string?)json[1]!["partitions"]![1]!["channel"]));
+    });
+
+    [Fact]
+    public Task Sizes_take_one_call_for_a_thousand_partitions_and_are_added_up() => RunAsync(async (cluster, a) =>
+    {
+        await cluster.ExpectAsync("topics create orders --partitions 2");
+        await a.AppendAsync("orders-0", "one");
+        await a.AppendAsync("orders-1", "another");
+        var partitions = JsonNode.Parse(await cluster.ExpectAsync("topics --json"))![0]!["partitions"]!.AsArray();
+        var size = partitions.Sum(partition => (long)partition!["sizeBytes"]!);
+        await cluster.ExpectAsync("topics", 0, $" {Lines.Bytes(size)} ");
+
+        await a.RunAsync(new CreateTopic("wide", 1_000));
+        await cluster.EventuallyAsync("all are led", async () => (await a.TopicsAsync())[1].Partitions.All(p => p.Leader is not null));
+        var calls = Tap.Watch(cluster.A.Gateways[0], Sizes);
+        await cluster.ExpectAsync("topics");
+
+        Assert.Equal([2, 1_000], calls.Requests.Select(call => call.BodyAs<OffsetsRequest>().Channels!.Count).Order());
+    });
+
+    [Fact]
+    public Task Nothing_is_written_for_an_invalid_or_unconfirmed_change() => RunAsync(async (cluster, a) =>
+    {
+        await a.RunAsync(new CreateTopic("orders"), new CreateTopic("delete"));
+        var writes = Tap.Watch(cluster.A.Gateways[0], Writes);
+
+        await cluster.ExpectAsync("topics create new --config retention.ms=soon", 1);
+        await cluster.ExpectAsync("topics alter orders --config retention.sm=1", 1);
+        await cluster.ExpectAsync("topics alter orders missing --config retention.ms=1", 1);
+        await cluster.ExpectAsync("topics delete orders", 1, "Type orders to go on");
+        await cluster.ExpectAsync("topics alter orders --config retention.ms", 2);
+        await cluster.ExpectAsync("topics alter orders", 2);
+        await cluster.ExpectAsync("topics create --partitions 2", 2);
+        await cluster.ExpectAsync("topics delete", 0, "delete-0");
+
+        Assert.Empty(writes.Requests);
+    });
+
+    [Fact]
+    public Task A_topic_is_created_altered_despite_an_invalid_stored_value_and_deleted_by_its_id() => RunAsync(async (cluster, a) =>
+    {
+        var writes = Tap.Watch(cluster.A.Gateways[0], Writes);
+        await cluster.ExpectAsync("topics create orders --partitions 2 --config cleanup.policy=compact,delete --config retention.bytes=9");
+
+        // Only earlier releases store an invalid value.
+        Tap.Rewrite<JsonNode>(cluster.A.Gateways[0], "GET /metadata/topics/orders", (_, response) =>
+        {
+            response["topic"]!["config"]!["retention.ms"] = "soon";
+            return response;
+        });
+        await cluster.ExpectAsync("topics alter orders --config segment.ms=5 --delete-config retention.bytes");
+        var topic = Assert.Single(await a.TopicsAsync());
+        await cluster.ExpectAsync("topics delete orders --yes");
+
+        Assert.Equal(2, topic.Partitions.Count);
+        Assert.Equal(
+            ["cleanup.policy=compact,delete", "segment.ms=5"],
+            topic.Config.Select(c => $"{c.Key}={c.Value}").Order(StringComparer.Ordinal));
+        Assert.Equal(new DeleteTopic("orders", topic.TopicId), Assert.Single(CommandsOf(writes.Requests[^1])));
+        Assert.Empty(await a.TopicsAsync());
+    });
+
+    [Fact]
+    public Task Restore_takes_the_last_deleted_topic_or_the_given_one_and_replaces_a_topic_only_when_told_to() =>
+        RunAsync(async (cluster, a) =>
+        {
+            List<long> ids = [];
+            foreach (var text in (string[])["first", "second", "third"])
+            {
+                await cluster.Operator.InsistAsync("topics create orders");
+                ids.Add((await a.TopicsAsync())[0].TopicId);
+                await a.AppendAsync("orders-0", text);
+                if (text != "third")
+                {
+                    await cluster.ExpectAsync("topics delete orders --yes");
+                }
+            }
+
+            var deleted = (await a.SendAsync<MetadataAnswer>("metadata/deleted-topics")).Value.DeletedTopics![^1];
+            var listed = await cluster.Operator.RunAsync("topics --deleted");
+            Assert.EndsWith(InWords.Time(deleted.RestorableUntil), listed.Row($"orders {ids[1]} "), StringComparison.Ordinal);
+            var writes = Tap.Watch(cluster.A.Gateways[0], Writes);
+
+            await cluster.ExpectAsync("topics restore orders", 1, "--replace");
+            Assert.Empty(writes.Requests);
+            await cluster.ExpectAsync("topics restore orders --replace --yes");
+            await cluster.ExpectAsync($"topics restore orders --id {ids[0]} --as old");
+
+            Assert.Equal([new DeleteTopic("orders", ids[2]), new RestoreTopic("orders", ids[1])], CommandsOf(writes.Requests[0]));
+            Assert.Equal("second", await a.TextsAsync("orders-0"));
+            Assert.Equal("first", await a.TextsAsync("old-0"));
+        });
+
+    [Fact]
+    public Task Groups_are_listed_and_one_is_shown_with_its_members() => RunAsync(async (cluster, a) =>
+    {
+        await a.RunAsync(new CreateTopic("orders"));
+        var member = new Clients.GroupMember(new KafkaClient(cluster, "app", new ClientOptions()), "audit", "orders");
+        await member.JoinAsync();
+
+        await cluster.ExpectEventuallyAsync("groups audit", 0, $"audit  Stable, generation {member.Generation}\n  member {member.Id}");
+        (await cluster.Operator.RunAsync("groups")).Row($"audit Stable 1 {member.Generation} {member.Id} classic");
+    });
+
+    private static IReadOnlyList<MetadataCommand> CommandsOf(TappedRequest write) => write.BodyAs<MetadataCommandsRequest>().Commands!;
+
+    private static Task RunAsync(Func<TestCluster, RegionClient, Task> test) =>
+        TestCluster.RunAsync(new() { Nodes = 1, Gateways = 1 }, cluster => test(cluster, new RegionClient(cluster, cluster.A)));
+}
