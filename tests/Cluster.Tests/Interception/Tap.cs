@@ -9,6 +9,10 @@ namespace Baton.Cluster.Tests.Interception;
 /// <summary>A request that a <see cref="Tap"/> has seen.</summary>
 internal sealed record TappedRequest(string Query, string Body)
 {
+    public string Path { get; init; } = "";
+
+    public IHeaderDictionary Headers { get; init; } = new HeaderDictionary();
+
     public T BodyAs<T>() => JsonSerializer.Deserialize<T>(Body, BatonJson.Options)!;
 }
 
@@ -72,7 +76,11 @@ internal sealed class Tap
 
         using var body = new MemoryStream();
         await request.Body.CopyToAsync(body);
-        Requests.Add(new TappedRequest($"{request.QueryString}", Encoding.UTF8.GetString(body.ToArray())));
+        Requests.Add(new TappedRequest($"{request.QueryString}", Encoding.UTF8.GetString(body.ToArray()))
+        {
+            Path = request.Path.Value!,
+            Headers = new HeaderDictionary(request.Headers.ToDictionary(StringComparer.OrdinalIgnoreCase)),
+        });
         body.Position = 0;
         request.Body = body;
         await _handle(http, next);

@@ -51,14 +51,17 @@ public sealed class OidcDigestTests
     public async Task A_gateway_reports_it_in_its_health_and_whether_it_has_the_keys()
     {
         await using var issuer = await TestIssuer.StartAsync();
-        await using var with = await Scene.StartAsync(issuer.Settings);
-        await using var without = await Scene.StartAsync();
+        await using var with = await TestGateway.StartAsync(issuer.Settings);
+        await using var without = await TestGateway.StartAsync();
 
         Assert.Equal(new OidcSummary(OidcSummary.Off, HasKeys: false), await ReadAsync(without));
         await Eventually.HoldsAsync(async () => await ReadAsync(with) is { Digest: not OidcSummary.Off, HasKeys: true }, "it has the keys");
 
-        static async Task<OidcSummary?> ReadAsync(Scene scene) =>
-            (await scene.Gateway.Anonymous.GetFromJsonAsync<GatewayHealth>("health", BatonJson.Options))!.Oidc;
+        static async Task<OidcSummary?> ReadAsync(TestGateway gateway)
+        {
+            using var response = await gateway.GetAsync("health");
+            return (await response.Content.ReadFromJsonAsync<GatewayHealth>(BatonJson.Options))!.Oidc;
+        }
     }
 
     private static string DigestOf(Action<OidcSettings> change)

@@ -24,7 +24,7 @@ public sealed class SocketMemoryTests
     [Fact]
     public async Task The_server_has_it_in_place_of_its_own()
     {
-        await using var scene = await Scene.StartAsync();
-        Assert.IsType<SocketMemory>(scene.Gateway.Services.GetRequiredService<IMemoryPoolFactory<byte>>());
+        await using var gateway = await TestGateway.StartAsync();
+        Assert.IsType<SocketMemory>(gateway.Services.GetRequiredService<IMemoryPoolFactory<byte>>());
     }
 }

@@ -1,6 +1,9 @@
 using System.Net.Sockets;
 using System.Text;
+using Baton.Core.Api;
+using Baton.Gateway.Routing;
 using Baton.Gateway.Tests.Harness;
+using Baton.Testing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,20 +17,24 @@ public sealed class SlowReaderTests
     [Fact]
     public async Task A_reader_that_takes_nothing_loses_its_connection_and_the_gateway_what_it_kept_for_it()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var node = await FakeNode.StartAsync("node-1");
-        plane.Lead("ch", node, term: 1);
-        node.Answer = (context, _, _) => context.Response.Body.WriteAsync(new byte[8 * 1024 * 1024]).AsTask();
+        await using var leader = await TlsServer.StartAsync();
+        leader.Respond = context =>
+        {
+            context.Response.Headers[BatonHeaders.Node] = "a/node-1";
+            return context.Response.Body.WriteAsync(new byte[context.Request.Path == "/channels/ch/messages" ? 8 << 20 : 0]).AsTask();
+        };
         await using var gateway = GatewayApplication.Build([], builder =>
         {
             builder.Logging.ClearProviders();
-            builder.Configuration.AddInMemoryCollection(TestGateway.Good(plane.Address));
+            builder.Configuration.AddInMemoryCollection(TestGateway.Good(ClosedPort.Address));
 
             // The same as the door's own, in less time.
             builder.Services.PostConfigure<KestrelServerOptions>(
                 k => k.Limits.MinResponseDataRate = new MinDataRate(4 * 1024 * 1024, TimeSpan.FromSeconds(1.5)));
         });
         await gateway.StartAsync();
+        var channels = new Dictionary<string, RouteEntry>(StringComparer.Ordinal) { ["ch"] = new(leader.Address, "node-1", 1) };
+        await gateway.Services.GetRequiredService<RouteTable>().TakeAsync(new RouteView(1, channels));
         var address = new Uri(gateway.Urls.First());
         using var client = new TcpClient { ReceiveBufferSize = 4 * 1024 };
         await client.ConnectAsync(address.Host, address.Port);

@@ -101,6 +101,30 @@ internal sealed class TestGateway : IAsyncDisposable
     /// <summary>The gateway's metrics.</summary>
     public Task<string> MetricsAsync() => Anonymous.GetStringAsync(new Uri("metrics", UriKind.Relative));
 
+    /// <summary>Gives it a route by which <c>node-1</c>, at this address, leads the channel <c>ch</c>.</summary>
+    public Task RouteToAsync(Uri leader)
+    {
+        var channels = new Dictionary<string, RouteEntry>(StringComparer.Ordinal) { ["ch"] = new(leader, "node-1", 1, Incarnation: 11) };
+        return Routes.TakeAsync(new RouteView(Routes.Version + 1, channels, ClusterId: "a"));
+    }
+
+    /// <summary>Whether an attempt has failed for this reason.</summary>
+    public async Task<bool> HasRetriedAsync(string reason) =>
+        (await MetricsAsync()).Contains($"baton_gateway_retries_total{{reason=\"{reason}\"}}", StringComparison.Ordinal);
+
+    /// <summary>Whether it has tried to report a node.</summary>
+    public async Task<bool> HasReportedAsync() => (await MetricsAsync()).Contains("baton_gateway_reports_total{", StringComparison.Ordinal);
+
+    /// <summary>Sends an append, and disconnects when <paramref name="holds"/>. It must not have a response by then.</summary>
+    public async Task AppendUntilAsync(Func<Task<bool>> holds, string what)
+    {
+        using var client = new CancellationTokenSource();
+        var append = AppendAsync("ch", ct: client.Token);
+        await Eventually.HoldsAsync(holds, what);
+        await client.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => append);
+    }
+
     /// <summary>Stops it as SIGTERM does.</summary>
     public Task StopAsync() => _app.StopAsync();
 

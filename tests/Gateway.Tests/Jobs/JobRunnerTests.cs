@@ -225,8 +225,8 @@ public sealed class JobRunnerTests : IDisposable
     [Fact]
     public async Task A_gateway_has_no_background_work_outside_the_runner_and_follows_the_route_first()
     {
-        await using var scene = await Scene.StartAsync();
-        var services = scene.Gateway.Services;
+        await using var gateway = await TestGateway.StartAsync();
+        var services = gateway.Services;
 
         var hosted = services.GetServices<IHostedService>().Select(s => s.GetType())
             .Where(type => type.Namespace!.StartsWith("Baton.", StringComparison.Ordinal));

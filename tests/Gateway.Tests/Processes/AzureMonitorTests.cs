@@ -1,3 +1,4 @@
+using Baton.Core.Api;
 using Baton.Gateway.Tests.Harness;
 using Baton.Testing;
 
@@ -10,10 +11,9 @@ public sealed class AzureMonitorTests
     public async Task What_a_gateway_counted_is_there_when_it_has_stopped()
     {
         await using var insights = await InsightsReceiver.StartAsync();
-        await using var scene = await Scene.StartAsync();
-        await using var gateway = GatewayProcess.Start(scene.Plane.Address, insights.Settings);
-        await gateway.IsReadyAsync();
-        await gateway.AppendAsync("ch").AppendedAsync();
+        await using var gateway = GatewayProcess.Start(insights.Settings);
+        await gateway.ListensAsync();
+        await gateway.GetAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
         await gateway.TerminateAsync();
         Assert.Equal(0, await gateway.ExitCodeAsync());
 

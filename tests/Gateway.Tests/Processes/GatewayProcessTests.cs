@@ -10,7 +10,6 @@ public sealed class GatewayProcessTests
     public async Task Wrong_settings_end_the_start_with_exit_code_2_and_a_line_each_with_setting_value_and_fix()
     {
         await using var gateway = GatewayProcess.Start(
-            new Uri("http://127.0.0.1:1"),
             ("Gateway:Id", "Gate 1"),
             ("Gateway:HoldMs", "99"),
             ("Cluster:ClientSecret", "tiny-secret"),
@@ -36,7 +35,7 @@ public sealed class GatewayProcessTests
     [Fact]
     public async Task A_setting_of_the_wrong_kind_ends_the_start_alike()
     {
-        await using var gateway = GatewayProcess.Start(new Uri("http://127.0.0.1:1"), ("Gateway:HoldMs", "five"));
+        await using var gateway = GatewayProcess.Start(("Gateway:HoldMs", "five"));
 
         Assert.Equal(2, await gateway.ExitCodeAsync());
         var line = Assert.Single(gateway.Errors);
@@ -46,34 +45,10 @@ public sealed class GatewayProcessTests
     }
 
     [Fact]
-    public async Task Told_to_stop_by_SIGTERM_it_finishes_what_it_holds_and_ends_with_exit_code_0()
+    public async Task After_SIGTERM_it_holds_a_request_for_the_hold_time_responds_with_503_and_ends_with_exit_code_0()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var gone = await FakeNode.DownAsync("node-1");
-        await using var next = await FakeNode.StartAsync("node-2");
-        plane.Lead("ch", gone, term: 1);
-        await using var gateway = GatewayProcess.Start(plane.Address);
-        await gateway.IsReadyAsync();
-        var append = gateway.AppendAsync("ch").AppendedAsync();
-        await gateway.HoldsAsync(1);
-
-        await gateway.TerminateAsync();
-        Assert.False(append.IsCompleted);
-        plane.Lead("ch", next, term: 2);
-
-        await append;
-        Assert.Equal(0, await gateway.ExitCodeAsync());
-        Assert.Single(next.Received);
-        Assert.Empty(gateway.Errors);
-    }
-
-    [Fact]
-    public async Task Told_to_stop_while_it_holds_what_nobody_can_take_it_answers_503_and_ends_with_exit_code_0()
-    {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakeOffline("ch");
-        await using var gateway = GatewayProcess.Start(plane.Address, ("Gateway:HoldMs", "1000"));
-        await gateway.IsReadyAsync();
+        await using var gateway = GatewayProcess.Start(("Gateway:HoldMs", "1000"));
+        await gateway.ListensAsync();
 
         // Until it is told to stop, what a read asks to wait counts on top.
         var read = gateway.GetAsync("channels/ch/messages?waitMs=60000").ProblemAsync(ApiErrorCode.Unavailable);
@@ -81,7 +56,8 @@ public sealed class GatewayProcessTests
 
         await gateway.TerminateAsync();
 
-        Assert.Contains("no live node", (await read).Detail, StringComparison.Ordinal);
+        Assert.Contains("no route", (await read).Detail, StringComparison.Ordinal);
         Assert.Equal(0, await gateway.ExitCodeAsync());
+        Assert.Empty(gateway.Errors);
     }
 }

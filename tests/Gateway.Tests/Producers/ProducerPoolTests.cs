@@ -1,11 +1,7 @@
-using System.Globalization;
-using System.Net;
 using Baton.Core.Api;
 using Baton.Edge.Producers;
 using Baton.Gateway.Forwarding;
-using Baton.Gateway.Producers;
 using Baton.Gateway.Routing;
-using Baton.Gateway.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -99,88 +95,5 @@ public sealed class ProducerPoolTests
         }
     }
 
-    [Fact]
-    public async Task Appends_one_after_the_other_are_one_producers()
-    {
-        await using var scene = await Scene.StartAsync();
-        for (var i = 0; i < 5; i++)
-        {
-            await scene.Gateway.AppendAsync("ch").AppendedAsync();
-        }
-
-        Assert.Single(scene.First.Received.Select(Producer).Distinct());
-        Assert.Equal(["1", "2", "3", "4", "5"], scene.First.Received.Select(r => r.Stamp!.Split(';')[1]));
-    }
-
-    [Fact]
-    public async Task Appends_beside_each_other_are_of_different_producers_and_beyond_the_bound_they_wait()
-    {
-        await using var scene = await Scene.StartAsync(("Gateway:ProducersPerChannel", "2"));
-        var answers = new TaskCompletionSource();
-        scene.First.Answer = async (context, _, _) =>
-        {
-            await answers.Task;
-            await FakeNode.Appended(context);
-        };
-        var appends = Enumerable.Range(0, 3).Select(_ => scene.Gateway.AppendAsync("ch").AppendedAsync()).ToArray();
-        await Eventually.HoldsAsync(() => scene.First.Received.Count == 2, "two are under way");
-        await scene.HoldsAsync(1);
-        Assert.Equal(2, scene.First.Received.Select(Producer).Distinct().Count());
-        answers.SetResult();
-        await Task.WhenAll(appends);
-        Assert.Equal(2, scene.First.Received.Select(Producer).Distinct().Count());
-        Assert.Equal(3, scene.First.Received.Select(r => r.Stamp).Distinct().Count());
-    }
-
-    [Fact]
-    public async Task The_producers_of_a_channel_go_with_it_and_one_of_that_name_gets_others()
-    {
-        await using var scene = await Scene.StartAsync();
-        await scene.Gateway.AppendAsync("ch").AppendedAsync();
-        var producers = scene.Gateway.Services.GetRequiredService<ProducerPools>();
-        Assert.Equal(1, producers.Made);
-
-        scene.Plane.Delete("ch");
-        await Eventually.HoldsAsync(() => producers.Made == 0, "they are forgotten");
-        scene.Plane.Lead("ch", scene.First, term: 1);
-        await Eventually.HoldsAsync(() => scene.Gateway.Routes.Find("ch") is not null, "the channel is there again");
-        await scene.Gateway.AppendAsync("ch").AppendedAsync();
-        Assert.Equal(2, scene.First.Received.Select(Producer).Distinct().Count());
-    }
-
-    [Fact]
-    public async Task An_append_without_a_final_answer_leaves_its_sequence_behind()
-    {
-        await using var scene = await Scene.StartAsync(("Gateway:HoldMs", "300"));
-        scene.First.Answer = (context, _, _) => FakeNode.Silent(context);
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                await scene.Gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable);
-                return !scene.First.Received.IsEmpty;
-            },
-            "an append got as far as the node");
-        var lost = scene.First.Received.Last();
-        ReceivedRequest? taken = null;
-        scene.First.Answer = (context, request, _) =>
-        {
-            taken = request;
-            return FakeNode.Appended(context);
-        };
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                using var answer = await scene.Gateway.AppendAsync("ch");
-                return answer.StatusCode == HttpStatusCode.OK;
-            },
-            "a later append is answered");
-        Assert.Equal(Producer(lost), Producer(taken!));
-        Assert.True(Sequence(lost) < Sequence(taken!), $"{lost.Stamp} and then {taken!.Stamp}");
-    }
-
-    private static string Producer(ReceivedRequest request) => Producer(request.Stamp!);
-
     private static string Producer(string stamp) => stamp.Split(';')[0];
-
-    private static long Sequence(ReceivedRequest request) => long.Parse(request.Stamp!.Split(';')[1], CultureInfo.InvariantCulture);
 }

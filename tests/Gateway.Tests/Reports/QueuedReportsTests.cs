@@ -15,34 +15,37 @@ public sealed class QueuedReportsTests
     public async Task A_report_is_a_message_on_the_urgent_queue_and_no_call_of_the_control_plane()
     {
         await using var broker = ServiceBusBroker.Start(new ServiceBusBrokerOptions());
-        await using var scene = await Scene.StartAsync((QueueNames.Connection, broker.ConnectionString));
+        await using var gateway = await TestGateway.StartAsync((QueueNames.Connection, broker.ConnectionString));
         await using var client = new ServiceBusClient(broker.ConnectionString);
         await using var receiver = client.CreateReceiver(QueueNames.Urgent);
-        await scene.First.DownAsync();
-        var append = scene.Gateway.AppendAsync("ch").AppendedAsync();
-        var received = await receiver.ReceiveMessageAsync(TimeSpan.FromMinutes(2));
+        await gateway.RouteToAsync(ClosedPort.Address);
 
+        // A call of the control plane would count as failed.
+        await gateway.AppendUntilAsync(
+            async () => (await gateway.MetricsAsync()).Contains("reports_total{outcome=\"sent\"}", StringComparison.Ordinal),
+            "the report is sent");
+
+        var received = await receiver.ReceiveMessageAsync(TimeSpan.FromMinutes(2));
         var message = received.Body.ToObjectFromJson<UrgentFailoverMessage>(BatonJson.Options)!;
         Assert.Equal(("node-1", 11L, "gateway-1"), (message.NodeId, message.Incarnation, message.ObservedBy));
         Assert.StartsWith("no connection to node node-1", message.Reason, StringComparison.Ordinal);
         Assert.True(Names.IsValidId(message.EventId));
-        scene.Plane.Lead("ch", scene.Second, term: 2);
-        await append;
-        Assert.Empty(scene.Plane.Reports);
     }
 
     [Fact]
     public async Task A_queue_that_takes_nothing_is_an_unavailable_one_and_the_gateway_lives_on()
     {
         var broker = ServiceBusBroker.Start(new ServiceBusBrokerOptions());
-        await using var scene = await Scene.StartAsync((QueueNames.Connection, broker.ConnectionString));
+        await using var gateway = await TestGateway.StartAsync((QueueNames.Connection, broker.ConnectionString));
         await broker.DisposeAsync();
-        var messages = scene.Gateway.Services.GetRequiredService<FailureMessages>();
+        var messages = gateway.Services.GetRequiredService<FailureMessages>();
 
         var report = new NodeFailedRequest("gone");
         var e = await Assert.ThrowsAsync<ApiException>(() => messages.SendAsync("node-1", report, CancellationToken.None));
         Assert.Equal(ApiErrorCode.Unavailable, e.Error.Code);
-        await scene.Gateway.AppendAsync("ch").AppendedAsync();
+        await gateway.RouteToAsync(ClosedPort.Address);
+        using var health = await gateway.GetAsync("health");
+        Assert.True(health.IsSuccessStatusCode);
     }
 
     [Theory]

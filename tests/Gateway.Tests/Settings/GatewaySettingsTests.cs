@@ -101,7 +101,7 @@ public sealed class GatewaySettingsTests
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
         var port = ((IPEndPoint)other.LocalEndpoint).Port;
-        await using var gateway = GatewayProcess.Start(new Uri("http://127.0.0.1:1"), ("Gateway:ListenPort", $"{port}"));
+        await using var gateway = GatewayProcess.Start(("Gateway:ListenPort", $"{port}"));
 
         Assert.Equal(2, await gateway.ExitCodeAsync());
         var line = Assert.Single(gateway.Errors);
@@ -116,7 +116,7 @@ public sealed class GatewaySettingsTests
     // Good settings, but for those in the arguments: they would cover them.
     private static WebApplication Build(string[] arguments, params (string Name, string Value)[] settings)
     {
-        var values = TestGateway.Good(new Uri("http://127.0.0.1:1"));
+        var values = TestGateway.Good(ClosedPort.Address);
         foreach (var (name, value) in settings)
         {
             values[name] = value;

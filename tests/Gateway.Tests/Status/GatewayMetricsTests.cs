@@ -9,49 +9,27 @@ namespace Baton.Gateway.Tests.Status;
 public sealed partial class GatewayMetricsTests
 {
     [Fact]
-    public async Task A_gateway_prints_what_it_did()
-    {
-        await using var scene = await Scene.StartAsync();
-        scene.First.Answer = (context, _, before) => before == 0 ? FakeNode.Refused(context, ApiErrorCode.Unavailable) : FakeNode.Appended(context);
-        await scene.Gateway.AppendAsync("ch").AppendedAsync();
-        await scene.Gateway.AppendAsync("ch").AppendedAsync();
-        await scene.Gateway.AppendAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
-
-        var families = await ReadAsync(scene);
-        Assert.Equal(2, families.Value("baton_gateway_requests_total", ("code", "200")));
-        Assert.Equal(1, families.Value("baton_gateway_requests_total", ("code", "404")));
-        Assert.Equal(3, families.Value("baton_gateway_request_seconds_count"));
-        Assert.Equal(1, families.Value("baton_gateway_held_seconds_count"));
-        Assert.Equal(0, families.Value("baton_gateway_held_requests"));
-        Assert.Equal(1, families.Value("baton_gateway_retries_total", ("reason", "unavailable")));
-        Assert.Equal(1, families.Value("baton_gateway_route_polls_total", ("outcome", "changed"), ("source", "controlPlane")));
-        Assert.Equal(scene.Gateway.Routes.Version, families.Value("baton_gateway_route_version"));
-        Assert.Equal(2, families.Value("baton_gateway_route_channels"));
-        Assert.Equal(1, families.Value("baton_gateway_producers"));
-        await MetricsPage.HasTheLabelsOfAsync(families);
-    }
-
-    [Fact]
     public async Task Without_anonymous_metrics_a_scrape_needs_the_client_secret_and_is_not_counted_as_a_request()
     {
-        await using var scene = await Scene.StartAsync(("Gateway:AnonymousMetrics", "false"));
+        await using var gateway = await TestGateway.StartAsync(("Gateway:AnonymousMetrics", "false"));
         var path = new Uri("metrics", UriKind.Relative);
 
-        await scene.Gateway.Anonymous.GetAsync(path).ProblemAsync(ApiErrorCode.Unauthorized);
-        await scene.Gateway.Client.GetStringAsync(path);
-        var text = await scene.Gateway.Client.GetStringAsync(path);
+        await gateway.Anonymous.GetAsync(path).ProblemAsync(ApiErrorCode.Unauthorized);
+        await gateway.Client.GetStringAsync(path);
+        var text = await gateway.Client.GetStringAsync(path);
 
-        Assert.Contains("\nbaton_gateway_route_channels 2\n", text, StringComparison.Ordinal);
+        Assert.Contains("\nbaton_gateway_route_channels 0\n", text, StringComparison.Ordinal);
         Assert.DoesNotContain("baton_gateway_requests_total{", text, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Every_family_is_in_the_page_and_the_page_names_no_other()
     {
-        await using var scene = await Scene.StartAsync();
+        await using var gateway = await TestGateway.StartAsync();
         var page = await DocsPage.ReadAsync(DocsPage.Metrics);
         var described = Row().Matches(page).Select(m => $"{m.Groups["name"].Value} {m.Groups["type"].Value}").ToArray();
-        var printed = (await ReadAsync(scene)).Where(f => f.Name.StartsWith("baton_", StringComparison.Ordinal)).Select(f => $"{f.Name} {f.Type}");
+        var printed = (await ReadAsync(gateway)).Where(f => f.Name.StartsWith("baton_", StringComparison.Ordinal))
+            .Select(f => $"{f.Name} {f.Type}");
         Assert.Equal(printed.Order(StringComparer.Ordinal), described.Order(StringComparer.Ordinal));
     }
 
@@ -59,11 +37,12 @@ public sealed partial class GatewayMetricsTests
     [Fact]
     public async Task The_histogram_of_held_requests_is_there_before_the_first_one()
     {
-        await using var scene = await Scene.StartAsync();
-        Assert.Contains("\nbaton_gateway_held_seconds_count 0\n", await scene.Gateway.MetricsAsync(), StringComparison.Ordinal);
+        await using var gateway = await TestGateway.StartAsync();
+        Assert.Contains("\nbaton_gateway_held_seconds_count 0\n", await gateway.MetricsAsync(), StringComparison.Ordinal);
     }
 
-    private static async Task<IReadOnlyList<PrometheusFamily>> ReadAsync(Scene scene) => PrometheusText.Parse(await scene.Gateway.MetricsAsync());
+    private static async Task<IReadOnlyList<PrometheusFamily>> ReadAsync(TestGateway gateway) =>
+        PrometheusText.Parse(await gateway.MetricsAsync());
 
     // | `name`, type | …, or as in the table that gateways share with nodes: | `name` | type | …
     [GeneratedRegex(

@@ -10,9 +10,10 @@ public sealed class HealthTests
     [InlineData("HEAD")]
     public async Task Whoever_asks_for_health_gets_it_by_either_method(string method)
     {
-        await using var scene = await Scene.StartAsync();
+        await using var gateway = await TestGateway.StartAsync();
+        await gateway.RouteToAsync(ClosedPort.Address);
         using var request = new HttpRequestMessage(new HttpMethod(method), new Uri("health", UriKind.Relative));
-        using var answer = await scene.Gateway.Anonymous.SendAsync(request);
+        using var answer = await gateway.Anonymous.SendAsync(request);
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
         Assert.Equal(method == "GET", (await answer.Content.ReadAsStringAsync()).Contains("gateway-1", StringComparison.Ordinal));
     }

@@ -20,11 +20,12 @@ public sealed class TelemetryExportTests
     {
         await using var collector = await OtlpReceiver.StartAsync();
         IReadOnlyList<PrometheusFamily> printed;
-        await using (var scene = await Scene.StartAsync((TelemetryExport.Endpoint, collector.Address), ("OTEL_SERVICE_NAME", "mine")))
+        (string, string)[] settings = [(TelemetryExport.Endpoint, collector.Address), ("OTEL_SERVICE_NAME", "mine")];
+        await using (var gateway = await TestGateway.StartAsync(settings))
         {
-            await scene.Gateway.AppendAsync("ch").AppendedAsync();
-            await scene.Gateway.AppendAsync("ch2").AppendedAsync();
-            printed = PrometheusText.Parse(await scene.Gateway.MetricsAsync());
+            await gateway.GetAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
+            await gateway.GetAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
+            printed = PrometheusText.Parse(await gateway.MetricsAsync());
         }
 
         var sent = collector.Metrics.ToLookup(m => m.Name);
@@ -35,7 +36,7 @@ public sealed class TelemetryExportTests
                 family.Samples.Select(s => s.Series).ToHashSet(StringComparer.Ordinal),
                 sent[family.Name].Select(SeriesOf).ToHashSet(StringComparer.Ordinal));
         });
-        Assert.Equal(2, sent["baton_gateway_requests_total"].Last(m => m.Labels["code"] == "200").Value);
+        Assert.Equal(2, sent["baton_gateway_requests_total"].Last(m => m.Labels["code"] == "404").Value);
         Assert.Equal(2, sent["baton_gateway_request_seconds"].Last().Value);
     }
 
@@ -43,12 +44,12 @@ public sealed class TelemetryExportTests
     public async Task A_gateway_sends_nothing_of_another_in_its_process()
     {
         await using var collector = await OtlpReceiver.StartAsync();
-        await using (var scene = await Scene.StartAsync((TelemetryExport.Endpoint, collector.Address)))
+        await using (var gateway = await TestGateway.StartAsync((TelemetryExport.Endpoint, collector.Address)))
         {
-            await using var other = await Scene.StartAsync();
-            await scene.Gateway.AppendAsync("ch").AppendedAsync();
-            await other.Gateway.AppendAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
-            Assert.DoesNotContain("code=\"404\"", await scene.Gateway.MetricsAsync(), StringComparison.Ordinal);
+            await using var other = await TestGateway.StartAsync();
+            await gateway.Anonymous.GetAsync(new Uri("status/cluster", UriKind.Relative)).ProblemAsync(ApiErrorCode.Unauthorized);
+            await other.GetAsync("nothing").ProblemAsync(ApiErrorCode.NotFound);
+            Assert.DoesNotContain("code=\"404\"", await gateway.MetricsAsync(), StringComparison.Ordinal);
         }
 
         Assert.DoesNotContain(collector.Metrics, m => m.Labels.GetValueOrDefault("code") == "404");
@@ -60,10 +61,10 @@ public sealed class TelemetryExportTests
     {
         const string Name = "baton_test_of_channels";
         await using var collector = await OtlpReceiver.StartAsync();
-        await using (var scene = await Scene.StartAsync((TelemetryExport.Endpoint, collector.Address)))
+        await using (var gateway = await TestGateway.StartAsync((TelemetryExport.Endpoint, collector.Address)))
         {
             var samples = Enumerable.Range(0, PartitionInitializer.MaxChannels).Select(i => new Sample(i, $"ch-{i}"));
-            scene.Gateway.Services.GetRequiredService<MetricRegistry>().Gauge(Name, "help", ["channel"], () => samples);
+            gateway.Services.GetRequiredService<MetricRegistry>().Gauge(Name, "help", ["channel"], () => samples);
         }
 
         var channels = collector.Metrics.Where(m => m.Name == Name).Select(m => m.Labels["channel"]);
@@ -73,9 +74,9 @@ public sealed class TelemetryExportTests
     [Fact]
     public async Task Without_a_setting_nothing_is_there_that_exports()
     {
-        await using var scene = await Scene.StartAsync();
+        await using var gateway = await TestGateway.StartAsync();
         Assert.DoesNotContain(
-            scene.Gateway.Services.GetServices<IHostedService>(),
+            gateway.Services.GetServices<IHostedService>(),
             s => s.GetType().Namespace!.StartsWith("OpenTelemetry", StringComparison.Ordinal));
     }
 
@@ -86,7 +87,7 @@ public sealed class TelemetryExportTests
     [InlineData(TelemetryExport.PerChannel, "yes")]
     public void What_does_not_fit_stops_the_start(string setting, string value)
     {
-        var values = TestGateway.Good(new Uri("http://127.0.0.1:1"));
+        var values = TestGateway.Good(ClosedPort.Address);
         values[TelemetryExport.Endpoint] = "http://127.0.0.1:1";
         values[setting] = value;
         var fault = Assert.Throws<InvalidSettingException>(

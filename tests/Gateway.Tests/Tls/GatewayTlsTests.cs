@@ -9,6 +9,7 @@ using Baton.Gateway.Tests.Harness;
 using Baton.Gateway.Tests.Kafka;
 using Baton.Node.Tests.Status;
 using Baton.Testing;
+using Microsoft.AspNetCore.Http;
 
 namespace Baton.Gateway.Tests.Tls;
 
@@ -18,38 +19,38 @@ public sealed class GatewayTlsTests : IDisposable
     private const string NodeName = "node.baton.internal";
     private const string Expiry = "baton_tls_certificate_expiry_timestamp_seconds";
 
+    private static readonly Uri Messages = new("channels/ch/messages", UriKind.Relative);
+
     private readonly NewCertificate _certificate = new(NodeName);
 
     public void Dispose() => _certificate.Dispose();
 
     [Fact]
-    public async Task Nodes_with_and_without_TLS_are_served_side_by_side()
+    public async Task The_scheme_of_a_leaders_address_decides_whether_it_is_called_with_TLS()
     {
-        await using var node = await NodeAsync(_certificate);
-        await using var scene = await LedAtAsync(node.Address);
+        await using TlsServer secure = await NodeAsync(("Tls:Certificate", _certificate.Pem)), plain = await NodeAsync();
+        await using var gateway = await LedAtAsync(secure.Address);
 
-        await scene.Gateway.AppendAsync("ch").AppendedAsync();
-        await scene.Gateway.AppendAsync("ch2").AppendedAsync();
-
-        Assert.Empty(scene.First.Received);
-        Assert.Single(scene.Second.Received);
+        Assert.Equal("https", await gateway.Client.GetStringAsync(Messages));
+        await gateway.RouteToAsync(plain.Address);
+        Assert.Equal("http", await gateway.Client.GetStringAsync(Messages));
     }
 
     [Fact]
     public async Task A_node_with_an_untrusted_certificate_gets_no_request_and_is_not_reported()
     {
         using var untrusted = new NewCertificate(NodeName);
-        await using var node = await NodeAsync(untrusted);
-        await using var scene = await LedAtAsync(node.Address, ("Gateway:HoldMs", "500"));
+        await using var node = await NodeAsync(("Tls:Certificate", untrusted.Pem));
+        await using var gateway = await LedAtAsync(node.Address, ("Gateway:HoldMs", "500"));
 
         await Eventually.HoldsAsync(
-            async () => (await scene.Gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).Detail
+            async () => (await gateway.AppendAsync("ch").ProblemAsync(ApiErrorCode.Unavailable)).Detail
                 .Contains("the certificate of 127.0.0.1 is not from a trusted CA", StringComparison.Ordinal),
             "the client is told why");
 
-        Assert.True(await scene.HasRetriedAsync("tls"));
+        Assert.True(await gateway.HasRetriedAsync("tls"));
         Assert.Equal(0, node.Requests);
-        Assert.Empty(scene.Plane.Reports);
+        Assert.False(await gateway.HasReportedAsync());
     }
 
     [Theory]
@@ -65,13 +66,11 @@ public sealed class GatewayTlsTests : IDisposable
             _ = HangUpAsync(socket, reset: how.StartsWith("resets", StringComparison.Ordinal));
         }
 
-        await using var scene = await LedAtAsync(new Uri($"https://{socket.LocalEndPoint}"));
-        var append = scene.Gateway.AppendAsync("ch").AppendedAsync();
+        await using var gateway = await LedAtAsync(new Uri($"https://{socket.LocalEndPoint}"));
 
-        await Eventually.HoldsAsync(() => scene.Plane.Reports.Any(r => r.NodeId == "node-3"), "the node is reported");
-        scene.Plane.Lead("ch", scene.Second, term: 3);
-        await append;
-        Assert.False(await scene.HasRetriedAsync("tls"));
+        await gateway.AppendUntilAsync(gateway.HasReportedAsync, "the node is reported");
+
+        Assert.False(await gateway.HasRetriedAsync("tls"));
     }
 
     [Fact]
@@ -79,14 +78,12 @@ public sealed class GatewayTlsTests : IDisposable
     {
         using var silent = Bound();
         silent.Listen();
-        await using var scene = await LedAtAsync(
+        await using var gateway = await LedAtAsync(
             new Uri($"https://{silent.LocalEndPoint}"), ("Gateway:ConnectTimeoutMs", "1000"), ("Gateway:AttemptTimeoutMs", "2000"));
-        var append = scene.Gateway.AppendAsync("ch").AppendedAsync();
 
-        await Eventually.HoldsAsync(() => scene.HasRetriedAsync("attemptTimeout"), "the attempt times out");
-        scene.Plane.Lead("ch", scene.Second, term: 3);
-        await append;
-        Assert.Empty(scene.Plane.Reports);
+        await gateway.AppendUntilAsync(() => gateway.HasRetriedAsync("attemptTimeout"), "the attempt times out");
+
+        Assert.False(await gateway.HasReportedAsync());
     }
 
     [Fact]
@@ -94,9 +91,7 @@ public sealed class GatewayTlsTests : IDisposable
     {
         using NewCertificate first = new("127.0.0.1"), renewed = new("127.0.0.1", toDay: 5);
         using var trust = TlsTrust.Of(renewed.RootFile, "");
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var gateway = await TestGateway.StartWithoutRouteAsync(
-            plane,
+        await using var gateway = await TestGateway.StartAsync(
             ("Tls:CertificateFile", first.File),
             ("Tls:KeyFile", first.KeyFile),
             ("Tls:CaFile", first.RootFile),
@@ -159,23 +154,23 @@ public sealed class GatewayTlsTests : IDisposable
         }
     }
 
-    private static async Task<TlsServer> NodeAsync(NewCertificate certificate)
+    // It responds to a read with the scheme that the request came by.
+    private static async Task<TlsServer> NodeAsync(params (string, string)[] settings)
     {
-        var node = await TlsServer.StartAsync(("Tls:Certificate", certificate.Pem));
+        var node = await TlsServer.StartAsync(settings);
         node.Respond = context =>
         {
-            context.Response.Headers[BatonHeaders.Node] = AnswerOrigin.NameOf("a", "node-3");
-            context.Response.StatusCode = context.Request.Path == "/route" ? 404 : 200;
-            return FakeNode.Appended(context);
+            context.Response.Headers[BatonHeaders.Node] = AnswerOrigin.NameOf("a", "node-1");
+            context.Response.StatusCode = context.Request.Path == $"/{Messages}" ? 200 : 404;
+            return context.Response.WriteAsync(context.Request.Scheme);
         };
         return node;
     }
 
-    private async Task<Scene> LedAtAsync(Uri leader, params (string, string)[] settings)
+    private async Task<TestGateway> LedAtAsync(Uri leader, params (string, string)[] settings)
     {
-        var scene = await Scene.StartAsync([("Tls:CaFile", _certificate.RootFile), ("Tls:ServerName", NodeName), .. settings]);
-        scene.Plane.Lead("ch", "node-3", leader, term: 2);
-        await Eventually.HoldsAsync(() => scene.Gateway.Routes.Find("ch")?.Leader?.NodeId == "node-3", "the gateway has the route");
-        return scene;
+        var gateway = await TestGateway.StartAsync([("Tls:CaFile", _certificate.RootFile), ("Tls:ServerName", NodeName), .. settings]);
+        await gateway.RouteToAsync(leader);
+        return gateway;
     }
 }
