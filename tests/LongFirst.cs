@@ -13,8 +13,6 @@ public sealed class LongFirst : ITestCollectionOrderer
         "GroupModelTests",
         "MirrorModelTests",
         "JournalInterleavingTests",
-        "ConfluentClientTests",
-        "ConfluentFaultTests",
         "CatalogueFailoverTests",
         "CatalogueWriteTests",
         "LostCopyTests",

@@ -22,9 +22,15 @@ internal sealed class TestIssuer : IAsyncDisposable
     private readonly WebApplication _app;
     private int _fetches;
 
-    private TestIssuer(WebApplication app) => _app = app;
+    /// <summary>Responds to every request of a web application that has not started yet.</summary>
+    public TestIssuer(WebApplication app)
+    {
+        _app = app;
+        app.Run(context => Respond(context.Request).ExecuteAsync(context));
+    }
 
-    public string Url => _app.Urls.First();
+    /// <summary>Where clients reach it, by default the address that it listens on.</summary>
+    public string Url { get => field ?? _app.Urls.First(); init; }
 
     /// <summary>Its <c>iss</c>, by default <see cref="Url"/>.</summary>
     public string Name { get => field ?? Url; set; }
@@ -50,7 +56,6 @@ internal sealed class TestIssuer : IAsyncDisposable
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var issuer = new TestIssuer(builder.Build());
-        issuer._app.Run(context => issuer.Respond(context.Request).ExecuteAsync(context));
         await issuer._app.StartAsync();
         return issuer;
     }

@@ -46,8 +46,8 @@ internal static class BrokerCalls
     }
 
     /// <summary>All errors in the response, at any depth, in their order.</summary>
-    public static async Task<List<KafkaError>> ErrorsAsync(this KafkaConnection broker, object request) =>
-        [.. ErrorsOf(await broker.CallAsync<object>(request))];
+    public static async Task<List<KafkaError>> ErrorsAsync(this KafkaConnection broker, object request, short? version = null) =>
+        [.. ErrorsOf(await broker.CallAsync<object>(request, version))];
 
     public static Task<MetadataResponse> MetadataAsync(this KafkaConnection broker, string topic) =>
         broker.CallAsync<MetadataResponse>(new MetadataRequest([new(topic)], AllowAutoTopicCreation: false));

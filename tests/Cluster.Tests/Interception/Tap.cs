@@ -45,6 +45,10 @@ internal sealed class Tap
     public static Tap Reject(Server server, string route, int status) =>
         new(server, route, (http, _) => Results.StatusCode(status).ExecuteAsync(http));
 
+    /// <summary>Responds with a problem.</summary>
+    public static Tap Reject(Server server, string route, ApiError error) => new(server, route, (http, _) =>
+        Results.Json(Problem.From(error), BatonJson.Options, Problem.MediaType, error.Code.Status()).ExecuteAsync(http));
+
     /// <summary>Changes the program's successful responses.</summary>
     public static Tap Rewrite<T>(Server server, string route, Func<HttpRequest, T, T> change) => new(server, route, async (http, next) =>
     {

@@ -108,7 +108,8 @@ internal sealed partial class RegionClient(TestCluster cluster, Region region)
 
     public override string ToString() => Id;
 
-    private async Task<Response<T>> ExchangeAsync<T>(
+    /// <summary>One request with no other headers than those that the caller adds.</summary>
+    public async Task<Response<T>> ExchangeAsync<T>(
         HttpMethod method, string host, string path, object? body, Action<HttpRequestHeaders> addHeaders)
     {
         using var request = new HttpRequestMessage(method, $"http://{host}/{path}");

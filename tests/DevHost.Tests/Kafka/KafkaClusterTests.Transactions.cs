@@ -212,7 +212,7 @@ public sealed partial class KafkaClusterTests
             printed.Split('\n'));
     }
 
-    [LongPythonFact]
+    [LongInstalledFact(Installed.PythonPackage)]
     [Trait("Speed", "Slow")]
     public async Task Kafka_python_sees_no_marker_and_reaches_the_end()
     {

@@ -40,9 +40,26 @@ public sealed partial class KafkaClusterTests
         await _admin.AlterUserScramCredentialsAsync(
             [new UserScramCredentialDeletion { User = user, Mechanism = ScramMechanism.ScramSha512 }]);
         producer.Produce(_topic, Clients.Message("too late"));
-        await HostUnderTest.UntilAsync(
-            "a client of the user cannot log in again",
-            () => _clients.Errors.Any(e => e.Contains("authentication failed", StringComparison.OrdinalIgnoreCase)));
+        await HostUnderTest.UntilAsync("a client of the user cannot log in again", () => _clients.Errors.Any(IsFailedLogin));
         Assert.Single(_clients.ReadAll(_topic));
+    }
+
+    [LongFact]
+    public async Task An_admin_client_describes_a_user_and_its_acl_and_deleting_the_acl_stops_the_users_producer()
+    {
+        var acl = Clients.Allow(User, ResourceType.Topic, _topic, AclOperation.Write);
+        await CreateAsync(partitions: 1);
+        await _admin.AlterUserScramCredentialsAsync([Clients.Credential(User, Password)]);
+        await _admin.CreateAclsAsync([acl]);
+        using var producer = _clients.Producer(c => Clients.LogIn(c, SaslMechanism.ScramSha512, User, Password).EnableIdempotence = true);
+        await producer.ProduceAsync(_topic, Clients.Message("hello"));
+
+        var credential = (await _admin.DescribeUserScramCredentialsAsync([User])).UserScramCredentialsDescriptions.Single();
+        Assert.Equal(ScramMechanism.ScramSha512, credential.ScramCredentialInfos.Single().Mechanism);
+        Assert.Equal(acl, (await _admin.DescribeAclsAsync(acl.ToFilter())).AclBindings.Single());
+        Assert.Equal(acl, (await _admin.DeleteAclsAsync([acl.ToFilter()])).Single().AclBindings.Single());
+
+        var denied = await Assert.ThrowsAnyAsync<KafkaException>(() => producer.ProduceAsync(_topic, Clients.Message("no")));
+        Assert.Equal(ErrorCode.TopicAuthorizationFailed, denied.Error.Code);
     }
 }

@@ -1,19 +1,26 @@
-using System.Buffers.Binary;
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using Baton.Edge.Tls;
 using Baton.Gateway.Tests.Harness;
+using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Tests.Kafka;
 
+/// <summary>The Kafka listener of a gateway that has no nodes.</summary>
 public sealed class ConnectionTests
 {
     private const short Metadata = 3;
     private const short SaslHandshake = 17;
     private const short ApiVersions = 18;
 
+    private static readonly (string, string) AnyPort = ("Kafka:Port", "0");
+
     [Fact]
-    public async Task A_later_client_learns_which_versions_it_may_ask_with()
+    public async Task A_newer_client_learns_which_versions_it_may_ask_with()
     {
-        await using var scene = await KafkaScene.StartAsync();
-        using var client = await RawClient.ConnectAsync(scene.Port);
+        await using var gateway = await TestGateway.StartAsync(AnyPort);
+        using var client = await RawClient.ConnectAsync(gateway.KafkaPort());
 
         await client.SendAsync(ApiVersions, 5, 77);
 
@@ -21,30 +28,12 @@ public sealed class ConnectionTests
     }
 
     [Fact]
-    public async Task Answers_come_in_the_order_of_the_requests_whichever_is_ready_first()
+    public async Task A_gateway_that_has_not_heard_from_a_node_closes_the_connection_instead_of_guessing_the_versions()
     {
-        await using var scene = await KafkaScene.StartAsync();
-        var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var answer = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        scene.Fault = async (_, request) =>
-        {
-            if (request.Path.StartsWith("/metadata", StringComparison.Ordinal))
-            {
-                asked.TrySetResult();
-                await answer.Task;
-            }
+        await using var gateway = await TestGateway.StartAsync(AnyPort, ("Gateway:HoldMs", "100"));
+        using var client = await RawClient.ConnectAsync(gateway.KafkaPort());
 
-            return false;
-        };
-        using var client = await RawClient.ConnectAsync(scene.Port);
-
-        await client.SendAsync(Metadata, 0, 1, 0, 0, 0, 0);
-        await client.SendAsync(ApiVersions, 0, 2);
-        await asked.Task;
-        answer.SetResult();
-
-        Assert.Equal(1, Correlation(await client.ReadAsync()));
-        Assert.Equal(2, Correlation(await client.ReadAsync()));
+        Assert.Null(await client.CallAsync(new ApiVersionsRequest("test", "1")));
     }
 
     [Theory]
@@ -53,41 +42,50 @@ public sealed class ConnectionTests
     [InlineData(4_711, 0, new byte[] { })]
     public async Task A_request_that_cannot_be_read_ends_its_connection_and_no_other(short api, short version, byte[] body)
     {
-        await using var scene = await KafkaScene.StartAsync();
-        using var good = await RawClient.ConnectAsync(scene.Port);
-        using var bad = await RawClient.ConnectAsync(scene.Port);
+        // A request that was read would be held for longer than the test waits.
+        await using var gateway = await TestGateway.StartAsync(AnyPort, ("Gateway:HoldMs", "600000"));
+        using var good = await RawClient.ConnectAsync(gateway.KafkaPort());
+        using var bad = await RawClient.ConnectAsync(gateway.KafkaPort());
 
-        await bad.SendAsync(ApiVersions, 0, 1);
+        await bad.SendAsync(SaslHandshake, 1, 1, 0, 1, (byte)'X');
         await bad.SendAsync(api, version, 2, body);
 
-        Assert.Equal(1, Correlation(await bad.ReadAsync()));
-        Assert.Null(await bad.ReadAsync());
-        await good.SendAsync(ApiVersions, 0, 3);
-        Assert.Equal(3, Correlation(await good.ReadAsync()));
+        Assert.Equal([0, 0, 0, 1], (await bad.ReadAsync())![..sizeof(int)]);
+        Assert.Null(await bad.ReadAsync().WaitAsync(TimeSpan.FromMinutes(1)));
+        Assert.NotNull(await good.CallAsync(new SaslHandshakeRequest("PLAIN")));
+    }
+
+    [Theory]
+    [InlineData(nameof(NewCertificate.File))]
+    [InlineData(nameof(NewCertificate.Pem))]
+    [InlineData(nameof(NewCertificate.Pfx))]
+    public async Task The_listener_presents_its_certificate_and_its_chain_from_each_form(string form)
+    {
+        using var certificate = new NewCertificate("localhost");
+        (string, string)[] given = form switch
+        {
+            nameof(NewCertificate.Pem) => [("Kafka:Certificate", certificate.Pem)],
+            nameof(NewCertificate.Pfx) => [("Kafka:Certificate", certificate.Pfx)],
+            _ => [("Kafka:CertificateFile", certificate.File), ("Kafka:KeyFile", certificate.KeyFile)],
+        };
+        await using var gateway = await TestGateway.StartAsync([AnyPort, ("Kafka:AdvertisedHost", "localhost"), .. given]);
+        using var trust = TlsTrust.Of(certificate.RootFile, "");
+        var options = trust.ClientOptions();
+        options.TargetHost = "localhost";
+        using var tcp = new TcpClient();
+        await tcp.ConnectAsync(IPAddress.Loopback, gateway.KafkaPort());
+        await using var tls = new SslStream(tcp.GetStream());
+
+        await tls.AuthenticateAsClientAsync(options);
+
+        Assert.Equal("CN=localhost", tls.RemoteCertificate?.Subject);
     }
 
     [Fact]
-    public async Task Nothing_is_answered_before_the_login_but_how_to_log_in()
+    public async Task Without_a_port_there_is_no_Kafka_listener()
     {
-        await using var scene = await KafkaScene.StartAsync(("Kafka:TakesAnyone", "false"));
-        using var client = await RawClient.ConnectAsync(scene.Port);
+        await using var gateway = await TestGateway.StartAsync();
 
-        await client.SendAsync(ApiVersions, 0, 1);
-        await client.SendAsync(SaslHandshake, 1, 2, 0, 1, (byte)'X');
-        await client.SendAsync(Metadata, 0, 3, 0, 0, 0, 0);
-
-        Assert.Equal(1, Correlation(await client.ReadAsync()));
-        Assert.Equal("00000002" + "0021" + "00000003" + "0005" + "504C41494E", Convert.ToHexString((await client.ReadAsync())!)[..34]);
-        Assert.Null(await client.ReadAsync());
-        Assert.DoesNotContain(scene.Node.Received, r => r.Path != "/metadata/role");
+        Assert.Single(gateway.Addresses);
     }
-
-    [Fact]
-    public async Task Without_a_port_nobody_is_listened_to()
-    {
-        await using var scene = await Scene.StartAsync();
-        Assert.Single(scene.Gateway.Addresses);
-    }
-
-    private static int Correlation(byte[]? answer) => BinaryPrimitives.ReadInt32BigEndian(answer);
 }

@@ -1,13 +1,16 @@
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using static Baton.Gateway.Tests.Kafka.TestUsers;
+using static Baton.Cluster.Tests.Access.KafkaUsers;
 
-namespace Baton.Gateway.Tests.Kafka;
+namespace Baton.Cluster.Tests.Access;
 
 /// <summary>The ACL and SCRAM credential APIs. The gateway's long poll is stalled, so that they cannot rely on it.</summary>
-public sealed class UserAdminTests : IAsyncLifetime
+public sealed class UserAdminTests
 {
     private const sbyte Any = 1;
     private const sbyte Match = 2;
@@ -17,43 +20,26 @@ public sealed class UserAdminTests : IAsyncLifetime
     private static readonly AclCreation Good = new(2, "t", Literal, "User:a", "*", 3, 3);
     private static readonly AclFilter All = new(Any, null, Any, null, null, Any, Any);
 
-    private KafkaScene _scene = null!;
-    private RawClient _root = null!;
-
-    public async Task InitializeAsync()
+    [Fact]
+    public Task A_cluster_without_acls_gives_MirrorMaker_an_empty_list_and_takes_one() => RunAsync(async s =>
     {
-        _scene = await KafkaScene.StartAsync();
-        _scene.StallUserPolls();
-        _root = await RawClient.ConnectAsync(_scene.Port);
-    }
+        var commands = Tap.Watch(s.Node, "POST /metadata/commands");
 
-    public async Task DisposeAsync()
-    {
-        _root.Dispose();
-        await _scene.DisposeAsync();
-    }
+        Assert.Empty(await DescribeAsync(s, All));
+        Assert.Empty((await s.Client.CallAsync<CreateAclsResponse>(new CreateAclsRequest([]))).Results);
+        Assert.Empty(commands.Requests);
+    });
 
     [Fact]
-    public async Task A_cluster_without_acls_gives_MirrorMaker_an_empty_list_and_takes_one()
+    public Task Filters_match_as_Kafkas_do() => RunAsync(async s =>
     {
-        Assert.Empty(await DescribeAsync(All));
-        Assert.Empty((await _root.AskAsync<CreateAclsRequest, CreateAclsResponse>(new([]))).Results);
-        Assert.DoesNotContain(_scene.Node.Received, r => r.Path == "/metadata/commands");
-    }
-
-    [Fact]
-    public async Task Filters_match_as_Kafkas_do()
-    {
-        _scene.Change(
+        await s.Http.RunAsync(new CreateAcls(
         [
-            new CreateAcls(
-            [
-                OnTopic("a", AclOperation.Read, "orders"),
-                OnTopic("b", AclOperation.All, "*") with { Deny = true },
-                OnTopic("c", AclOperation.Write, "ord") with { Pattern = AclPattern.Prefixed },
-                OnGroup("*", AclOperation.Read, "orders"),
-            ]),
-        ]);
+            OnTopic("a", AclOperation.Read, "orders"),
+            OnTopic("b", AclOperation.All, "*") with { Deny = true },
+            OnTopic("c", AclOperation.Write, "ord") with { Pattern = AclPattern.Prefixed },
+            OnGroup("*", AclOperation.Read, "orders"),
+        ]));
         (AclFilter Filter, string Users)[] cases =
         [
             (All, "*abc"),
@@ -75,14 +61,14 @@ public sealed class UserAdminTests : IAsyncLifetime
 
         foreach (var (filter, users) in cases)
         {
-            Assert.Equal((filter, users), (filter, await DescribeAsync(filter)));
+            Assert.Equal((filter, users), (filter, await DescribeAsync(s, filter)));
         }
 
-        Assert.Equal("*ab", await DescribeAsync(All, version: 0));
-    }
+        Assert.Equal("*ab", await DescribeAsync(s, All, version: 0));
+    });
 
     [Fact]
-    public async Task Each_invalid_creation_and_filter_fails_alone()
+    public Task Each_invalid_creation_and_filter_fails_alone() => RunAsync(async s =>
     {
         AclCreation[] invalid =
         [
@@ -91,45 +77,45 @@ public sealed class UserAdminTests : IAsyncLifetime
             Good with { Operation = Any }, Good with { Permission = Any },
         ];
 
-        var created = await _root.AskAsync<CreateAclsRequest, CreateAclsResponse>(new([.. invalid, Good, Good]));
-        var deleted = await _root.AskAsync<DeleteAclsRequest, DeleteAclsResponse>(new([All with { Operation = 0 }, All]));
+        var created = await s.Client.CallAsync<CreateAclsResponse>(new CreateAclsRequest([.. invalid, Good, Good]));
+        var deleted = await s.Client.CallAsync<DeleteAclsResponse>(new DeleteAclsRequest([All with { Operation = 0 }, All]));
 
         Assert.Equal(
             [.. invalid.Select(_ => KafkaError.InvalidRequest), KafkaError.None, KafkaError.None], created.Results.Select(r => r.Error));
         Assert.Equal([KafkaError.InvalidRequest, KafkaError.None], deleted.Results.Select(r => r.Error));
         Assert.Equal(new DeletedAcl(KafkaError.None, null, 2, "t", Literal, "User:a", "*", 3, 3), deleted.Results[1].Acls.Single());
-        Assert.Empty(await DescribeAsync(All));
-    }
+        Assert.Empty(await DescribeAsync(s, All));
+    });
 
     [Fact]
-    public async Task More_acls_than_one_command_takes_are_created_and_deleted()
+    public Task More_acls_than_one_command_takes_are_created_and_deleted() => RunAsync(async s =>
     {
         var many = Enumerable.Range(0, MetadataLimits.MaxAclsPerCommand + 1).Select(i => Good with { Name = $"t{i}" }).ToList();
 
-        Assert.Empty(ErrorsOf(await _root.CallAsync(new CreateAclsRequest(many), 0)));
-        var deleted = await _root.AskAsync<DeleteAclsRequest, DeleteAclsResponse>(new([All]));
+        Assert.Empty(await s.Client.ErrorsAsync(new CreateAclsRequest(many), 0));
+        var deleted = await s.Client.CallAsync<DeleteAclsResponse>(new DeleteAclsRequest([All]));
 
         Assert.Equal(many.Count, deleted.Results[0].Acls.Count);
-        Assert.Empty(await DescribeAsync(All));
-    }
+        Assert.Empty(await DescribeAsync(s, All));
+    });
 
     [Fact]
-    public async Task An_acl_change_is_enforced_on_open_connections_when_its_response_arrives()
+    public Task An_acl_change_is_enforced_on_open_connections_when_its_response_arrives() => RunAsync(async s =>
     {
-        _scene.Change([new PutUser("a", Verifiers)]);
-        using var user = await _scene.LogInAsync("a");
+        await s.Http.RunAsync(new PutUser("a", Verifiers));
+        using var user = await s.LogInAsync("a");
         var metadata = new MetadataRequest([new("t")], AllowAutoTopicCreation: false);
 
-        await _root.CallAsync(new CreateAclsRequest([Good]));
-        Assert.Equal([KafkaError.UnknownTopicOrPartition], ErrorsOf(await user.CallAsync(metadata)));
-        await _root.CallAsync(new DeleteAclsRequest([All]));
-        Assert.Equal([KafkaError.TopicAuthorizationFailed], ErrorsOf(await user.CallAsync(metadata)));
-    }
+        Assert.Empty(await s.Client.ErrorsAsync(new CreateAclsRequest([Good])));
+        Assert.Equal([KafkaError.UnknownTopicOrPartition], await user.ErrorsAsync(metadata));
+        Assert.Empty(await s.Client.ErrorsAsync(new DeleteAclsRequest([All])));
+        Assert.Equal([KafkaError.TopicAuthorizationFailed], await user.ErrorsAsync(metadata));
+    });
 
     [Fact]
-    public async Task Each_users_credentials_are_changed_or_rejected_alone()
+    public Task Each_users_credentials_are_changed_or_rejected_alone() => RunAsync(async s =>
     {
-        _scene.Change([new PutUser("half", [Verifiers[0]])]);
+        await s.Http.RunAsync(new PutUser("half", [Verifiers[0]]));
         var good = new ScramUpsertion("good", 1, 8_192, new byte[8], new byte[32]);
         ScramUpsertion[] upsertions =
         [
@@ -139,10 +125,10 @@ public sealed class UserAdminTests : IAsyncLifetime
             good with { Name = "odd", Mechanism = 3 }, good with { Name = "twice" }, good with { Name = "twice" },
         ];
 
-        var altered = await _root.AskAsync<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(
-            new([new("half", 1), new("half", 2)], upsertions));
-        var all = await _root.AskAsync<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(new(null));
-        var named = await _root.CallAsync(new DescribeUserScramCredentialsRequest([new("few"), new("good"), new("good")]));
+        var altered = await s.Client.CallAsync<AlterUserScramCredentialsResponse>(
+            new AlterUserScramCredentialsRequest([new("half", 1), new("half", 2)], upsertions));
+        var all = await s.Client.CallAsync<DescribeUserScramCredentialsResponse>(new DescribeUserScramCredentialsRequest(null));
+        var named = await s.Client.ErrorsAsync(new DescribeUserScramCredentialsRequest([new("few"), new("good"), new("good")]));
 
         KafkaError[] expected =
         [
@@ -152,14 +138,20 @@ public sealed class UserAdminTests : IAsyncLifetime
         Assert.Equal(expected, altered.Results.Select(r => r.Error));
         Assert.Equal(["good", "half"], all.Results.Select(r => r.User));
         Assert.Equal([new(1, 8_192), new ScramCredential(2, 8_192)], all.Results[0].Credentials);
-        Assert.Equal([KafkaError.ResourceNotFound, KafkaError.DuplicateResource], ErrorsOf(named));
-    }
+        Assert.Equal([KafkaError.ResourceNotFound, KafkaError.DuplicateResource], named);
+    });
+
+    private static Task RunAsync(Func<KafkaScenario, Task> test) => KafkaScenario.RunAsync(async s =>
+    {
+        await s.StallUserPollsAsync();
+        await test(s);
+    });
 
     /// <summary>The users of the matching ACLs, sorted.</summary>
-    private async Task<string> DescribeAsync(AclFilter f, short? version = null)
+    private static async Task<string> DescribeAsync(KafkaScenario s, AclFilter f, short? version = null)
     {
         var request = new DescribeAclsRequest(f.ResourceType, f.Name, f.PatternType, f.Principal, f.Host, f.Operation, f.Permission);
-        var response = (DescribeAclsResponse)(await _root.CallAsync(request, version))!;
+        var response = await s.Client.CallAsync<DescribeAclsResponse>(request, version);
         Assert.Equal(KafkaError.None, response.Error);
         return string.Concat(response.Resources.SelectMany(r => r.Acls).Select(a => a.Principal[5..]).Order(StringComparer.Ordinal));
     }

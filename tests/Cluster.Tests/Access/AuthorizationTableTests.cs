@@ -1,11 +1,16 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
+using static Baton.Cluster.Tests.Access.KafkaUsers;
 
-namespace Baton.Gateway.Tests.Kafka;
+namespace Baton.Cluster.Tests.Access;
 
 /// <summary>
 /// Every API, sent by a user for each single right, by one with none, and by the superuser. A user is named after its right, which is on
@@ -30,42 +35,54 @@ public sealed class AuthorizationTableTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_api_is_served_with_the_rights_that_Kafka_requires_and_denied_without_effect_with_all_others(bool transactions)
-    {
-        await using var scene = await KafkaScene.StartAsync(("Kafka:TakesAnyone", "false"));
-        var users = await AddUsersAsync(scene, transactions);
-        using var root = await scene.LogInAsync(Superuser, TestGateway.ClientSecret);
-        var topics = await root.AskAsync<MetadataRequest, MetadataResponse>(new([new("t"), new("open")]));
-
-        Assert.Equal(
-            KafkaApi.All.Select(a => a.Request.Name).Order(StringComparer.Ordinal),
-            Table("", default).Select(row => row.Request.GetType().Name).Distinct().Order(StringComparer.Ordinal));
-
-        var wrong = new List<string>();
-        foreach (var user in users.Append(Superuser))
+    public Task Every_api_is_served_with_the_rights_that_Kafka_requires_and_denied_without_effect_with_all_others(bool transactions) =>
+        KafkaScenario.RunAsync(async s =>
         {
-            using var client = await scene.LogInAsync(user, user == Superuser ? TestGateway.ClientSecret : TestUsers.Password);
-            foreach (var row in Table(user, topics.Topics[0].TopicId).Where(row => row.IsTransactional == transactions))
+            var users = await AddUsersAsync(s, transactions);
+            await s.CreateTopicAsync("t");
+            await s.CreateTopicAsync("open");
+            var id = (await s.Client.MetadataAsync("t")).Topics[0].TopicId;
+            var nodeCalls = CountGatewayCalls(s.Node);
+
+            Assert.Equal(
+                KafkaApi.All.Select(a => a.Request.Name).Order(StringComparer.Ordinal),
+                Table("", default).Select(row => row.Request.GetType().Name).Distinct().Order(StringComparer.Ordinal));
+
+            var wrong = new List<string>();
+            foreach (var user in users.Append(Superuser))
             {
-                var before = Posts();
-                var response = await client.CallAsync(row.Request, row.Version);
-                KafkaError[] denials = [.. TestUsers.ErrorsOf(response).Intersect([Topic, Group, Cluster, Transaction])];
-                KafkaError[] expected = row.Allows(user) ? [] : [row.Denial];
-                if (response is null || !denials.SequenceEqual(expected) || (denials.Length > 0 && !row.OnlyReads && Posts() > before))
+                using var client = await s.LogInAsync(user, user == Superuser ? Region.ClientSecret : Password);
+                foreach (var row in Table(user, id).Where(row => row.IsTransactional == transactions))
                 {
-                    wrong.Add($"{user}: {row} got {response?.GetType().Name} [{string.Join(' ', denials)}], {Posts() - before} POSTs");
+                    var before = nodeCalls();
+                    var errors = await client.ErrorsAsync(row.Request, row.Version);
+                    KafkaError[] denials = [.. errors.Intersect([Topic, Group, Cluster, Transaction])];
+                    KafkaError[] expected = row.Allows(user) ? [] : [row.Denial];
+                    if (!denials.SequenceEqual(expected) || (denials.Length > 0 && !row.OnlyReads && nodeCalls() > before))
+                    {
+                        wrong.Add($"{user}: {row} got [{string.Join(' ', denials)}] after {nodeCalls() - before} calls to the node");
+                    }
                 }
             }
-        }
 
-        Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+            Assert.True(wrong.Count == 0, string.Join('\n', wrong));
+        });
 
-        int Posts() => scene.Node.Received.Count(r => r.Method == "POST");
+    /// <summary>Its POSTs, batches and reads. The control plane has another secret, and a poll for changes names no channel.</summary>
+    private static Func<int> CountGatewayCalls(Server node)
+    {
+        var (posts, batches, fetches) = (0, LinkTap.Batches(node), LinkTap.Fetches(node));
+        Tap.Intercept(node, "POST *", (http, next) =>
+        {
+            posts += http.Request.Headers.Authorization == $"Bearer {Region.ClientSecret}" ? 1 : 0;
+            return next(http);
+        });
+        return () => posts + batches.Count + fetches.Requests.Count(read => read.Fetch.Channels is { Count: > 0 });
     }
 
     private static Row[] Table(string user, Guid id)
     {
-        var batch = RecordBatch.Of([new KafkaRecord(0, 1_000, null, new byte[1], [])]);
+        var batch = RecordBatch.Of([new KafkaRecord(0, VirtualClock.Start.ToUnixTimeMilliseconds(), null, new byte[1], [])]);
         var fetch = new FetchRequest(-1, 0, 1, 1_000, 0, 0, -1, [new("t", id, [new(0, -1, 0, -1, -1, 1_000)])], [], "");
         return
         [
@@ -149,7 +166,7 @@ public sealed class AuthorizationTableTests
         ];
     }
 
-    private static async Task<string[]> AddUsersAsync(KafkaScene scene, bool transactions)
+    private static async Task<string[]> AddUsersAsync(KafkaScenario s, bool transactions)
     {
         Acl[] single =
         [
@@ -157,23 +174,23 @@ public sealed class AuthorizationTableTests
                from operation in Enum.GetValues<AclOperation>()
                let user = $"{resource}.{operation}"
                select resource == AclResource.Cluster
-                   ? TestUsers.OnCluster(user, operation)
+                   ? OnCluster(user, operation)
                    : new Acl(user, resource, "t", AclPattern.Prefixed, operation),
         ];
         Acl[] common =
         [
-            TestUsers.OnTopic(Acl.Wildcard, AclOperation.Read, "open"),
-            TestUsers.OnGroup(Acl.Wildcard, AclOperation.All, "open"),
+            OnTopic(Acl.Wildcard, AclOperation.Read, "open"),
+            OnGroup(Acl.Wildcard, AclOperation.All, "open"),
             new(Acl.Wildcard, AclResource.Topic, "tm", AclPattern.Prefixed, AclOperation.Describe),
         ];
         Acl[] ofTransactions =
         [
-            TestUsers.OnTopic(Acl.Wildcard, AclOperation.Write, "writable"),
+            OnTopic(Acl.Wildcard, AclOperation.Write, "writable"),
             new(Acl.Wildcard, AclResource.TransactionalId, "open", AclPattern.Literal, AclOperation.Write),
         ];
         common = transactions ? [.. common, .. ofTransactions] : common;
         string[] users = ["nobody", .. single.Select(a => a.User)];
-        await scene.ChangeUsersAsync([.. users.Select(u => new PutUser(u, TestUsers.Verifiers)), new CreateAcls([.. single, .. common])]);
+        await s.ChangeUsersAsync([.. users.Select(u => new PutUser(u, Verifiers)), new CreateAcls([.. single, .. common])]);
         return users;
     }
 

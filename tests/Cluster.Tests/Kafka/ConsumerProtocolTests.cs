@@ -1,0 +1,171 @@
+using System.Text.Json;
+using Baton.Cluster.Tests.Access;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Microsoft.AspNetCore.Http;
+using static Baton.Cluster.Tests.Access.KafkaUsers;
+using static Baton.Core.Users.AclOperation;
+
+namespace Baton.Cluster.Tests.Kafka;
+
+/// <summary>KIP-848 between a gateway and the coordinator, and what clients are told when the coordinator rejects a request.</summary>
+public sealed class ConsumerProtocolTests
+{
+    private const string Heartbeat = "POST /groups/consumer-heartbeat";
+
+    private static readonly ConsumerGroupHeartbeatRequest Join = new("g", "m", 0, null, null, 1_000, ["t"], null, null, []);
+    private static readonly OffsetCommitRequest Commit = new("classic", -1, "", null, -1, [new("t", [new(0, 1)])]);
+
+    [Fact]
+    public Task A_released_node_gets_the_bodies_that_it_knows_and_the_protocol_is_advertised_after_its_upgrade() =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            await s.CreateTopicAsync("t");
+            var notFound = new ApiError(ApiErrorCode.NotFound, "no such path");
+            Tap[] released =
+            [
+                Tap.Intercept(s.Cluster.A.ControlPlane, $"PUT /nodes/{s.Node.Host}", JoinAsReleasedAsync),
+                Tap.Reject(s.Node, Heartbeat, notFound),
+                Tap.Reject(s.Node, "POST /groups/consumer-describe", notFound),
+            ];
+            await RestartNodeAsync(s);
+            await s.Gateway.RestartAsync();
+            using var client = await s.ConnectAsync();
+            Tap[] known = [.. new[] { "commit", "offsets", "list" }.Select(call => Tap.Watch(s.Node, $"POST /groups/{call}"))];
+
+            Assert.Equal("8:8 9:8", await AdvertisedAsync(client));
+            Assert.Empty(await client.ErrorsAsync(Commit));
+            Assert.Empty(await client.ErrorsAsync(new OffsetFetchRequest("", null, [new("classic", [new("t", [0])])], false)));
+            Assert.Equal([("classic", ListedGroup.Classic)], await ListAsync(client));
+            Assert.Empty(await ListAsync(client, "consumer"));
+            Assert.Equal(["", "", ""], known.Select(tap => tap.Requests.Single().Query));
+            Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(Join));
+            Assert.Equal([KafkaError.UnsupportedVersion], await client.ErrorsAsync(new ConsumerGroupDescribeRequest(["g"])));
+
+            Array.ForEach(released, tap => tap.Remove());
+            await RestartNodeAsync(s);
+
+            await s.Cluster.EventuallyAsync("the protocol is advertised", async () => await AdvertisedAsync(client) != "8:8 9:8");
+            Assert.Equal("8:9 9:9 68:1 69:1", await AdvertisedAsync(client));
+        });
+
+    [Fact]
+    public Task The_member_of_an_offset_fetch_and_the_types_of_a_list_reach_the_coordinator() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("t");
+        await s.Client.ErrorsAsync(Commit);
+        var epoch = (await s.Client.CallAsync<ConsumerGroupHeartbeatResponse>(Join)).MemberEpoch;
+
+        Assert.Equal(KafkaError.None, await FetchOffsetsAsync("m", epoch));
+        Assert.Equal(KafkaError.StaleMemberEpoch, await FetchOffsetsAsync("m", epoch + 7));
+        Assert.Equal(KafkaError.UnknownMemberId, await FetchOffsetsAsync("other", epoch));
+        Assert.Equal([("g", ListedGroup.Consumer)], await ListAsync(s.Client, "consumer"));
+
+        async Task<KafkaError> FetchOffsetsAsync(string member, int memberEpoch) => (await s.Client.CallAsync<OffsetFetchResponse>(
+            new OffsetFetchRequest("", null, [new("g", member, memberEpoch, [new("t", [0])])], false))).Groups[0].Error;
+    });
+
+    [Fact]
+    public Task A_join_of_version_0_keeps_its_new_member_id_when_the_response_is_lost() => KafkaScenario.RunAsync(async s =>
+    {
+        var attempts = 0;
+        Tap.Intercept(s.Node, Heartbeat, async (http, next) =>
+        {
+            var isLost = ++attempts == 1;
+            http.Response.Body = isLost ? Stream.Null : http.Response.Body;
+            await next(http);
+            if (isLost)
+            {
+                http.Abort();
+            }
+        });
+
+        var joined = await s.Client.CallAsync<ConsumerGroupHeartbeatResponse>(Join with { MemberId = "" }, version: 0);
+
+        Assert.Equal((KafkaError.None, 2), (joined.Error, attempts));
+        Assert.NotEmpty(joined.MemberId!);
+        Assert.Equal([joined.MemberId], (await DescribeAsync(s.Client, "g"))[0].Members.Select(member => member.MemberId));
+    });
+
+    [Fact]
+    public Task A_rejected_request_never_succeeds_and_clients_retry_it_only_if_that_can_help() => KafkaScenario.RunAsync(async s =>
+    {
+        var (heartbeat, sync) = (Join with { MemberEpoch = 3 }, new SyncGroupRequest("g", 1, "m", null, null, null, []));
+        (string Call, object Request, ApiErrorCode Rejection, KafkaError Error)[] cases =
+        [
+            ("consumer-heartbeat", heartbeat, ApiErrorCode.Conflict, KafkaError.CoordinatorLoadInProgress),
+            ("consumer-heartbeat", heartbeat, ApiErrorCode.NotFound, KafkaError.CoordinatorLoadInProgress),
+            ("consumer-heartbeat", heartbeat, ApiErrorCode.InvalidArgument, KafkaError.InvalidRequest),
+            ("consumer-heartbeat", heartbeat, ApiErrorCode.PayloadTooLarge, KafkaError.GroupMaxSizeReached),
+            ("commit", Commit, ApiErrorCode.Conflict, KafkaError.CoordinatorLoadInProgress),
+            ("commit", Commit, ApiErrorCode.InvalidArgument, KafkaError.PolicyViolation),
+            ("commit", Commit, ApiErrorCode.PayloadTooLarge, KafkaError.InvalidCommitOffsetSize),
+            ("sync", sync, ApiErrorCode.Conflict, KafkaError.NotCoordinator),
+            ("sync", sync, ApiErrorCode.InvalidArgument, KafkaError.PolicyViolation),
+            ("sync", sync, ApiErrorCode.PayloadTooLarge, KafkaError.GroupMaxSizeReached),
+        ];
+
+        foreach (var (call, request, rejection, error) in cases)
+        {
+            var tap = Tap.Reject(s.Node, $"POST /groups/{call}", new ApiError(rejection, "rejected"));
+            Assert.Equal((call, rejection, error), (call, rejection, (await s.Client.ErrorsAsync(request)).SingleOrDefault()));
+            tap.Remove();
+        }
+    });
+
+    [Fact]
+    public Task A_user_neither_subscribes_to_a_topic_that_it_may_not_describe_nor_sees_a_group_that_reads_one() =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            await s.Http.RunAsync(new CreateTopic("t"), new CreateTopic("secret"));
+            await s.AddUserAsync("alice", OnGroup("alice", Read, "*"), OnTopic("alice", Read, "t"));
+            using var alice = await s.LogInAsync("alice");
+            var byPattern = Join with { SubscribedTopicNames = [], SubscribedTopicRegex = ".*" };
+
+            var denied = await alice.ErrorsAsync(Join with { SubscribedTopicNames = ["t", "secret"] });
+            Assert.Empty(await alice.ErrorsAsync(byPattern));
+            Assert.Empty(await s.Client.ErrorsAsync(byPattern with { GroupId = "all" }));
+
+            var (whole, shown) = (await DescribeAsync(s.Client, "g", "all"), await DescribeAsync(alice, "g", "all"));
+            Assert.Equal([KafkaError.TopicAuthorizationFailed], denied);
+            Assert.Equal(["t", "secret t"], whole.Select(TargetTopics));
+            Assert.Equal([(KafkaError.None, 1), (KafkaError.TopicAuthorizationFailed, 0)], shown.Select(g => (g.Error, g.Members.Count)));
+            Assert.Equal((1 << (int)Read) | (1 << (int)Describe), shown[0].Operations);
+
+            static string TargetTopics(DescribedConsumerGroup group) => string.Join(
+                ' ', group.Members.Single().TargetAssignment.TopicPartitions.Select(t => t.TopicName).Order(StringComparer.Ordinal));
+        });
+
+    private static async Task JoinAsReleasedAsync(HttpContext http, RequestDelegate next)
+    {
+        var join = await JsonSerializer.DeserializeAsync<JoinNodeRequest>(http.Request.Body, BatonJson.Options, http.RequestAborted);
+        using var body = new MemoryStream(
+            JsonSerializer.SerializeToUtf8Bytes(join! with { KnowsConsumerProtocol = false }, BatonJson.Options));
+        (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
+        await next(http);
+    }
+
+    private static async Task RestartNodeAsync(KafkaScenario s)
+    {
+        s.Node.Kill(downtime: TimeSpan.FromSeconds(1));
+        await s.Node.UntilStartedAsync();
+        await s.Http.TopicsAsync();
+    }
+
+    private static async Task<string> AdvertisedAsync(KafkaConnection client) => string.Join(
+        ' ',
+        (await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"))).ApiKeys
+            .Where(api => api.ApiKey is 8 or 9 or 68 or 69).Select(api => $"{api.ApiKey}:{api.MaxVersion}"));
+
+    private static async Task<IEnumerable<(string, string)>> ListAsync(KafkaConnection client, params string[] types) =>
+        (await client.CallAsync<ListGroupsResponse>(new ListGroupsRequest([], types))).Groups.Select(g => (g.GroupId, g.Type));
+
+    private static async Task<IReadOnlyList<DescribedConsumerGroup>> DescribeAsync(KafkaConnection client, params string[] groups) =>
+        (await client.CallAsync<ConsumerGroupDescribeResponse>(new ConsumerGroupDescribeRequest(groups, true))).Groups;
+}
