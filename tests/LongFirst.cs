@@ -20,9 +20,6 @@ public sealed class LongFirst : ITestCollectionOrderer
         "HttpFaultTests",
         "KilledWriterTests",
         "WalHistoryFaultTests",
-        "LostRecoveryTests",
-        "BudgetTests",
-        "OrderedSessionTests",
         "RebalanceTests",
     ];
 

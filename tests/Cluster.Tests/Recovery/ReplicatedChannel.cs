@@ -21,7 +21,7 @@ internal sealed record ReplicaRecovery(
 internal sealed record RecoveryEvent(long SessionId, string Event, string Detail)
 {
     public bool EndsSession => Event is "completed" or "rebuild_completed" or "session_invalidated" or "escalated" or "budget_escalated"
-        || (Event.EndsWith("_failed", StringComparison.Ordinal) && Event != "session_failed");
+        or "completion_rejected" || (Event.EndsWith("_failed", StringComparison.Ordinal) && Event != "session_failed");
 }
 
 /// <summary>A channel with its log in storage, its replicas on the nodes' disks, and their recovery sessions.</summary>
@@ -194,6 +194,14 @@ internal sealed class ReplicatedChannel(RegionClient region, string name, int co
         }
 
         return last;
+    }
+
+    /// <summary>Drops the records above <paramref name="lsn"/> from the replica of a node that is down.</summary>
+    public async Task TruncateAsync(Server node, long lsn)
+    {
+        using var store = await OpenAsync(DiskOf(node));
+        await store.Log(name).TruncateAsync(lsn);
+        await store.SaveAsync();
     }
 
     private static async Task<List<string>> EncodeAsync(IAsyncEnumerable<WalEntry> entries)

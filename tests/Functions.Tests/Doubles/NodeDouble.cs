@@ -37,9 +37,6 @@ internal sealed class SharedLogs
     /// <summary>Where a channel's replication stands.</summary>
     public ConcurrentDictionary<string, ReplicateCheckpoint> Checkpoints { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Channels' logs, as far as recovery sessions ask for them.</summary>
-    public ConcurrentDictionary<string, LogDouble> Records { get; } = new(StringComparer.Ordinal);
-
     public ControlResponse Append(string channel, ControlRequest request)
     {
         var isNew = false;
@@ -61,7 +58,7 @@ internal sealed class SharedLogs
 }
 
 /// <summary>A node: a little Kestrel on a free port that plays the control endpoints, records every call, and fails where a test says so.</summary>
-internal sealed partial class NodeDouble : IAsyncDisposable
+internal sealed class NodeDouble : IAsyncDisposable
 {
     private readonly WebApplication _app;
 
@@ -177,7 +174,6 @@ internal sealed partial class NodeDouble : IAsyncDisposable
         });
         app.MapPost("/mirror/cluster-history", node.HistoryAsync);
         app.MapPost("/mirror/probe", node.ProbeAsync);
-        node.MapRecovery(logs);
         await app.StartAsync();
         node.Endpoint = new Uri(app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
         return node;
@@ -232,17 +228,7 @@ internal sealed partial class NodeDouble : IAsyncDisposable
     private async Task AnswerAsync(HttpContext context, NodeCall call, Func<object> answer)
     {
         Calls.Enqueue(call);
-        object result;
-        try
-        {
-            result = await Intercept(call) ?? answer();
-        }
-        catch (LostConnectionException)
-        {
-            context.Abort();
-            return;
-        }
-
+        var result = await Intercept(call) ?? answer();
         if (result is ApiError error)
         {
             await WriteAsync(context, error);

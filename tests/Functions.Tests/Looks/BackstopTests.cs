@@ -36,7 +36,7 @@ public sealed class BackstopTests(ModelAccounts storage) : IClassFixture<ModelAc
     private async Task<ControlPlane> StartAsync(int secondsAfterTheHour)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         var now = plane.Time.GetUtcNow();
         plane.Time.Advance(new DateTimeOffset(now.Date, TimeSpan.Zero).AddHours(now.Hour + 2).AddSeconds(secondsAfterTheHour) - now);
         plane.Storage.Clear();

@@ -6,7 +6,6 @@ using Baton.Functions.Operations;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Tests.Reconcile;
 using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
@@ -322,7 +321,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task A_broadcast_that_was_stored_and_never_begun_is_found_by_the_look_that_was_asked_for_before()
     {
         await using var plane = await StartAsync();
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.Storage.Refuse = call => plane.Looks().Count > 0 && call == "POST Operations" ? 400 : null;
         var drop = Scenes.Drop;
         var request = new CreateBroadcastRequest(drop.Kind, drop.VChannels, drop.Payload, drop.ResourceKeys, 77);
@@ -332,7 +331,14 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
 
         await plane.NextLookAsync();
 
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-77");
+        await Until.TrueAsync(() => Task.FromResult(plane.Network.RequestsTo("n2", "/channels/ch2/control").Count > 0));
+        var message = (await plane.BroadcastAsync(77)).Message;
+        foreach (var vchannel in message.VChannels)
+        {
+            await plane.Broadcasts.AckAsync(77, vchannel, new BroadcastAck(5, 5, 5), message, null, default);
+        }
+
+        await plane.Engine.EndOfAsync("broadcast-77-1");
         Assert.Equal(BroadcastState.Tombstone, (await plane.BroadcastAsync(77)).State);
     }
 

@@ -6,7 +6,6 @@ using Baton.Functions.Rebalance;
 using Baton.Functions.Switchover;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Tests.Recovery;
 using Baton.Functions.Timeline;
 using Baton.Testing;
@@ -44,7 +43,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal((OperationStatus.Succeeded, null), (operation.Status, operation.Error));
         Assert.Equal(["Plan", "Copies", "Leaders", "Open", "Confirm", "Report"], operation.Steps.Select(s => s.Name), StringComparer.Ordinal);
         await AssertBalancedAsync(plane);
-        Assert.NotEmpty(plane.Nodes[2].Of("open-many"));
+        Assert.NotEmpty(plane.Network.RequestsTo("n3", "/channels/open"));
         var entry = Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Rebalanced);
         Assert.Equal("Planned 4 replica moves and 2 leader moves; 0 and 0 remain.", entry.Summary);
 
@@ -84,7 +83,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal(202, (await AskAsync(plane)).Status);
         await plane.Engine.EndOfAsync("rebalance-1");
         await plane.SweepAsync();
-        await ForcedPromotionTests.FinishedAsync(plane, "rebalance");
+        await UntilFinishedAsync(plane);
 
         Assert.Equal(OperationStatus.Succeeded, (await plane.Operations.ReadAsync("rebalance", default))!.Status);
         await AssertBalancedAsync(plane);
@@ -117,7 +116,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         hold.SetResult();
 
         Assert.Equal(first, second);
-        await ForcedPromotionTests.FinishedAsync(plane, first.OperationId);
+        await UntilFinishedAsync(plane);
         Assert.Equal(1, plane.Engine.Runs(nameof(PlanRebalance)));
     }
 
@@ -155,7 +154,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
                 }
             }
 
-            await plane.BeatAllAsync();
+            await plane.SendHeartbeatsAsync();
         };
 
         var operation = await RebalanceAsync(plane);
@@ -212,7 +211,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         {
             // By the test's clock, so that fewer looks fill the ten minutes.
             plane.Time.Advance(TimeSpan.FromSeconds(7));
-            return plane.BeatAllAsync();
+            return plane.SendHeartbeatsAsync();
         };
 
         var operation = await RebalanceAsync(plane);
@@ -250,21 +249,21 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await using var plane = await StartAsync(settings: [("Placement:RebalanceDelayMs", "60000")]);
         await WatchMembersAsync(plane);
         plane.Time.Advance(TimeSpan.FromSeconds(59));
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
 
         // A node that restarts puts it off.
-        Assert.Equal(200, (await plane.JoinAsync("n3", plane.Nodes[2].Endpoint, "again")).Status);
+        Assert.Equal(200, (await plane.JoinAsync("n3", NodeNetwork.EndpointOf("n3"), "again")).Status);
         await WatchMembersAsync(plane);
         plane.Time.Advance(TimeSpan.FromSeconds(59));
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
         plane.Time.Advance(TimeSpan.FromSeconds(1));
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         await WatchMembersAsync(plane);
-        await ForcedPromotionTests.FinishedAsync(plane, "rebalance");
+        await UntilFinishedAsync(plane);
         await AssertBalancedAsync(plane);
 
         // What an operator moves afterwards stays, also when another process looks.
@@ -283,7 +282,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         await using var plane = await StartAsync(settings: [("Placement:RebalanceDelayMs", "0")]);
         await WatchMembersAsync(plane);
-        await ForcedPromotionTests.FinishedAsync(plane, "rebalance");
+        await UntilFinishedAsync(plane);
         Assert.Null(await WatchMembersAsync(plane));
 
         await using var other = await ControlPlane.StartAsync(plane.Account, null, ("Placement:LeaderPolicy", "PreferCoordinator"));
@@ -324,14 +323,14 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await plane.SendAsync("PUT pause", """{"forMs":3600000}""");
         await WatchMembersAsync(plane);
         plane.Time.Advance(TimeSpan.FromMinutes(30));
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         var rest = await WatchMembersAsync(plane);
         Assert.Null(await plane.Operations.ReadHeadAsync("rebalance", default));
 
         foreach (var wait in new[] { rest!.Value, TimeSpan.FromMinutes(1) })
         {
             plane.Time.Advance(wait);
-            await plane.BeatAllAsync();
+            await plane.SendHeartbeatsAsync();
             await WatchMembersAsync(plane);
         }
 
@@ -344,11 +343,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     private async Task<ControlPlane> StartAsync(int channels = 6, params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, [("Placement:LeaderPolicy", "Spread"), .. settings]);
-        foreach (var node in (string[])["n1", "n2", "n3"])
-        {
-            await plane.AddNodeAsync(node);
-        }
-
+        await plane.JoinNodesAsync("n1", "n2", "n3");
         await plane.States.UpdateAsync(
             s => s with
             {
@@ -359,7 +354,6 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
                     StringComparer.Ordinal),
             },
             default);
-        plane.ClearCalls();
         plane.Engine.BeforeActivity = name => GoOnAsync(plane, name);
         return plane;
     }
@@ -367,7 +361,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     // The nodes go on beating, and whatever they were given comes in sync.
     private static async Task GoOnAsync(ControlPlane plane, string activity)
     {
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         if (activity == nameof(MoveCopies) && LeavingCopies.UnderWay(await plane.StateAsync()).Count > 0)
         {
             await plane.ChangeChannelsAsync(InSync);
@@ -385,10 +379,12 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
 
     private static async Task<OperationHead> HeadAsync(ControlPlane plane) => (await plane.Operations.ReadHeadAsync("rebalance", default))!;
 
+    private static Task UntilFinishedAsync(ControlPlane plane) => Until.TrueAsync(async () => !(await HeadAsync(plane)).Running);
+
     private static async Task<Operation> RebalanceAsync(ControlPlane plane)
     {
         Assert.Equal(202, (await AskAsync(plane)).Status);
-        await ForcedPromotionTests.FinishedAsync(plane, "rebalance");
+        await UntilFinishedAsync(plane);
         return (await plane.Operations.ReadAsync("rebalance", default))!;
     }
 

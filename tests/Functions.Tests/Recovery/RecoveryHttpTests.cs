@@ -47,7 +47,7 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
     [InlineData(409, """{"channel":"ch1","epoch":2,"replicas":[{"replicaId":"n2"}],"recoveryTargets":{"n2":"catchup"}}""")]
     public async Task What_cannot_be_an_intent_is_a_problem_and_changes_nothing(int status, string body)
     {
-        await using var plane = await StartAsync();
+        await using var plane = await storage.StartInSyncAsync();
         var (before, events) = (await plane.SenderAsync(), await plane.EventsAsync());
         plane.Storage.Clear();
 
@@ -64,7 +64,7 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
     [Fact]
     public async Task A_body_that_is_too_long_or_has_too_many_targets_is_refused()
     {
-        await using var plane = await StartAsync();
+        await using var plane = await storage.StartInSyncAsync();
         var targets = string.Join(',', Enumerable.Range(0, 17).Select(i => $"\"m{i}\":\"catchup\""));
 
         Assert.Equal(400,
@@ -77,30 +77,26 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
     [Fact]
     public async Task An_intent_begins_sessions_and_the_same_again_changes_nothing()
     {
-        await using var plane = await StartAsync();
-        var (asked, letGo) = plane.Node("n2").HangAt("rebuild");
-        var endpoint = plane.Node("n2").Endpoint;
+        await using var plane = await storage.StartInSyncAsync();
+        var endpoint = NodeNetwork.EndpointOf("n2");
         var body = $$"""{"channel":"ch1","epoch":1,"replicas":[{"replicaId":"n2","endpoint":{"dataAddress":"{{endpoint}}","controlAddress":"{{endpoint}}","version":1} }],"recoveryTargets":{"n2":"rebuild","n7":"catchup"} }""";
 
         var first = await plane.AssignAsync(body);
-        await asked;
         var again = await plane.AssignAsync(body);
-        letGo.SetResult();
-        await plane.RecoveriesAreOverAsync();
 
         Assert.Equal("""{"added":[],"removed":[],"sessionsCreated":["n2"],"sessionsSuperseded":[],"sessionsFailed":["n7"]}""", first.Body);
         Assert.Equal("""{"added":[],"removed":[],"sessionsCreated":[],"sessionsSuperseded":[],"sessionsFailed":["n7"]}""", again.Body);
-        Assert.Contains("rebuild_completed in_sync", await plane.EventTextsAsync((await plane.EventsAsync()).Max(e => e.SessionId)));
-        await plane.AssertSoundAsync();
+        Assert.Equal(["kind=bootstrap", "kind=rebuild"], (await plane.CreatedSessionsAsync()).Select(e => e.Detail));
     }
 
     [Fact]
     public async Task RM1_An_intent_of_a_term_that_is_over_fails_whole_and_changes_no_replica()
     {
-        await using var plane = await StartAsync();
+        await using var plane = await storage.StartInSyncAsync();
         await plane.RaiseTermAsync();
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
+        await plane.ReportLsnsAsync();
+        await plane.SweepRecoveriesAsync();
+        await plane.CompleteSessionsAsync();
         var before = await plane.SenderAsync();
 
         var answer = await plane.AssignAsync("""{"channel":"ch1","epoch":1,"replicas":[],"recoveryTargets":{"n2":"rebuild"}}""");
@@ -110,30 +106,11 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
     }
 
     [Fact]
-    public async Task RC12_An_intent_of_another_kind_takes_the_place_of_the_session_that_runs()
-    {
-        await using var plane = await storage.StartRecoveriesAsync();
-        var (asked, letGo) = plane.Node("n2").HangAt("catch-up");
-        await plane.SweepRecoveriesAsync();
-        await asked;
-
-        var answer =
-            await plane.AssignAsync("""{"channel":"ch1","epoch":1,"replicas":[{"replicaId":"n2"}],"recoveryTargets":{"n2":"rebuild"}}""");
-        await Until.TrueAsync(async () => (await plane.EventTextsAsync(1)).Contains("pins_released", StringComparer.Ordinal));
-        letGo.SetResult();
-        await plane.RecoveriesAreOverAsync();
-
-        Assert.Contains("\"sessionsSuperseded\":[\"n2\"]", answer.Body, StringComparison.Ordinal);
-        Assert.True((await plane.SenderAsync())!.IsInSync);
-        Assert.Equal("rebuild_completed in_sync", (await plane.EventTextsAsync((await plane.EventsAsync()).Max(e => e.SessionId)))[^2]);
-        Assert.Empty(await plane.PinsAsync());
-    }
-
-    [Fact]
     public async Task What_is_known_can_be_read_whole_and_by_channel_and_replica()
     {
         await using var plane = await storage.StartRecoveriesAsync(["ch1", "ch2"], replicas: 2);
-        await plane.RecoverAsync();
+        await plane.SweepRecoveriesAsync();
+        await plane.CompleteSessionsAsync();
 
         async Task<string[]> ReplicasAsync(string? query) =>
             [.. (await plane.CallAsync<RecoveryRead>((f, r) => f.ReplicasAsync(r, default), null, query)).Read<RecoveryView[]>().Select(v => $"{v.Channel}/{v.ReplicaId} {v.State} {v.Epoch}")];
@@ -161,21 +138,15 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
     [Fact]
     public async Task Only_a_session_that_runs_can_be_cancelled()
     {
-        await using var plane = await StartAsync();
+        await using var plane = await storage.StartInSyncAsync();
 
-        Assert.Equal((200, """{"ended":false}"""), await plane.CancelAsync("ch1", "n2") is var known ? (known.Status, known.Body) : default);
-        Assert.Equal(404, (await plane.CancelAsync("ch1", "n9")).Problem.Status);
-        Assert.Equal(404, (await plane.CancelAsync("ch9", "n2")).Problem.Status);
+        Assert.Equal((200, """{"ended":false}"""), await CancelAsync(plane, "ch1", "n2") is var known ? (known.Status, known.Body) : default);
+        Assert.Equal(404, (await CancelAsync(plane, "ch1", "n9")).Problem.Status);
+        Assert.Equal(404, (await CancelAsync(plane, "ch9", "n2")).Problem.Status);
         Assert.DoesNotContain(await plane.EventsAsync(), e => e.Event == RecoveryEvents.SessionInvalidated);
         Assert.True((await plane.SenderAsync())!.IsInSync);
     }
 
-    private async Task<ControlPlane> StartAsync()
-    {
-        var plane = await storage.StartRecoveriesAsync();
-        plane.Replica().Holding(100);
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
-        return plane;
-    }
+    private static Task<Answer> CancelAsync(ControlPlane plane, string channel, string nodeId) =>
+        plane.SendAsync($"DELETE recovery/channels/{channel}/replicas/{nodeId}/session");
 }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Recovery;
 
@@ -30,6 +31,32 @@ public sealed class RecoveryProgressTests
         static RecoveryProgress HandedOn(RecoveryProgress p) => JsonSerializer.Deserialize<RecoveryProgress>(JsonSerializer.Serialize(p, BatonJson.Options), BatonJson.Options)!;
     }
 
+    // The replica lacks LSNs 71 to 100. It reports seven more records of ten bytes each time, and the bytes of all so far.
+    [Theory]
+    [InlineData(SessionKind.Catchup, 20, 0, "entries_exceeded")]
+    [InlineData(SessionKind.Catchup, 0, 200, "bytes_exceeded")]
+    [InlineData(SessionKind.Rebuild, 20, 0, "entries_exceeded")]
+    [InlineData(SessionKind.Rebuild, 0, 200, "bytes_exceeded")]
+    public void RM12_A_bound_on_what_is_transferred_ends_a_session_with_the_response_that_breaks_it(
+        SessionKind kind, long maxEntries, long maxBytes, string violation)
+    {
+        var budget = new RecoveryBudget(MaxEntries: maxEntries, MaxBytes: maxBytes);
+        Assert.True(AfterReports(kind, budget, 2).Run!.Sender.HasActiveSession);
+
+        var progress = AfterReports(kind, budget, 3);
+
+        Assert.Equal((RecoveryEvents.BudgetEscalated, violation), (progress.Unwritten![^1].Event, progress.Unwritten[^1].Detail));
+        Assert.Equal((ReplicaProgress.NeedsRebuild, RecoveryActionKind.Unpin), (progress.Run!.Sender.State, progress.Run.Next.Kind));
+    }
+
+    [Fact]
+    public void A_transfer_that_reaches_its_bounds_breaks_none()
+    {
+        var progress = AfterReports(SessionKind.Catchup, new RecoveryBudget(MaxDuration: 4_000, 28, 280, MaxStall: 1_000), 4);
+
+        Assert.Equal(RecoveryActionKind.CatchUp, progress.Run!.Next.Kind);
+    }
+
     // What is to be done then names no record to keep the log from: renewed all the same, it would be kept from its very first, which a log that was shortened refuses.
     [Fact]
     public void The_log_is_asked_to_be_kept_again_only_where_records_are_still_to_be_fetched()
@@ -51,5 +78,16 @@ public sealed class RecoveryProgressTests
         run = run.Progressed(100, 0, 0).Run;
         Assert.Equal(RecoveryActionKind.Verify, run.Next.Kind);
         Assert.False(At(run).MustRenewPin(later));
+    }
+
+    /// <summary>A transfer from LSN 71 on, after so many reports, one a second.</summary>
+    private static RecoveryProgress AfterReports(SessionKind kind, RecoveryBudget budget, int reports)
+    {
+        var mark = new RecordMark(2, 1);
+        var run = RecoveryRun.Start(Sender.Supersede(8, kind, budget).Sender, 0).Connected(0).Run
+            .Handshaken(new ReplicaPosition(70, mark), new RetainedHistory(100, 70, 100), mark, 0).Run.Pinned(0).Run;
+        return Enumerable.Range(1, reports).Aggregate(
+            new RecoveryProgress(1, Pin, run),
+            (p, n) => p.After(new RecoveryAnswer(RecoveryResult.Done, Lsn: 70 + (7 * n), Bytes: 70 * n), DateTime.UnixEpoch.AddSeconds(n)));
     }
 }

@@ -1,71 +1,88 @@
-using System.Collections.Concurrent;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Looks;
+using Baton.Functions.Nodes;
+using Baton.Functions.Reconcile;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
-using Baton.Functions.Tests.Reconcile;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Recovery;
 
-/// <summary>Which replicas get a session, and how its end reaches the cluster's state.</summary>
+/// <summary>Which replicas get a session, and how its end reaches the cluster state.</summary>
 public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
+    private static readonly TimeSpan LongerThanHeartbeatTimeout = TimeSpan.FromSeconds(700);
+
     [Fact]
     public async Task Only_replicas_that_live_follow_and_are_not_in_sync_get_a_session()
     {
         await using var plane = await storage.StartRecoveriesAsync(["ch1"], replicas: 7);
-        foreach (var node in plane.Nodes.Skip(1))
-        {
-            node.Replicas["ch1"].Holding(100);
-        }
+        await ChangeNodeAsync(plane, "n3", n => n with { Failed = true });
+        await ChangeNodeAsync(plane, "n4", n => n with { Draining = true });
+        await ChangeNodeAsync(plane, "n5", n => n with { RemovedAt = plane.Time.GetUtcNow() });
+        plane.Time.Advance(LongerThanHeartbeatTimeout);
+        await plane.ReportLsnsAsync(silent: "n7");
+        await plane.Get<HeartbeatStore>().WriteAsync("n6", [], default);
 
-        await plane.ChangeNodeAsync("n3", n => n with { Failed = true });
-        await plane.ChangeNodeAsync("n4", n => n with { Draining = true });
-        await plane.ChangeNodeAsync("n5", n => n with { RemovedAt = plane.Time.GetUtcNow() });
-        plane.Node("n6").Replicas.Clear();
-        plane.Time.Advance(TimeSpan.FromSeconds(700));
-        foreach (var node in plane.Nodes.Where(n => n.NodeId != "n7"))
-        {
-            await plane.BeatRecoveriesAsync(node);
-        }
+        await plane.SweepRecoveriesAsync();
 
-        await plane.RecoverAsync();
-
-        Assert.Equal(["n2", "n8"], (await plane.EventsAsync()).Where(e => e.Event == RecoveryEvents.SessionCreated).Select(e => e.Replica).Order(StringComparer.Ordinal));
+        Assert.Equal(["n2", "n8"], (await plane.CreatedSessionsAsync()).Select(e => e.Replica));
         Assert.Null(await plane.SenderAsync("n5"));
-        Assert.All(plane.Nodes.Where(n => n.NodeId is "n1" or "n3" or "n4" or "n5" or "n6" or "n7"), n => Assert.Empty(n.Of("connect")));
+        Assert.Equal(
+            [$"{new RecoveryPair("n1", "n2").OperationId}-1", $"{new RecoveryPair("n1", "n8").OperationId}-1"],
+            plane.Engine.InstanceIds.Where(id => id.StartsWith("recovery-", StringComparison.Ordinal)).Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task A_session_gets_the_budget_of_the_settings()
+    {
+        await using var plane = await storage.StartRecoveriesAsync(
+            ("Recovery:MaxDurationMs", "30000"), ("Recovery:MaxEntries", "20"), ("Recovery:MaxBytes", "200"), ("Recovery:MaxStallMs", "1000"));
+
+        await plane.SweepRecoveriesAsync();
+
+        Assert.Equal(new RecoveryBudget(30_000, 20, 200, 1_000), (await plane.SenderAsync())!.Session!.Budget);
+    }
+
+    [Fact]
+    public async Task No_session_is_created_before_the_leader_has_reported_the_channel_open()
+    {
+        await using var plane = await storage.StartRecoveriesAsync();
+        await plane.RaiseTermAsync();
+
+        await plane.SweepRecoveriesAsync();
+        Assert.Null(await plane.SenderAsync());
+
+        await plane.ReportLsnsAsync();
+        await plane.SweepRecoveriesAsync();
+        Assert.True(await plane.SenderAsync() is { HasActiveSession: true, Epoch: 2 });
     }
 
     [Fact]
     public async Task While_every_replica_is_in_sync_a_sweep_reads_three_times_and_does_nothing_else()
     {
-        await using var plane = await InSyncAsync();
-        plane.ForgetCalls();
+        await using var plane = await storage.StartInSyncAsync();
+        plane.Storage.Clear();
 
         await plane.SweepRecoveriesAsync();
 
         Assert.Equal(["GET ClusterState", "GET Nodes", "GET Recovery"], plane.Storage.Calls);
-        Assert.Empty(plane.Nodes.SelectMany(n => n.Calls));
+        Assert.Empty(plane.Network.Requests);
     }
 
     [Fact]
-    public async Task The_end_of_a_session_is_in_the_clusters_state_by_the_pass_that_the_next_sweep_asks_for()
+    public async Task The_end_of_a_session_reaches_the_cluster_state_by_the_reconciliation_that_the_next_sweep_requests()
     {
         await using var plane = await storage.StartRecoveriesAsync();
-        plane.Replica().Holding(70);
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
+        await plane.SweepRecoveriesAsync();
+        await plane.CompleteSessionsAsync();
         Assert.NotEqual(ReplicaProgress.InSync, await plane.ReadinessAsync());
 
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
+        await SweepAndReconcileAsync(plane);
 
         Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
-        Assert.Single(await plane.PassesAsync());
-        Assert.Single(await plane.EventsAsync(), e => e.Event == RecoveryEvents.SessionCreated);
+        Assert.Single(await plane.CreatedSessionsAsync());
     }
 
     [Fact]
@@ -73,14 +90,14 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     {
         await using var plane = await storage.StartRecoveriesAsync();
         await plane.ChangeChannelsAsync(c => c with { Replicas = [] });
-        plane.Time.Advance(TimeSpan.FromSeconds(700));
-        await plane.BeatRecoveriesAsync(plane.Node("n1"));
+        plane.Time.Advance(LongerThanHeartbeatTimeout);
+        await plane.ReportLsnsAsync(silent: "n2");
 
-        Assert.Equal(LookChain.Pace, await plane.Get<RecoverySweep>().RunAsync(plane.Engine, default));
-        Assert.Empty(await plane.PassesAsync());
+        Assert.Equal(LookChain.Pace, await plane.SweepRecoveriesAsync());
+        Assert.Empty(plane.Engine.InstanceIds);
 
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
+        await plane.ReportLsnsAsync();
+        await SweepAndReconcileAsync(plane);
 
         Assert.Equal("n2", Assert.Single((await plane.StateAsync()).Channels["ch1"].Replicas).NodeId);
     }
@@ -88,222 +105,170 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     [Fact]
     public async Task A_channel_that_wants_more_replicas_than_there_are_nodes_keeps_no_sweep_going()
     {
-        await using var plane = await InSyncAsync();
+        await using var plane = await storage.StartInSyncAsync();
         await plane.ChangeChannelsAsync(c => c with { ReplicationFactor = 3 });
 
-        Assert.Null(await plane.Get<RecoverySweep>().RunAsync(plane.Engine, default));
+        Assert.Null(await plane.SweepRecoveriesAsync());
     }
 
     [Fact]
-    public async Task The_same_again_while_a_session_runs_changes_nothing()
+    public async Task Sweeps_during_a_session_write_nothing()
     {
         await using var plane = await storage.StartRecoveriesAsync();
-        await plane.BeatRecoveriesAsync();
-        var (asked, letGo) = plane.Node("n2").HangAt("catch-up");
         await plane.SweepRecoveriesAsync();
-        await asked;
+        await plane.RunSliceAsync();
         var (before, events) = (await plane.SenderAsync(), await plane.EventsAsync());
         plane.Storage.Clear();
 
         await plane.SweepRecoveriesAsync();
         await Task.WhenAll(plane.SweepRecoveriesAsync(), plane.SweepRecoveriesAsync());
 
+        Assert.True(before!.HasActiveSession);
         Assert.All(plane.Storage.Calls, c => Assert.StartsWith("GET", c, StringComparison.Ordinal));
         Assert.Equal(before, await plane.SenderAsync());
         Assert.Equal(events, await plane.EventsAsync());
-        letGo.SetResult();
-        await plane.RecoveriesAreOverAsync();
-        Assert.True((await plane.SenderAsync())!.IsInSync);
-        await plane.AssertSoundAsync();
     }
 
     [Fact]
-    public async Task No_more_sessions_are_under_way_than_may_be_and_all_replicas_have_their_turn()
+    public async Task No_more_sessions_are_active_than_the_setting_allows_and_every_replica_gets_one()
     {
         string[] channels = ["ch1", "ch2", "ch3", "ch4", "ch5"];
         await using var plane = await storage.StartRecoveriesAsync(channels, replicas: 1, ("Recovery:SessionsAtOnce", "2"));
-        for (var turn = 1; turn <= 3; turn++)
+        for (var round = 1; round <= 3; round++)
         {
             await plane.SweepRecoveriesAsync();
-            Assert.Equal(Math.Min(2 * turn, 5), (await plane.EventsAsync()).Count(e => e.Event == RecoveryEvents.SessionCreated));
-            await plane.RecoveriesAreOverAsync();
+            await plane.SweepRecoveriesAsync();
 
-            // Nothing is in the state yet: a pass would not make these sweeps other ones.
-            await plane.BeatRecoveriesAsync();
+            Assert.Equal(channels.Take(2 * round), (await plane.CreatedSessionsAsync()).Select(e => e.Channel));
+            await plane.CompleteSessionsAsync();
         }
-
-        Assert.All(channels, c => Assert.True(plane.Replica("n2", c).HasTheLog));
-        await plane.AssertSoundAsync();
-    }
-
-    [Fact]
-    public async Task Thirty_sessions_at_once_end_in_sync_within_their_budgets_and_none_waits_for_another()
-    {
-        string[] channels = [.. Enumerable.Range(1, 30).Select(n => $"ch{n}")];
-        await using var plane = await storage.StartRecoveriesAsync(
-            channels, replicas: 1, ("Recovery:SessionsAtOnce", "30"), ("Recovery:MaxEntries", "30"));
-        foreach (var channel in channels)
-        {
-            plane.Replica("n2", channel).Holding(70).PerOrder = 7;
-        }
-
-        // No replica fetches anything before all of them have been told to.
-        var told = new ConcurrentDictionary<string, bool>(StringComparer.Ordinal);
-        var all = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        plane.Node("n2").Intercept = async call =>
-        {
-            if (call.Verb == "catch-up" && told.TryAdd(call.Channel, true) && told.Count == channels.Length)
-            {
-                all.SetResult();
-            }
-
-            await (call.Verb == "catch-up" ? all.Task : Task.CompletedTask);
-            return null;
-        };
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
-
-        var events = await plane.EventsAsync();
-        Assert.Equal(channels.Order(StringComparer.Ordinal), events.Where(e => e.Event == RecoveryEvents.SessionCreated).Select(e => e.Channel).Order(StringComparer.Ordinal));
-        Assert.Equal(channels.Order(StringComparer.Ordinal), events.Where(e => e.Event == RecoveryEvents.Completed).Select(e => e.Channel).Order(StringComparer.Ordinal));
-        Assert.DoesNotContain(events, e => e.Event == RecoveryEvents.BudgetEscalated);
-        Assert.All(channels, c => Assert.True(plane.Replica("n2", c).HasTheLog));
-        await plane.AssertSoundAsync();
     }
 
     [Fact]
     public async Task A_replica_that_falls_too_far_behind_is_not_ready_any_more_and_gets_another_session()
     {
-        await using var plane = await InSyncAsync(("Recovery:ReadyLag", "10"));
-        var ready = plane.Replica();
+        await using var plane = await storage.StartInSyncAsync(("Recovery:ReadyLag", "10"));
 
-        (plane.Log().HeadLsn, plane.Log().CommittedLsn) = (110, 110);
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
-        await plane.PassAsync();
-        Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
-        Assert.Single(await plane.EventsAsync(), e => e.Event == RecoveryEvents.SessionCreated);
+        await plane.ReportLsnsAsync(leaders: 110, replicas: 100);
+        await plane.SweepRecoveriesAsync();
+        Assert.Equal(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
+        Assert.Single(await plane.CreatedSessionsAsync());
 
-        (plane.Log().HeadLsn, plane.Log().CommittedLsn) = (111, 111);
-        await plane.BeatRecoveriesAsync();
-        await plane.PassAsync();
-        Assert.Equal(ReplicaProgress.CatchingUp, await plane.ReadinessAsync());
-        await plane.RecoverAsync();
+        await plane.ReportLsnsAsync(leaders: 111, replicas: 100);
+        Assert.Equal(ReplicaProgress.CatchingUp, await plane.RepairedReadinessAsync());
+        await plane.SweepRecoveriesAsync();
+        Assert.Equal(["kind=bootstrap", "kind=catchup"], await KindsAsync(plane));
 
-        Assert.Equal("session_created kind=catchup", (await plane.EventTextsAsync(2))[0]);
-        Assert.Equal(111, ready.FlushedLsn);
-        await plane.BeatRecoveriesAsync();
-        await plane.PassAsync();
-        Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
-        await plane.AssertSoundAsync();
+        await plane.CompleteSessionsAsync();
+        await plane.ReportLsnsAsync(leaders: 111, replicas: 111);
+        Assert.Equal(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
     }
 
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task RM3_A_replica_is_in_sync_no_more_when_its_leader_or_its_process_is_another(bool term)
+    public async Task RM3_A_replica_needs_another_session_at_a_new_term_and_in_a_new_process(bool isNewTerm)
     {
-        await using var plane = await InSyncAsync();
+        await using var plane = await storage.StartInSyncAsync();
 
-        if (term)
-        {
-            await plane.RaiseTermAsync();
-        }
-        else
-        {
-            await plane.JoinAsync("n2", plane.Node("n2").Endpoint, "another-process");
-        }
+        await (isNewTerm ? plane.RaiseTermAsync() : plane.JoinAsync("n2", NodeNetwork.EndpointOf("n2"), "another-process"));
+        await plane.ReportLsnsAsync();
 
-        await plane.BeatRecoveriesAsync();
-        await plane.PassAsync();
-        Assert.NotEqual(ReplicaProgress.InSync, await plane.ReadinessAsync());
-        await plane.RecoverAsync();
-        await plane.RecoverAsync();
-
-        Assert.Equal("session_created kind=reassign", (await plane.EventTextsAsync(2))[0]);
-        Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
-        await plane.AssertSoundAsync();
+        Assert.NotEqual(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
+        await plane.SweepRecoveriesAsync();
+        Assert.Equal(["kind=bootstrap", "kind=reassign"], await KindsAsync(plane));
+        await plane.CompleteSessionsAsync();
+        Assert.Equal(ReplicaProgress.InSync, await plane.RepairedReadinessAsync());
     }
 
     [Fact]
-    public async Task A_replica_whose_session_failed_rests_before_it_gets_another_but_a_rebuild_that_it_needs_comes_at_once()
+    public async Task A_failed_session_is_repeated_after_a_backoff_and_one_of_another_kind_follows_at_once()
     {
         await using var plane = await storage.StartRecoveriesAsync();
-        plane.Replica().Holding(70);
-        await plane.BeatRecoveriesAsync();
-        plane.Node("n2").Intercept = call => Task.FromResult(call.Verb == "handshake" ? new ApiError(ApiErrorCode.Conflict, "never") : null);
-        await plane.RecoverAsync();
-        await plane.RecoverAsync();
-        await plane.RecoverAsync();
+        plane.Time.Stop();
+        await plane.SweepRecoveriesAsync();
+        for (var failures = 0; failures < 2; failures++)
+        {
+            await plane.ChangeSenderAsync(RecoveryScene.Replica, s => s.Invalidate(s.Session!.Id, RecoveryEvents.HandshakeFailed));
+            await plane.SweepRecoveriesAsync();
+        }
 
-        // A bootstrap, then a catch-up: another kind, which may fare otherwise.
-        Assert.Equal(2, (await plane.EventsAsync()).Count(e => e.Event == RecoveryEvents.SessionCreated));
-        plane.Time.Advance(RecoveryScene.Rest);
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
-        Assert.Equal(3, (await plane.EventsAsync()).Count(e => e.Event == RecoveryEvents.SessionCreated));
+        Assert.Equal(["kind=bootstrap", "kind=catchup"], await KindsAsync(plane));
 
-        plane.Node("n2").Intercept = _ => Task.FromResult<ApiError?>(null);
-        plane.Log().FirstLsn = 90;
-        plane.Time.Advance(RecoveryScene.Rest);
-        await plane.BeatRecoveriesAsync();
-        await plane.RecoverAsync();
-        Assert.Equal(ReplicaProgress.NeedsRebuild, (await plane.SenderAsync())!.State);
-        await plane.RecoverAsync();
-        Assert.True((await plane.SenderAsync())!.IsInSync);
-        await plane.AssertSoundAsync();
+        plane.Time.Advance(TimeSpan.FromSeconds(10));
+        await plane.SweepRecoveriesAsync();
+        await plane.ChangeSenderAsync(RecoveryScene.Replica, s => new SenderStep(s.ReleaseRetention()));
+        await plane.SweepRecoveriesAsync();
+
+        Assert.Equal(["kind=bootstrap", "kind=catchup", "kind=catchup", "kind=rebuild"], await KindsAsync(plane));
     }
 
     [Fact]
-    public async Task Of_a_channel_that_is_gone_the_sessions_end_and_nothing_is_kept()
+    public async Task The_session_of_a_deleted_channel_ends_and_its_row_goes_when_the_run_has_ended()
     {
         await using var plane = await storage.StartRecoveriesAsync(["ch1", "ch2"], replicas: 1);
-        await plane.RecoverAsync();
-        var (asked, letGo) = plane.Node("n2").HangAt("handshake");
-        await plane.OrderAsync("catchup");
-        await asked;
-
-        await plane.States.UpdateAsync(s => s with
-        {
-            Version = s.Version + 1,
-            Channels = s.Channels.Where(c => c.Key != "ch1").ToDictionary(StringComparer.Ordinal)
-        }, default);
         await plane.SweepRecoveriesAsync();
-        letGo.SetResult();
-        await plane.RecoveriesAreOverAsync();
+        await plane.RunSliceAsync();
 
-        // The row stays while a run is recorded in it, so it takes a sweep after the run's end.
+        await KeepOnlyAsync(plane, "ch2");
+        await plane.SweepRecoveriesAsync();
+        await plane.SweepRecoveriesAsync();
+        Assert.Contains("ch1", await plane.Get<RecoveryStore>().ListRowsAsync(default));
+
+        // Past the run's backoff.
+        plane.Time.Advance(TimeSpan.FromSeconds(6));
+        await plane.RunSliceAsync();
         await plane.SweepRecoveriesAsync();
 
-        Assert.Equal(["ch2"], (await plane.Get<Functions.Recovery.RecoveryStore>().ListAsync(default)).Keys);
-        Assert.Contains(
-            "session_invalidated sender_stopped", await plane.EventTextsAsync((await plane.EventsAsync("ch1")).Max(e => e.SessionId)));
+        Assert.Equal(["ch2"], (await plane.Get<RecoveryStore>().ListRowsAsync(default)).Keys);
+        Assert.Contains(await plane.EventsAsync(), e => e is { Channel: "ch1", Event: "session_invalidated", Detail: "sender_stopped" });
     }
 
     [Fact]
-    public async Task A_replica_never_becomes_ready_by_its_own_word()
+    public async Task The_rows_of_many_deleted_channels_go_in_few_calls()
+    {
+        await using var plane = await storage.StartRecoveriesAsync([.. Enumerable.Range(1, 150).Select(i => $"ch{i}")], replicas: 1);
+        await plane.SweepRecoveriesAsync();
+        await KeepOnlyAsync(plane, "ch1");
+        await plane.SweepRecoveriesAsync();
+        Assert.Equal(150, (await plane.Get<RecoveryStore>().ListRowsAsync(default)).Count);
+        plane.Storage.Clear();
+
+        await plane.SweepRecoveriesAsync();
+
+        Assert.InRange(plane.Storage.Calls.Count, 1, 30);
+        Assert.Equal(["ch1"], (await plane.Get<RecoveryStore>().ListAsync(default)).Keys);
+    }
+
+    [Fact]
+    public async Task A_replica_never_becomes_ready_by_its_own_heartbeat()
     {
         await using var plane = await storage.StartRecoveriesAsync();
-        plane.Replica().Holding(100);
-        await plane.BeatRecoveriesAsync();
 
-        await plane.PassAsync();
-
-        Assert.Equal(ReplicaProgress.CatchingUp, await plane.ReadinessAsync());
+        Assert.Equal(ReplicaProgress.CatchingUp, await plane.RepairedReadinessAsync());
         Assert.Empty(await plane.EventsAsync());
     }
 
-    private async Task<ControlPlane> InSyncAsync(params (string Name, string Value)[] settings)
-    {
-        var plane = await storage.StartRecoveriesAsync(settings);
-        plane.Replica().Holding(70);
-        for (var sweep = 0; sweep < 2; sweep++)
-        {
-            await plane.BeatRecoveriesAsync();
-            await plane.RecoverAsync();
-        }
+    private static async Task<IEnumerable<string>> KindsAsync(ControlPlane plane) =>
+        (await plane.CreatedSessionsAsync()).Select(e => e.Detail);
 
-        Assert.Equal(ReplicaProgress.InSync, await plane.ReadinessAsync());
-        return plane;
+    private static async Task SweepAndReconcileAsync(ControlPlane plane)
+    {
+        plane.Engine.BeforeActivity = name => name == nameof(RunRecoveries) ? new TaskCompletionSource().Task : Task.CompletedTask;
+        await plane.SweepRecoveriesAsync();
+        await plane.Engine.EndOfAsync($"{RoutineReconcile.OperationId}-1");
+        Assert.Equal(1, plane.Engine.Runs(nameof(RepairReplicas)));
     }
+
+    private static Task KeepOnlyAsync(ControlPlane plane, string channel) => plane.States.UpdateAsync(
+        s => s with { Version = s.Version + 1, Channels = s.Channels.Where(c => c.Key == channel).ToDictionary(StringComparer.Ordinal) },
+        default);
+
+    private static Task ChangeNodeAsync(ControlPlane plane, string nodeId, Func<NodeState, NodeState> change) => plane.States.UpdateAsync(
+        s => s with
+        {
+            Version = s.Version + 1,
+            Nodes = s.Nodes.ToDictionary(n => n.Key, n => n.Key == nodeId ? change(n.Value) : n.Value, StringComparer.Ordinal),
+        },
+        default);
 }

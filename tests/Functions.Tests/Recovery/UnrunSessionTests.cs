@@ -1,55 +1,65 @@
-using Baton.Core.Recovery;
+using Azure;
+using Baton.Core.Operations;
+using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
+using Baton.Storage.Wal;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Recovery;
 
-/// <summary>What sees to it that sessions are run.</summary>
+/// <summary>What a crash has left of a session, and nobody runs.</summary>
 public sealed class UnrunSessionTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    private static readonly ReplicaKey Replica = new("ch1", "n2");
-
     [Fact]
-    public async Task A_session_whose_maker_died_before_it_was_run_is_run_from_the_next_sweep_on()
+    public async Task A_session_whose_operation_failed_to_start_is_started_by_the_next_sweep()
     {
-        await using var plane = await WithUnrunSessionAsync();
+        await using var plane = await storage.StartRecoveriesAsync();
+        plane.Storage.Refuse = call => call is "POST Operations" or "PUT Operations" ? 403 : null;
+        await Assert.ThrowsAsync<RequestFailedException>(plane.SweepRecoveriesAsync);
+        Assert.True((await plane.SenderAsync())!.HasActiveSession);
         Assert.Empty(plane.Engine.InstanceIds);
+        plane.Storage.Refuse = _ => null;
 
         await plane.SweepRecoveriesAsync();
 
-        await plane.Engine.EndOfAsync(TheRun(plane));
-        Assert.True((await plane.SenderAsync())!.IsInSync);
+        Assert.Equal($"{RecoveryScene.Pair.OperationId}-1", Assert.Single(plane.Engine.InstanceIds));
+        Assert.Single(await plane.CreatedSessionsAsync());
     }
 
     [Fact]
-    public async Task A_session_whose_operation_has_ended_without_it_is_ended_so_that_another_can_be_made()
+    public async Task A_session_that_has_begun_and_has_no_stored_run_is_ended_and_its_replica_released()
     {
-        await using var plane = await WithUnrunSessionAsync();
-        var session = (await plane.SenderAsync())!.Session!;
-        await plane.Get<RecoveryStore>().ChangeAsync(Replica.Channel, 0, r => r.Change(Replica, s => s.BeginConnect(session.Id)), default);
-
+        await using var plane = await storage.StartRecoveriesAsync();
         await plane.SweepRecoveriesAsync();
+        await plane.ChangeSenderAsync(RecoveryScene.Replica, s => s.BeginConnect(s.Session!.Id));
+        await plane.Get<WalStore>().PrepareAsync(default);
 
-        await plane.Engine.EndOfAsync(TheRun(plane));
-        Assert.False((await plane.SenderAsync())!.HasActiveSession);
-        Assert.Equal(["release"], plane.Node(Replica.ReplicaId).Calls.Select(c => c.Verb));
+        await plane.RunSliceAsync();
+
+        Assert.Equal(TakeRecovery.RunLost, (await plane.SenderAsync())!.Session!.EndedBecause);
+        Assert.Equal(["n2 /replicas/ch1/release"], plane.Network.Requests.Select(r => $"{r.NodeId} {r.Path}"));
     }
 
-    private async Task<ControlPlane> WithUnrunSessionAsync()
+    // That run was killed between the row, which says that the session is over, and the manifest.
+    [Fact]
+    public async Task The_pin_of_a_lost_run_of_an_earlier_version_is_released_by_the_next_attempt()
     {
-        var plane = await storage.StartRecoveriesAsync();
-        var state = await plane.StateAsync();
-        var intent = new AssignmentIntent(
-            Replica.Channel,
-            state.Channels[Replica.Channel].Term,
-            [new AssignedReplica(Replica.ReplicaId, RecoveryPlan.EndpointOf(state.Nodes[Replica.ReplicaId]))],
-            new Dictionary<string, SessionKind> { [Replica.ReplicaId] = SessionKind.Bootstrap },
-            plane.Get<RecoveryOptions>().Budget);
-        await plane.Get<RecoveryStore>().ChangeAsync(Replica.Channel, 1, r => r.Apply(intent), default);
-        return plane;
-    }
+        await using var plane = await storage.StartInSyncAsync();
+        var logs = plane.Get<WalStore>();
+        await logs.PrepareAsync(default);
+        await (await logs.OpenAsync("ch1", 1, "n1", null, default)).DisposeAsync();
+        await logs.PinAsync("ch1", "recovery-n2", 1, TimeSpan.FromHours(1), default);
+        var input = new RecoverySessionInput(RecoverySessionInput.IdOf(RecoveryScene.Replica), RecoveryScene.Replica);
+        await plane.Operations.RequestAsync(input.OperationId, RecoverySessionOrchestration.Name, input, OperationStarter.Always, default);
+        plane.Engine.BeforeActivity = name => name == nameof(RunRecoveries) ? new TaskCompletionSource().Task : Task.CompletedTask;
+        plane.Time.Advance(OperationSweep.StartGrace);
 
-    private static string TheRun(ControlPlane plane) =>
-        Assert.Single(plane.Engine.InstanceIds, id => id.StartsWith("recovery-", StringComparison.Ordinal));
+        await plane.SweepAsync();
+        await plane.Engine.EndOfAsync($"{input.OperationId}-2");
+
+        Assert.Equal(OperationStatus.Succeeded, (await plane.Operations.ReadHeadAsync(input.OperationId, default))!.Status);
+        Assert.True((await plane.SenderAsync())!.IsInSync);
+        Assert.Empty((await logs.ReadManifestAsync("ch1", default))!.Pins);
+    }
 }

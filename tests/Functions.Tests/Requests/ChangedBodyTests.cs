@@ -84,7 +84,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
         await using var plane = await StartAsync();
         var task = (await plane.TasksAsync()).Tasks[0].BroadcastId;
         var whole = Bodies[request].Replace("TASK", $"{task}", StringComparison.Ordinal)
-            .Replace("N2", plane.Node("n2").Endpoint.ToString(), StringComparison.Ordinal);
+            .Replace("N2", plane.Nodes[1].Endpoint.ToString(), StringComparison.Ordinal);
         using var joins = JoiningNodes.Answer(new Uri("http://127.0.0.1:9/"), new ProcessIdentity("n3", ControlPlane.ClusterId));
 
         var first = await SendAsync(plane, request, whole, number: 1);

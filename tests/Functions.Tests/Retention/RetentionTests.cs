@@ -1,12 +1,15 @@
 using Azure.Data.Tables;
 using Baton.Core.Api;
+using Baton.Core.Broadcasts;
 using Baton.Core.Operations;
 using Baton.Core.Recovery;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Cdc;
+using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
+using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Retention;
 using Baton.Functions.Switchover;
 using Baton.Functions.Tables;
@@ -27,7 +30,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task The_timer_deletes_a_move_with_its_timeline_entry_and_orchestration_after_30_days_and_it_can_run_again()
     {
         await using var plane = await StartAsync();
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var id = await MoveAsync(plane, "n2");
         await MoveAsync(plane, "n1");
         await FinishAsync(plane, "reconcile");
@@ -47,7 +50,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.DoesNotContain(await plane.TimelineAsync(), e => e.OperationId == id);
         Assert.DoesNotContain($"{id}-1", plane.Engine.InstanceIds);
 
-        await plane.BeatAllAsync();
+        await plane.SendHeartbeatsAsync();
         Assert.Equal(id, await MoveAsync(plane, "n2"));
         Assert.Equal("n2", (await plane.StateAsync()).Channels["ch1"].Leader);
     }
@@ -131,7 +134,7 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task The_membership_that_was_last_rebalanced_is_remembered_when_the_rebalance_expires()
     {
         await using var plane = await StartAsync();
-        await plane.AddNodeAsync("n1");
+        await plane.JoinNodesAsync("n1");
         await plane.AddFinishedAsync("rebalance");
 
         plane.PassDays(31);
@@ -144,9 +147,8 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task The_promotion_in_force_stays_with_its_report_until_the_configuration_changes()
     {
         await using var plane = await StartAsync();
-        await plane.WithSourceAsync();
-        var id = (await plane.UpdateAsync(Clusters.BAlone, force: true)).Read<UpdateReplicateConfigurationResponse>().OperationId!;
-        await plane.Engine.EndOfAsync($"{id}-1");
+        await plane.AsSecondaryAsync();
+        var id = await AddPromotionAsync(plane);
         var before = await plane.SendAsync($"GET operations/{id}");
 
         plane.PassDays(400);
@@ -166,17 +168,17 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task A_failed_operation_stays_while_a_request_can_resume_it_or_state_names_it()
     {
         await using var plane = await StartAsync();
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var meta = await plane.MetaAsync();
         string[] kept =
         [
-            Functions.ReplicateConfiguration.AlterOperationId.For(Clusters.BToA, meta),
+            AlterOperationId.For(Clusters.BToA, meta),
             Core.ForcedPromotion.PromotionOperationId.For(Clusters.BAlone, meta),
             BroadcastViews.OperationId(5),
             SwitchoverOperationId.OfRemoval("n2"),
             "lock-owner",
         ];
-        var outdated = Functions.ReplicateConfiguration.AlterOperationId.For(Clusters.BToA, meta with { Version = meta.Version - 1 });
+        var outdated = AlterOperationId.For(Clusters.BToA, meta with { Version = meta.Version - 1 });
         foreach (var id in kept.Append(outdated))
         {
             await plane.AddFinishedAsync(id, ApiError.Conflict("given up"));
@@ -204,19 +206,20 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task A_repeated_broadcast_is_not_delivered_again_while_its_tombstone_outlives_its_operation()
     {
         await using var plane = await StartAsync(("Broadcasts:TombstoneMaxAgeMinutes", "525600"));
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         await plane.SendAsync("POST broadcasts", Broadcast);
+        await plane.Broadcasts.AckAsync(77, "ch1_v1", new BroadcastAck(5, 5, 5), (await plane.BroadcastAsync(77)).Message, null, default);
         await plane.Engine.EndOfAsync("broadcast-77-1");
         plane.PassDays(31);
         await plane.ExpireAsync();
         Assert.Empty(await plane.RowsOfAsync("broadcast-77"));
-        var calls = plane.Nodes.Sum(n => n.Calls.Count);
+        plane.Network.Clear();
 
         Assert.Equal(200, (await plane.SendAsync("POST broadcasts", Broadcast)).Status);
         await plane.Engine.EndOfAsync("broadcast-77-1");
 
         Assert.Equal(OperationStatus.Succeeded, (await plane.Operations.ReadAsync("broadcast-77", default))!.Status);
-        Assert.Equal(calls, plane.Nodes.Sum(n => n.Calls.Count));
+        Assert.Empty(plane.Network.Requests);
     }
 
     [Fact]
@@ -343,9 +346,23 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
 
     private static async Task<string> MoveAsync(ControlPlane plane, string to)
     {
-        plane.Engine.BeforeActivity = name => name == nameof(ConfirmMoved) ? plane.BeatAllAsync() : Task.CompletedTask;
+        plane.Engine.BeforeActivity = name => name == nameof(ConfirmMoved) ? plane.SendHeartbeatsAsync() : Task.CompletedTask;
         var id = (await plane.SendAsync("POST channels/ch1/move", $$"""{"to":"{{to}}"}""")).Read<OperationAccepted>().OperationId;
         await plane.Engine.EndOfAsync($"{id}-1");
+        return id;
+    }
+
+    // The rows that a finished force update leaves.
+    private static async Task<string> AddPromotionAsync(ControlPlane plane)
+    {
+        var (id, now) = (Core.ForcedPromotion.PromotionOperationId.For(Clusters.BAlone, await plane.MetaAsync()), plane.Time.GetUtcNow());
+        await plane.Operations.RequestAsync(id, ForcedPromotionOrchestration.Name, "input", OperationStarter.Always, default);
+        await plane.Configurations.ApplyAsync(
+            id, s => s with { Meta = s.Meta with { Configuration = Clusters.BAlone, ForceUpdated = true } }, default);
+        await plane.Operations.RecordStepAsync(id, 1, "Report", "Promoted.", default);
+        await plane.Operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Applied), default);
+        await plane.Get<TimelineStore>().AddAsync(new TimelineEntry(id, TimelineKinds.PromotionFinished, now, "Promoted.", id), default);
+        await FinishAsync(plane, id);
         return id;
     }
 

@@ -1,0 +1,45 @@
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Nodes;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+
+namespace Baton.Cluster.Tests.Rebalance;
+
+/// <summary>A rebalance whose replicas really catch up. Its rules and crash points are tested in Functions.Tests.</summary>
+public sealed class RebalanceTests
+{
+    private static readonly ClusterPlan Plan =
+        new() { Gateways = 1, Settings = ["Placement:LeaderPolicy=Spread", "Placement:AutoRebalance=false"] };
+
+    [Fact]
+    public Task An_empty_node_gets_its_share_of_replicas_and_leaderships_and_serves_their_messages() =>
+        TestCluster.RunAsync(Plan, async cluster =>
+        {
+            var (client, empty) = (cluster.A.Client, cluster.A.Nodes.First(node => node != cluster.A.BusiestNode));
+            await empty.TerminateForNowAsync();
+            await client.RunAsync(new CreateTopic("orders", 6, 2));
+            string[] channels = [.. (await client.TopicsAsync()).Single().Partitions.Select(partition => partition.Channel)];
+            foreach (var channel in channels)
+            {
+                await client.AppendAsync(channel, channel);
+            }
+
+            await client.StartNodeAsync(empty);
+            await client.UntilReplicatedAsync(channels);
+            Assert.DoesNotContain(channels, empty.Leads);
+
+            await client.OperateAsync(HttpMethod.Post, "api/rebalance", new RebalanceRequest());
+
+            var state = await cluster.A.StateAsync();
+            Assert.Empty(LeavingCopies.UnderWay(state));
+            Assert.True(RebalancePlanner.Plan(state, LeaderPolicy.Spread).IsEmpty);
+            Assert.Equal(4, RebalancePlanner.Copies(state)[empty.Host]);
+            Assert.Contains(channels, empty.Leads);
+            foreach (var channel in channels)
+            {
+                Assert.Equal(channel, await client.TextsAsync(channel));
+            }
+        });
+}
