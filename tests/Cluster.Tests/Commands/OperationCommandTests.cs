@@ -12,7 +12,7 @@ public sealed class OperationCommandTests
     public Task Wait_prints_each_step_of_a_running_operation_and_its_end() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 1 }, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             await a.CreateChannelAsync("ch", copies: 2);
             await a.UntilReplicatedAsync("ch");
             var move = new MoveChannelRequest((await a.ChannelAsync("ch")).Replicas[0].NodeId);

@@ -14,7 +14,7 @@ public sealed class PauseCommandTests
     public Task A_pause_is_shown_with_its_author_its_reason_and_the_failovers_that_it_defers() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 1 }, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             var requests = Tap.Watch(cluster.A.ControlPlane, "PUT /api/pause");
 
             var paused = await cluster.Operator.RunAsync(["pause", "--for", "1h30m", "--reason", "Köln is being moved"]);

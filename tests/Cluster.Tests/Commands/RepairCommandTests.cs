@@ -47,7 +47,7 @@ public sealed class RepairCommandTests
     [Fact]
     public Task A_job_that_ends_before_its_channels_do_is_a_failure() => TestCluster.RunAsync(Plan, async cluster =>
     {
-        await new RegionClient(cluster, cluster.A).CreateChannelAsync(Channel, copies: 1);
+        await cluster.A.Client.CreateChannelAsync(Channel, copies: 1);
         (RepairView, string)[] endings =
         [
             (new(Running: false, Scanned: 0, [], []), "The scan failed for 1 channel"),
@@ -67,7 +67,7 @@ public sealed class RepairCommandTests
     /// <summary>Writes three blocks to a partition with a replica on each node, and flips a bit in the second.</summary>
     private static async Task<RegionClient> DamagedAsync(TestCluster cluster)
     {
-        var a = new RegionClient(cluster, cluster.A);
+        var a = cluster.A.Client;
         await a.RunAsync(new CreateTopic("t", 1, cluster.Plan.Nodes));
         await cluster.Operator.InsistAsync("status");
         await a.AppendAsync(Channel, "first");

@@ -66,7 +66,7 @@ public sealed class StatusCommandTests
     public Task It_waits_for_a_new_replica_and_reports_one_that_stays_behind() =>
         TestCluster.RunAsync(Plan with { Nodes = 2 }, async cluster =>
         {
-            var a = new RegionClient(cluster, cluster.A);
+            var a = cluster.A.Client;
             CutBetweenNodes(TimeSpan.FromSeconds(3));
             await a.CreateChannelAsync("late", copies: 2);
             Assert.NotEqual(ReplicaProgress.InSync, Assert.Single((await a.ChannelAsync("late")).Replicas).State);

@@ -145,5 +145,5 @@ public sealed class TopicCommandTests
     private static IReadOnlyList<MetadataCommand> CommandsOf(TappedRequest write) => write.BodyAs<MetadataCommandsRequest>().Commands!;
 
     private static Task RunAsync(Func<TestCluster, RegionClient, Task> test) =>
-        TestCluster.RunAsync(new() { Nodes = 1, Gateways = 1 }, cluster => test(cluster, new RegionClient(cluster, cluster.A)));
+        TestCluster.RunAsync(new() { Nodes = 1, Gateways = 1 }, cluster => test(cluster, cluster.A.Client));
 }
