@@ -11,7 +11,6 @@ public sealed class LongFirst : ITestCollectionOrderer
         "ReleasedKafkaPairTests",
         "WalCommandTests",
         "GroupModelTests",
-        "MirrorModelTests",
         "JournalInterleavingTests",
         "CatalogueFailoverTests",
         "CatalogueWriteTests",

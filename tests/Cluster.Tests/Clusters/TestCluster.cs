@@ -15,7 +15,7 @@ internal sealed record ClusterPlan
     /// <summary>Decides latencies, jitter and the balancers' choices.</summary>
     public int Seed { get; init; }
 
-    /// <summary>1 is region <c>a</c>; 2 adds <c>b</c>, and the witness' account in <c>w</c>. The two are not attached yet.</summary>
+    /// <summary>1 is region <c>a</c>; 2 adds <c>b</c>, and the witness' account in <c>w</c>; 3 adds <c>c</c>. None is attached.</summary>
     public int Regions { get; init; } = 1;
 
     public int Nodes { get; init; } = 3;
@@ -144,7 +144,7 @@ internal sealed class TestCluster
 
     private async Task StartAsync()
     {
-        foreach (var id in "ab"[..Plan.Regions])
+        foreach (var id in "abc"[..Plan.Regions])
         {
             var region = new Region(this, $"{id}");
             _regions.Add(region);

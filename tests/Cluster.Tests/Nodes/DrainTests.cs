@@ -84,7 +84,8 @@ public sealed class DrainTests
             (await left).AssertProblem(ApiErrorCode.Unavailable);
             await stopping;
 
-            Task<Response<ReadResponse>> ReadAsync(long from) => node.GetAsync<ReadResponse>($"channels/ch/messages?from={from}&waitMs=60000");
+            Task<Response<ReadResponse>> ReadAsync(long from) =>
+                node.GetAsync<ReadResponse>($"channels/ch/messages?from={from}&waitMs=60000");
         });
 
     [Fact]

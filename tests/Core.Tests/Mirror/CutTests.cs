@@ -3,8 +3,8 @@ using Baton.Core.Channels;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Core.Tests.Channels;
 using Baton.Core.Tests.Metadata;
-using Baton.Core.Tests.Mirror.Model;
 using Baton.Core.Tests.Transactions;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
@@ -21,7 +21,7 @@ public sealed class CutTests
     [Fact]
     public void Merged_runs_lead_to_the_first_undecided_commit_of_every_state()
     {
-        var (log, pending, random) = (new ModelLog("b", "out"), new PendingCommits(), new Random(1));
+        var (log, pending, random) = (new ListLog("b", "out"), new PendingCommits(), new Random(1));
         var (states, now) = (new List<MetadataState>(), new Moment(_a.Now, TimeSpan.Zero));
         var commits = new List<(long TxnId, long KeptLsn, long[] Open)>();
         var producers = Enumerable.Range(0, 3).Select(i => (Who: _a.Init($"p{i}"), TxnId: 0L, Step: 0)).ToArray();
@@ -56,7 +56,7 @@ public sealed class CutTests
             foreach (var run in new[] { new PendingCommits(pending.Merged).First(state)!, pending.First(state)! })
             {
                 var point = run.Before;
-                while (!run.IsSingle && point.After(point.KeptLsn + 1, log.Stored[(int)point.KeptLsn].Record, state.Transactions) is { } on)
+                while (!run.IsSingle && point.After(point.KeptLsn + 1, log.Records[(int)point.KeptLsn], state.Transactions) is { } on)
                 {
                     point = on;
                 }

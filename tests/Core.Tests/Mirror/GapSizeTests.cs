@@ -1,4 +1,5 @@
 using Baton.Core.Mirror;
+using Baton.Core.Tests.Channels;
 using Baton.Core.Topics;
 
 namespace Baton.Core.Tests.Mirror;
@@ -34,7 +35,7 @@ public sealed class GapSizeTests
     [Fact]
     public void A_secondary_that_has_a_jump_gets_a_large_gap()
     {
-        var log = new Model.ModelLog("b", "t");
+        var log = new ListLog("b", "t");
         log.Put(log.Machine.PrepareJump());
 
         Assert.Equal(SmallGapBound.JumpLsns + Large, log.Machine.PrepareEpoch(1, isSmall: true)!.DurableLsn);
@@ -65,7 +66,7 @@ public sealed class GapSizeTests
     [InlineData(7)]
     public void Clusters_that_replace_each_other_without_a_failback_each_begin_beyond_the_other(long lossless)
     {
-        var (ahead, behind) = (new Model.ModelLog("b", "t"), new Model.ModelLog("a", "t"));
+        var (ahead, behind) = (new ListLog("b", "t"), new ListLog("a", "t"));
         ahead.Put(ahead.Machine.PrepareEpoch(lossless, isSmall: true)!);
 
         for (var turn = 0; turn < 6; turn++)

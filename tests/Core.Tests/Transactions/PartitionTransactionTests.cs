@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Channels;
-using Baton.Core.Tests.Mirror.Model;
+using Baton.Core.Tests.Channels;
 using Baton.Core.Time;
 using Baton.Core.Transactions;
 
@@ -11,7 +11,7 @@ public sealed class PartitionTransactionTests
 {
     private static readonly Moment Now = new(DateTimeOffset.UnixEpoch.AddDays(20_000), TimeSpan.Zero);
 
-    private readonly ModelLog _log = new("a", "out");
+    private readonly ListLog _log = new("a", "out");
 
     [Fact]
     public void A_partition_has_a_bounded_number_of_open_transactions()
