@@ -1,3 +1,4 @@
+using Baton.Cluster.Tests.Interception;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
@@ -17,11 +18,7 @@ public sealed class FailedStepTests
         foreach (var fail in (RequestDelegate[])[AbortAsync, UnavailableAsync])
         {
             await scene.DivergeAsync(foreign: 17, written: 37);
-            var taps = Steps.Select(step =>
-            {
-                var left = 3;
-                return scene.Intercept(step, (http, next) => left-- > 0 ? fail(http) : next(http));
-            }).ToList();
+            var taps = Steps.Select(step => scene.Intercept(step, ResponseFaults.First(3, (http, _) => fail(http)))).ToList();
 
             Assert.Equal(["completed in_sync", "pins_released"], (await scene.RunSessionAsync(SessionKind.Reassign)).TakeLast(2));
 
@@ -37,9 +34,7 @@ public sealed class FailedStepTests
             return Task.CompletedTask;
         }
 
-        static Task UnavailableAsync(HttpContext http) =>
-            Results.Json(Problem.From(new ApiError(ApiErrorCode.Unavailable, "not now")), BatonJson.Options, statusCode: 503)
-                .ExecuteAsync(http);
+        static Task UnavailableAsync(HttpContext http) => ResponseFaults.RejectAsync(http, ApiErrorCode.Unavailable);
     });
 
     [Fact]
