@@ -22,8 +22,14 @@ internal static class Batches
 
     public static byte[] Write(IEnumerable<Message> messages, DateTimeOffset now, ProducerId? producer, int sequence, bool isTransactional)
     {
-        var batch = RecordBatch.Of([.. messages.Select((message, index) => new KafkaRecord(
-            index, now.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(message.Key), Encoding.UTF8.GetBytes(message.Value), []))]);
+        var records = messages.Select((message, index) => new KafkaRecord(
+            index, now.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(message.Key), Encoding.UTF8.GetBytes(message.Value), []));
+        return Write([.. records], producer, sequence, isTransactional);
+    }
+
+    public static byte[] Write(IReadOnlyList<KafkaRecord> records, ProducerId? producer, int sequence, bool isTransactional)
+    {
+        var batch = RecordBatch.Of(records);
         if (producer is var (id, epoch))
         {
             BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(AttributesAt), isTransactional ? Transactional : (short)0);

@@ -125,6 +125,9 @@ internal sealed class KafkaConnection : IDisposable
         }
     }
 
+    /// <summary>From now on the broker cannot send, as to a client that does not read.</summary>
+    public void StopReading() => ((VirtualSocket)_stream).IsFull = true;
+
     public void Dispose()
     {
         _stream.Dispose();

@@ -69,6 +69,11 @@ internal sealed class Listener(VirtualProcess process, int port, Action<Listener
             for (var isCompleted = false; !isCompleted;)
             {
                 var read = await _output.Reader.ReadAsync();
+                if (_socket.IsPeerFull)
+                {
+                    await _socket.Closed;
+                }
+
                 foreach (var piece in read.Buffer)
                 {
                     _socket.Write(piece.Span);

@@ -34,6 +34,11 @@ internal sealed class VirtualSocket : Stream
     /// <summary>Either end has closed or reset the connection.</summary>
     public Task Closed => _closed.Task;
 
+    /// <summary>This end reads no more, and its buffers are full. A server's writes to it wait until the connection ends.</summary>
+    public bool IsFull { get; set; }
+
+    public bool IsPeerFull => _peer.IsFull;
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;

@@ -15,7 +15,7 @@ internal sealed class KafkaScenario(TestCluster cluster, KafkaConnection client)
 
     public KafkaConnection Client => client;
 
-    public RegionClient Http { get; } = new(cluster, cluster.A);
+    public RegionClient Http => cluster.A.Client;
 
     public Server Node => cluster.A.Nodes[0];
 

@@ -1,3 +1,6 @@
+using Baton.Core.Metadata;
+using Baton.DevHost.Tests.FunctionsHost;
+using Baton.DevHost.Tests.Mirror;
 using Baton.Gateway.Tests.Kafka;
 using Baton.Testing;
 using Confluent.Kafka;
@@ -36,6 +39,23 @@ public sealed partial class KafkaClusterTests
             where topic.Topic.StartsWith(_topic, StringComparison.Ordinal)
             orderby topic.Topic.Length
             select (topic.Topic, topic.Partitions.Count);
+    }
+
+    [LongFact]
+    public async Task A_running_producer_learns_that_a_recreated_topic_has_fewer_partitions()
+    {
+        var last = new TopicPartition("recreated", 2);
+        await Cluster.RunAsync(new CreateTopic(last.Topic, 3));
+        using var producer = _clients.Producer(c => c.TopicMetadataRefreshIntervalMs = 200);
+        await producer.ProduceAsync(last, Clients.Message("old"));
+
+        await Cluster.RunAsync(new DeleteTopic(last.Topic), new CreateTopic(last.Topic, 1));
+
+        await HostUnderTest.UntilAsync(
+            "the producer knows that the partition is gone",
+            async () => await Record.ExceptionAsync(() => producer.ProduceAsync(last, Clients.Message("lost")))
+                is KafkaException { Error.Code: ErrorCode.Local_UnknownPartition });
+        Assert.Equal(0, (await producer.ProduceAsync(last.Topic, Clients.Message("new"))).Partition.Value);
     }
 
     [LongFact]

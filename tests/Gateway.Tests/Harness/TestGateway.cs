@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
@@ -11,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Gateway.Tests.Harness;
 
-/// <summary>A whole gateway in this process: real Kestrel on a free port, the scripted control plane.</summary>
+/// <summary>A whole gateway in this process: real Kestrel on a free port, and no peers.</summary>
 internal sealed class TestGateway : IAsyncDisposable
 {
     public const string ClientSecret = "client-secret-of-the-test";
@@ -42,26 +41,9 @@ internal sealed class TestGateway : IAsyncDisposable
     /// <summary>Starts one without peers: its control plane refuses connections. It has no route, unless the test gives it one.</summary>
     public static Task<TestGateway> StartAsync(params (string Key, string Value)[] settings) => StartAsync(TimeProvider.System, settings);
 
-    public static Task<TestGateway> StartAsync(TimeProvider time, params (string Key, string Value)[] settings) =>
-        StartAsync(ClosedPort.Address, time, settings);
-
-    /// <summary>Starts one and waits for its first route, if its control plane gives one.</summary>
-    public static Task<TestGateway> StartAsync(ScriptedControlPlane plane, params (string Key, string Value)[] settings) =>
-        StartAsync(plane, TimeProvider.System, settings);
-
-    public static async Task<TestGateway> StartAsync(ScriptedControlPlane plane, TimeProvider time, (string Key, string Value)[] settings)
+    public static async Task<TestGateway> StartAsync(TimeProvider time, params (string Key, string Value)[] settings)
     {
-        var gateway = await StartAsync(plane.Address, time, settings);
-        await Eventually.HoldsAsync(() => gateway.Routes.Version >= 0, "the gateway has a route");
-        return gateway;
-    }
-
-    public static Task<TestGateway> StartWithoutRouteAsync(ScriptedControlPlane plane, params (string Key, string Value)[] settings) =>
-        StartAsync(plane.Address, TimeProvider.System, settings);
-
-    private static async Task<TestGateway> StartAsync(Uri controlPlane, TimeProvider time, (string Key, string Value)[] settings)
-    {
-        var values = Good(controlPlane);
+        var values = Good(ClosedPort.Address);
         foreach (var (key, value) in settings)
         {
             values[key] = value;
@@ -87,7 +69,7 @@ internal sealed class TestGateway : IAsyncDisposable
         ["Gateway:ConnectTimeoutMs"] = "30000",
         ["Cluster:ClientSecret"] = ClientSecret,
         ["ControlPlane:Url"] = controlPlane.ToString(),
-        ["ControlPlane:Key"] = ScriptedControlPlane.Key,
+        ["ControlPlane:Key"] = "key-of-the-test",
     };
 
     public static StringContent Json(string json) => new(json, Encoding.UTF8, "application/json");
@@ -147,13 +129,6 @@ internal sealed class TestGateway : IAsyncDisposable
 /// <summary>Reads answers.</summary>
 internal static class Answers
 {
-    public static async Task<AppendResponse> AppendedAsync(this Task<HttpResponseMessage> answer)
-    {
-        using var response = await answer;
-        Assert.True(response.StatusCode == HttpStatusCode.OK, $"{(int)response.StatusCode}: {await response.Content.ReadAsStringAsync()}");
-        return (await response.Content.ReadFromJsonAsync<AppendResponse>(BatonJson.Options))!;
-    }
-
     public static async Task<Problem> ProblemAsync(this Task<HttpResponseMessage> answer, ApiErrorCode code)
     {
         using var response = await answer;

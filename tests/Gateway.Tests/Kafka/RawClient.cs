@@ -9,12 +9,11 @@ namespace Baton.Gateway.Tests.Kafka;
 internal sealed class RawClient : IDisposable
 {
     private const byte NoTags = 0;
+    private const short NoClientId = -1;
 
     private readonly TcpClient _connection;
 
     private RawClient(TcpClient connection) => _connection = connection;
-
-    public string? ClientId { get; set; }
 
     public static async Task<RawClient> ConnectAsync(int port)
     {
@@ -26,12 +25,12 @@ internal sealed class RawClient : IDisposable
     /// <summary>A request whose version has no tagged fields in its header.</summary>
     public async Task SendAsync(short api, short version, int correlationId, params byte[] body)
     {
-        byte[] header = [.. new byte[14], .. Encoding.ASCII.GetBytes(ClientId ?? "")];
+        var header = new byte[14];
         BinaryPrimitives.WriteInt32BigEndian(header, header.Length - sizeof(int) + body.Length);
         BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(4), api);
         BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(6), version);
         BinaryPrimitives.WriteInt32BigEndian(header.AsSpan(8), correlationId);
-        BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(12), (short)(ClientId?.Length ?? -1));
+        BinaryPrimitives.WriteInt16BigEndian(header.AsSpan(12), NoClientId);
         await _connection.GetStream().WriteAsync((byte[])[.. header, .. body]);
     }
 
@@ -42,13 +41,6 @@ internal sealed class RawClient : IDisposable
         BinaryPrimitives.WriteInt32BigEndian(bytes, length);
         await _connection.GetStream().WriteAsync(bytes);
     }
-
-    /// <summary>A short SASL token without a request around it.</summary>
-    public async Task SendBareAsync(byte[] token) =>
-        await _connection.GetStream().WriteAsync((byte[])[0, 0, 0, checked((byte)token.Length), .. token]);
-
-    /// <summary>Whether Fetch names topics by id, and so has its highest version.</summary>
-    public bool FetchesById { get; set; }
 
     /// <summary>A request in its highest version.</summary>
     public Task SendAsync<TRequest>(TRequest request)
@@ -109,9 +101,9 @@ internal sealed class RawClient : IDisposable
 
     public void Dispose() => _connection.Dispose();
 
-    private KafkaApi ApiOf<TRequest>() => KafkaApi.Of<TRequest>() with
+    private static KafkaApi ApiOf<TRequest>() => KafkaApi.Of<TRequest>() with
     {
-        BodyVersion = typeof(TRequest) == typeof(FetchRequest) && !FetchesById
+        BodyVersion = typeof(TRequest) == typeof(FetchRequest)
             ? (short)(FetchTopic.FirstVersionById - 1)
             : KafkaApi.Of<TRequest>().Highest,
     };

@@ -1,0 +1,126 @@
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Runtime;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Producers;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Kafka.Records;
+using static Baton.Cluster.Tests.Kafka.RecordCalls;
+
+namespace Baton.Cluster.Tests.Kafka.Produce;
+
+/// <summary>What Produce and InitProducerId respond.</summary>
+public sealed class ProduceTests
+{
+    [Fact]
+    public Task Acks_other_than_0_1_and_all_are_rejected_and_nothing_is_written() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("t");
+
+        foreach (var acks in new short[] { 2, -2 })
+        {
+            Assert.Equal([KafkaError.InvalidRequiredAcks], await s.Client.ErrorsAsync(ProduceOf(Plain()) with { Acks = acks }));
+        }
+
+        Assert.Empty(await s.WrittenAsync());
+    });
+
+    [Fact]
+    public Task A_batch_for_a_partition_that_has_no_channel_yet_waits_for_it_until_the_hold_is_over() =>
+        KafkaScenario.RunAsync(["Kafka:HoldMs=4000"], async s =>
+        {
+            s.Cluster.A.ControlPlane.Pause(TimeSpan.FromSeconds(4.5));
+            var creation = s.Http.RunAsync(new CreateTopic("t"));
+            await s.Cluster.AdvanceAsync(Moment * 2);
+
+            Assert.Equal(KafkaError.RequestTimedOut, (await s.Client.WriteAsync(Plain(1))).Error);
+            Assert.True(s.Cluster.A.ControlPlane.Process.IsPaused);
+            Assert.Equal(KafkaError.None, (await s.Client.WriteAsync(Plain(2))).Error);
+
+            await creation;
+            Assert.Equal([2], await s.WrittenAsync());
+        });
+
+    [Fact]
+    public Task A_batch_that_a_leader_rejects_as_not_found_is_retried_until_the_hold_is_over() =>
+        KafkaScenario.RunAsync(["Kafka:HoldMs=2000"], async s =>
+        {
+            await s.CreateTopicAsync("t");
+            var rejections = 3;
+            LinkTap.Batches(s.Node, (_, node) => rejections-- > 0 ? throw new ApiException(ApiErrorCode.NotFound, "no channel") : node());
+            Assert.Equal(KafkaError.None, (await s.Client.WriteAsync(Plain())).Error);
+
+            rejections = int.MaxValue;
+            Assert.Equal(KafkaError.RequestTimedOut, (await s.Client.WriteAsync(Plain())).Error);
+        });
+
+    [Fact]
+    public Task A_plain_batch_does_not_overtake_one_that_its_client_retries_but_follows_one_that_is_rejected_for_good() =>
+        KafkaScenario.RunAsync(["Kafka:HoldMs=100"], async s =>
+        {
+            await s.CreateTopicAsync("t", 1, "cleanup.policy=compact");
+            LinkTap.Batches(s.Node, async (sent, node) =>
+            {
+                var response = NumberOf(sent.Batch) == 1 ? null : await node();
+                await s.Cluster.AdvanceAsync(Moment);
+                return response ?? throw new ApiException(ApiErrorCode.Internal, "a bug");
+            });
+
+            Assert.Equal(
+                [KafkaError.RequestTimedOut, KafkaError.RequestTimedOut],
+                await ErrorsOfAsync(s.Client.WriteAsync(Plain(1)), s.Client.WriteAsync(Plain(2))));
+            Assert.Equal(
+                [KafkaError.InvalidRecord, KafkaError.None],
+                await ErrorsOfAsync(s.Client.WriteAsync(Plain(3, hasKey: false)), s.Client.WriteAsync(Plain(4))));
+
+            Assert.Equal([4], await s.WrittenAsync());
+        });
+
+    [Fact]
+    public Task An_idempotent_producer_gets_its_id_from_the_metadata_leader_and_a_random_one_if_that_is_too_old() =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            const string Route = "POST /transactions/producer-id";
+            var issued = new List<long>();
+            Tap.Rewrite<ProducerIdResponse>(s.Node, Route, (_, response) =>
+            {
+                issued.Add(response.ProducerId);
+                return response;
+            });
+            var first = await InitAsync();
+            Assert.Equal(new InitProducerIdResponse(0, KafkaError.None, issued.Single(), 0), first);
+
+            Tap.Reject(s.Node, Route, 404);
+            var (second, third) = (await InitAsync(), await InitAsync());
+
+            Assert.Equal((KafkaError.None, KafkaError.None), (second.Error, third.Error));
+            Assert.NotEqual(second.ProducerId, third.ProducerId);
+
+            Task<InitProducerIdResponse> InitAsync() => s.Client.CallAsync<InitProducerIdResponse>(new InitProducerIdRequest(null, 0));
+        });
+
+    [Fact]
+    public Task The_response_has_the_append_time_the_log_start_and_the_rejected_records() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("t", 1, "message.timestamp.type=LogAppendTime");
+        await s.CreateTopicAsync("strict", 1, "cleanup.policy=compact", "message.timestamp.before.max.ms=3600000");
+        await Task.WhenAll(Enumerable.Range(0, 5).Select(number => s.Client.WriteAsync(Plain(number))));
+        Assert.Empty(await s.Client.ErrorsAsync(new DeleteRecordsRequest([new("t", [new(0, 3)])], 60_000)));
+        KafkaRecord[] records =
+            [RecordOf(0, hasKey: false), RecordOf(1) with { Offset = 1 }, RecordOf(2) with { Offset = 2, Timestamp = 1 }];
+
+        var before = NowMs();
+        var written = await s.Client.WriteAsync(Plain());
+        var rejected = await s.Client.WriteAsync(RecordBatch.Of(records), topic: "strict");
+
+        Assert.Equal((5, 3), (written.BaseOffset, written.LogStartOffset));
+        Assert.InRange(written.LogAppendTimeMs, before, NowMs());
+        Assert.Equal(KafkaError.InvalidTimestamp, rejected.Error);
+        Assert.Equal([0, 2], rejected.RecordErrors!.Select(record => record.BatchIndex));
+
+        long NowMs() => (VirtualClock.Start + s.Cluster.Now).ToUnixTimeMilliseconds();
+    });
+}

@@ -1,0 +1,114 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Gateway.Kafka.Produce;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using static Baton.Cluster.Tests.Kafka.RecordCalls;
+
+namespace Baton.Cluster.Tests.Kafka.Produce;
+
+/// <summary>Who sees several brokers when <c>Kafka:BrokerIds</c> is not set.</summary>
+public sealed class ProducerSpreadTests
+{
+    private const int Partitions = 18;
+
+    [Fact]
+    public Task Only_an_idempotent_librdkafka_that_writes_to_a_wide_topic_sees_more_brokers() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("wide", Partitions);
+        await s.CreateTopicAsync("small", 5);
+        (string Software, string ClientId, string Topic, bool IsIdempotent, int Brokers)[] cases =
+        [
+            ("confluent-kafka-dotnet", "rdkafka", "wide", true, 16),
+            ("confluent-kafka-dotnet", "rdkafka", "wide", false, 1),
+            ("confluent-kafka-dotnet", "rdkafka", "small", true, 1),
+            ("confluent-kafka-dotnet", "admin", "wide", true, 1),
+            ("apache-kafka-java", "producer-1", "wide", true, 1),
+        ];
+        foreach (var row in cases)
+        {
+            using var client = await ConnectAsync(s, row.Software, row.ClientId);
+            Assert.Equal((row, 1), (row, await BrokersAsync(client)));
+
+            await client.WriteAsync(row.IsIdempotent ? Idempotent(0) : Plain(), 0, row.Topic);
+
+            Assert.Equal(row, row with { Brokers = await BrokersAsync(client) });
+            using var another = await ConnectAsync(s, row.Software, row.ClientId);
+            Assert.Equal((row, 1), (row, await BrokersAsync(another)));
+        }
+    });
+
+    [Fact]
+    public Task A_setting_wins_and_an_IP_address_has_one_id() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("wide", Partitions);
+        (string Setting, int Brokers, int Redirected)[] cases =
+        [
+            ("Kafka:BrokerIds=", 16, 1),
+            ("Kafka:BrokerIds=1", 1, 0),
+            ("Kafka:BrokerIds=3", 3, 0),
+            ("Kafka:AdvertisedHost=127.0.0.2", 1, 0),
+        ];
+        foreach (var row in cases)
+        {
+            await s.Gateway.RestartWithAsync(row.Setting);
+            using var client = await ConnectAsync(s);
+
+            var errors = await ProduceAtOnceAsync(s, client, (0, 0), (6, 0), (12, 0));
+
+            Assert.Equal(row, (row.Setting, await BrokersAsync(client), errors.Count(error => error != KafkaError.None)));
+        }
+    });
+
+    [Fact]
+    public Task An_unpaced_cluster_has_one_id() => KafkaScenario.RunAsync(["Wal:WritesPerSecond=0"], async s =>
+    {
+        await s.CreateTopicAsync("wide", Partitions);
+        using var client = await ConnectAsync(s);
+
+        Assert.All(await ProduceAtOnceAsync(s, client, (0, 0), (6, 0), (12, 0)), error => Assert.Equal(KafkaError.None, error));
+
+        Assert.Equal(1, await BrokersAsync(client));
+    });
+
+    [Fact]
+    public Task A_producer_that_mixes_brokers_is_redirected_once_in_an_interval_and_keeps_its_order() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("wide", Partitions);
+        using var client = await ConnectAsync(s);
+
+        Assert.Equal(
+            [KafkaError.None, KafkaError.NotLeaderOrFollower, KafkaError.RequestTimedOut, KafkaError.None],
+            await ProduceAtOnceAsync(s, client, (0, 0), (6, 0), (6, 1), (12, 0)));
+        Assert.Empty(await s.WrittenAsync(6, "wide"));
+        Assert.All(await ProduceAtOnceAsync(s, client, (0, 1), (6, 0), (6, 1)), error => Assert.Equal(KafkaError.None, error));
+        Assert.Equal([0, 1], await s.WrittenAsync(6, "wide"));
+
+        await s.Cluster.AdvanceAsync(SpreadState.RedirectInterval);
+
+        Assert.All(await ProduceAtOnceAsync(s, client, (6, 2), (7, 0)), error => Assert.Equal(KafkaError.None, error));
+        Assert.Equal([KafkaError.None, KafkaError.NotLeaderOrFollower], await ProduceAtOnceAsync(s, client, (0, 2), (6, 3)));
+    });
+
+    private static async Task<int> BrokersAsync(KafkaConnection client) =>
+        (await client.CallAsync<MetadataResponse>(new MetadataRequest(null))).Brokers.Count;
+
+    /// <summary>The node responds only when the gateway has read all the batches.</summary>
+    private static async Task<List<KafkaError>> ProduceAtOnceAsync(
+        KafkaScenario s, KafkaConnection client, params (int Partition, int Sequence)[] batches)
+    {
+        var held = s.Node.HoldResponses(s.Cluster.AdvanceAsync(Moment));
+        var errors = await ErrorsOfAsync(batches.Select(batch => client.WriteAsync(Idempotent(batch.Sequence), batch.Partition, "wide")));
+        held.Remove();
+        return errors;
+    }
+
+    private static async Task<KafkaConnection> ConnectAsync(KafkaScenario s, string software = "librdkafka", string clientId = "rdkafka")
+    {
+        var client = await s.ConnectAsync(new() { Software = software });
+        client.ClientId = clientId;
+        await BrokersAsync(client);
+        return client;
+    }
+}
