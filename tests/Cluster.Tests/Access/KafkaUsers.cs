@@ -44,17 +44,8 @@ internal static class KafkaUsers
     /// <summary>From now on the gateway learns of users only by a current read.</summary>
     public static async Task StallUserPollsAsync(this KafkaScenario s)
     {
-        var hasStalled = false;
-        Tap.Intercept(s.Node, "GET /metadata/users", (http, next) =>
-        {
-            if (!http.Request.Query.ContainsKey("since"))
-            {
-                return next(http);
-            }
-
-            hasStalled = true;
-            return Task.Delay(Timeout.InfiniteTimeSpan, http.RequestAborted);
-        });
-        await s.Cluster.UntilAsync("the poll that was in flight has ended", () => hasStalled);
+        var reads = Tap.Intercept(s.Node, "GET /metadata/users", (http, next) =>
+            http.Request.QueryString.HasValue ? ResponseFaults.LoseRequestAsync(http, next) : next(http));
+        await s.Cluster.UntilAsync("the poll that was in flight has ended", () => reads.Requests.Exists(read => read.Query.Length > 0));
     }
 }

@@ -145,16 +145,12 @@ public sealed class TokenLoginTests
     public Task Over_HTTP_nodes_get_the_callers_own_token_and_only_a_superuser_gets_the_gateways_metrics() =>
         RunAsync(["Gateway:AnonymousMetrics=false"], async (s, issuer) =>
         {
-            string? forwarded = null;
-            Tap.Intercept(s.Node, "GET /metadata/topics", (http, next) =>
-            {
-                forwarded = http.Request.Headers.Authorization;
-                return next(http);
-            });
+            var forwarded = Tap.Watch(s.Node, "GET /metadata/topics");
 
             foreach (var token in new[] { issuer.Token("app"), issuer.AdminToken() })
             {
-                Assert.Equal((200, $"Bearer {token}"), ((await GetAsync(s, token, "metadata/topics")).Status, forwarded));
+                Assert.Equal(200, (await GetAsync(s, token, "metadata/topics")).Status);
+                Assert.Equal($"Bearer {token}", $"{forwarded.Requests[^1].Headers.Authorization}");
             }
 
             Assert.Equal(200, (await GetAsync(s, issuer.AdminToken(), "metrics")).Status);

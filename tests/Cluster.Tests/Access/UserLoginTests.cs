@@ -149,11 +149,7 @@ public sealed class UserLoginTests
     public Task Callers_that_come_during_a_read_share_the_next_one() => RunAsync(async s =>
     {
         var release = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var reads = Tap.Intercept(s.Node, Users, async (http, next) =>
-        {
-            await release.Task;
-            await next(http);
-        });
+        var reads = Tap.Intercept(s.Node, Users, ResponseFaults.DelayUntil(release.Task));
         var first = CacheOf(s).ReadAsync(default);
         await s.Cluster.UntilAsync("the first read is at the node", () => CurrentReads(reads) == 1);
 

@@ -74,21 +74,11 @@ public sealed class ConsumerProtocolTests
     [Fact]
     public Task A_join_of_version_0_keeps_its_new_member_id_when_the_response_is_lost() => KafkaScenario.RunAsync(async s =>
     {
-        var attempts = 0;
-        Tap.Intercept(s.Node, Heartbeat, async (http, next) =>
-        {
-            var isLost = ++attempts == 1;
-            http.Response.Body = isLost ? Stream.Null : http.Response.Body;
-            await next(http);
-            if (isLost)
-            {
-                http.Abort();
-            }
-        });
+        var attempts = Tap.Intercept(s.Node, Heartbeat, ResponseFaults.First(1, ResponseFaults.ResetBeforeResponseAsync));
 
         var joined = await s.Client.CallAsync<ConsumerGroupHeartbeatResponse>(Join with { MemberId = "" }, version: 0);
 
-        Assert.Equal((KafkaError.None, 2), (joined.Error, attempts));
+        Assert.Equal((KafkaError.None, 2), (joined.Error, attempts.Count));
         Assert.NotEmpty(joined.MemberId!);
         Assert.Equal([joined.MemberId], (await DescribeAsync(s.Client, "g"))[0].Members.Select(member => member.MemberId));
     });

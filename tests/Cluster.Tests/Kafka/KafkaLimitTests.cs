@@ -8,6 +8,7 @@ using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
+using Baton.Node.Tests.Status;
 
 namespace Baton.Cluster.Tests.Kafka;
 
@@ -27,9 +28,10 @@ public sealed class KafkaLimitTests
             Assert.Empty(await s.Client.ErrorsAsync(Validation(MetadataLimits.MaxPartitionsPerTopic)));
             Assert.Equal([KafkaError.InvalidPartitions], await s.Client.ErrorsAsync(Validation(MetadataLimits.MaxPartitionsPerTopic + 1)));
 
-            var metrics = (await s.Http.CallAsync<string>(s.Gateway.Host, "metrics")).Text;
+            var metrics = PrometheusText.Parse((await s.Gateway.GetAsync<string>("metrics")).Text);
             Assert.Single(log, line => line.Contains($"limit {limit.Name} of {limit.Max}:", StringComparison.Ordinal));
-            Assert.Contains($"baton_limit_rejections_total{{limit=\"{limit.Name}\"}} 1\n", metrics, StringComparison.Ordinal);
+            Assert.Equal(1, metrics.Value("baton_limit_rejections_total", ("limit", limit.Name)));
+            Assert.Equal(0, metrics.Value("baton_limit_usage_ratio", ("limit", limit.Name)));
         });
 
         object Validation(int count) => grows
@@ -52,7 +54,8 @@ public sealed class KafkaLimitTests
     {
         const int Partitions = 20;
         await s.CreateTopicAsync("t", Partitions);
-        var batch = RecordBatch.Of([.. Enumerable.Range(0, Partitions).Select(i => new KafkaRecord(i, Now, null, new byte[1], []))]);
+        var now = VirtualClock.Start.ToUnixTimeMilliseconds();
+        var batch = RecordBatch.Of([.. Enumerable.Range(0, Partitions).Select(i => new KafkaRecord(i, now, null, new byte[1], []))]);
         ProducePartition[] written = [.. Enumerable.Range(0, Partitions).Select(i => new ProducePartition(i, batch))];
         Assert.Empty(await s.Client.ErrorsAsync(new ProduceRequest(null, -1, 30_000, [new("t", written)])));
         var (arrived, all) = (0, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
@@ -92,6 +95,4 @@ public sealed class KafkaLimitTests
         Assert.Equal(10_000, response.Topics[0].Partitions.Count(p => p.Error == KafkaError.None));
         Assert.Equal(1_000, calls.Requests.Max(r => r.BodyAs<OffsetsRequest>().Channels!.Count));
     });
-
-    private static long Now => VirtualClock.Start.ToUnixTimeMilliseconds();
 }
