@@ -1,5 +1,4 @@
 using System.Reflection;
-using Baton.Gateway.Tests.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;
 

@@ -4,7 +4,7 @@ using Baton.DevHost.Chaos;
 using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.Gateway.Tests.Kafka;
+using Baton.DevHost.Tests.Kafka;
 using Baton.Testing;
 using Xunit.Abstractions;
 

@@ -7,7 +7,6 @@ using Baton.Core.Api;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
 using Baton.Node.Tests.Access;
 using Baton.Testing;
 using Confluent.Kafka;

@@ -1,4 +1,4 @@
-namespace Baton.Gateway.Tests.Kafka;
+namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>Where Debian has the clients that <c>tests/kafka-clients.sh</c> installs.</summary>
 internal static class Installed

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace Baton.Gateway.Tests.Kafka;
+namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>A Kafka client that is a program of its own.</summary>
 internal static class ClientProgram
