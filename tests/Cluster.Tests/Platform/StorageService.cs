@@ -49,6 +49,9 @@ internal sealed class StorageService
     /// <summary>Decides about every call.</summary>
     public Func<VirtualProcess, HttpRequestMessage, StorageFault> Faults { get; set; } = (_, _) => StorageFault.None;
 
+    /// <summary>Runs in the caller before each call, which is sent only when this has completed.</summary>
+    public Func<HttpRequestMessage, Task> Before { get; set; } = _ => Task.CompletedTask;
+
     /// <summary>Sends a client's calls over the network. The SDK's own timers are real, so its timeout moves to the transport.</summary>
     public static void Connect(ClientOptions client, VirtualProcess caller, IReadOnlyList<StorageService> accounts)
     {
@@ -64,6 +67,7 @@ internal sealed class StorageService
         VirtualProcess caller, HttpRequestMessage request, TimeSpan timeout, CancellationToken ct)
     {
         var body = request.Content is null ? [] : await request.Content.ReadAsByteArrayAsync(ct);
+        await Before(request);
         var fault = Faults(caller, request);
         var serviceTime = TimeSpan.FromMilliseconds(fault switch
         {

@@ -29,6 +29,7 @@ public sealed class WitnessOperatorTests
 
         cluster.B.KillForNow();
         await cluster.ExpectAsync("promote --yes -c a", 0, "No write that b acknowledged is lost");
+        Assert.True((await cluster.A.Client.MirrorAsync()).Witness!.Record!.IsClaimedBy("a", "b"));
         await cluster.ExpectEventuallyAsync("status -c a", 1, "0 (suspended)");
         await cluster.ExpectAsync("promote --yes -c a", 0, "a was already promoted");
         await cluster.ExpectAsync("rpo off -c a", 0, "no lag limit");
@@ -50,6 +51,7 @@ public sealed class WitnessOperatorTests
         await cluster.ExpectAsync("detach --yes -c a", 2, "--ignore-witness");
         await cluster.ExpectAsync("switchover b --yes -c a", 2, "--ignore-witness");
         await cluster.ExpectAsync("switchover b --ignore-witness --yes -c a", 0, "b accepts writes");
+        await cluster.ExpectAsync("witness -c a", 0, "No witness is set");
         await cluster.ExpectAsync("witness -c b", 0, "No witness is set");
 
         witness.Heal();

@@ -112,9 +112,8 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
     public async Task A_function_key_alone_cannot_register_an_address_that_would_be_sent_the_cluster_secret()
     {
         await using var plane = await StartAsync(("Cluster:RequireNodeSecret", "true"));
-        await using var node = await NodeDouble.StartAsync("n1", plane.Logs, ControlPlane.Secret);
 
-        var joined = await plane.JoinAsync("n1", node.Endpoint);
+        var joined = await plane.JoinAsync("n1", NodeNetwork.EndpointOf("n1"));
 
         Assert.Equal(401, joined.Status);
         Assert.Empty((await plane.StateAsync()).Nodes);

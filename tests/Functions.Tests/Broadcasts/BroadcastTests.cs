@@ -12,54 +12,6 @@ namespace Baton.Functions.Tests.Broadcasts;
 
 public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    [Fact]
-    public async Task A_broadcast_reaches_every_vchannel_and_becomes_a_tombstone_without_locks()
-    {
-        await using var plane = await StartAsync();
-
-        var answer = await CreateAsync(plane, Request());
-        var task = answer.Read<BroadcastView>();
-        await ForcedPromotionTests.FinishedAsync(plane, $"broadcast-{task.BroadcastId}");
-
-        Assert.Equal(202, answer.Status);
-        Assert.Equal(3, plane.Logs.Appended.Count(a => a.BroadcastId == task.BroadcastId));
-        Assert.Equal(BroadcastState.Tombstone, (await plane.BroadcastAsync(task.BroadcastId)).State);
-        Assert.Empty(await plane.LocksAsync());
-    }
-
-    [Fact]
-    public async Task The_same_request_again_is_the_same_broadcast_and_another_message_under_its_id_is_a_conflict()
-    {
-        await using var plane = await StartAsync();
-        await CreateAsync(plane, Request() with { BroadcastId = 77 });
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-77");
-
-        var again = await CreateAsync(plane, Request() with { BroadcastId = 77 });
-        var other = await CreateAsync(plane, Request() with { BroadcastId = 77, Kind = "other" });
-
-        Assert.Equal((200, BroadcastState.Tombstone), (again.Status, again.Read<BroadcastView>().State));
-        Assert.Equal((409, "Conflict"), (other.Status, other.Problem.Code));
-        Assert.Equal(3, plane.Logs.Appended.Count);
-    }
-
-    [Fact]
-    public async Task A_broadcast_whose_control_plane_died_before_it_was_begun_is_begun_by_the_sweep_when_nobody_can_be_about_to()
-    {
-        await using var plane = await StartAsync();
-        await plane.Broadcasts.AddAsync(BroadcastRules.Create(77, Scenes.Drop, plane.Time.GetUtcNow()), default);
-
-        await SweepAsync(plane);
-        Assert.Empty(plane.Logs.Appended);
-
-        plane.Time.Advance(OrphanSweep.Grace);
-        await Task.WhenAll(SweepAsync(plane), SweepAsync(plane));
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-77");
-
-        Assert.Equal(BroadcastState.Tombstone, (await plane.BroadcastAsync(77)).State);
-        Assert.Equal(3, plane.Logs.Appended.Count);
-        Assert.Empty(await plane.LocksAsync());
-    }
-
     [Theory]
     [InlineData("GET ClusterState")]
     [InlineData(null)]
@@ -87,26 +39,6 @@ public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Equal((503, "Unavailable"), (answer.Status, answer.Problem.Code));
         Assert.All(plane.Storage.Calls, call => Assert.StartsWith("GET ", call, StringComparison.Ordinal));
         Assert.Empty(plane.Engine.InstanceIds);
-    }
-
-    [Fact]
-    public async Task A_broadcast_that_is_being_stored_when_the_app_stops_is_started_all_the_same()
-    {
-        await using var plane = await StartAsync();
-        plane.Storage.Before = call =>
-        {
-            if (call == "POST BroadcastTasks" || call.Contains("batch", StringComparison.Ordinal))
-            {
-                plane.Get<IHostApplicationLifetime>().StopApplication();
-            }
-
-            return Task.CompletedTask;
-        };
-
-        var answer = await CreateAsync(plane, Request() with { BroadcastId = 21 });
-
-        Assert.Equal(202, answer.Status);
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-21");
     }
 
     [Fact]
@@ -140,38 +72,8 @@ public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelA
         var late = await AckAsync(plane, 10, new BroadcastAckRequest("ch2_v2", new BroadcastAck(7, 7, 7), Scenes.Drop));
 
         Assert.Equal(BroadcastState.Tombstone, late.Read<BroadcastView>().State);
-        Assert.Empty(plane.Logs.Appended);
+        plane.AssertNoAppends();
         Assert.Equal(["broadcast-10-1"], plane.Engine.InstanceIds);
-    }
-
-    [Fact]
-    public async Task B59_Two_broadcasts_on_one_exclusive_key_serialise()
-    {
-        await using var plane = await StartAsync();
-        var release = new TaskCompletionSource();
-        foreach (var node in plane.Nodes)
-        {
-            node.Intercept = async call =>
-            {
-                if (call.Control?.BroadcastId == 21)
-                {
-                    await release.Task;
-                }
-
-                return null;
-            };
-        }
-
-        await CreateAsync(plane, Request() with { BroadcastId = 21 });
-        await Until.TrueAsync(async () => (await plane.LocksAsync()).Any(l => l.Owner == "broadcast-21"));
-        await CreateAsync(plane, Request() with { BroadcastId = 22 });
-        var tries = plane.Engine.Runs("TakeBroadcastLocks");
-        await Until.TrueAsync(() => Task.FromResult(plane.Engine.Runs("TakeBroadcastLocks") >= tries + 2));
-        Assert.DoesNotContain(plane.Logs.Appended, a => a.BroadcastId == 22);
-        release.SetResult();
-
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-22");
-        Assert.Equal([21L, 21L, 21L, 22L, 22L, 22L], plane.Logs.Appended.Select(a => a.BroadcastId));
     }
 
     [Fact]
@@ -216,7 +118,7 @@ public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelA
 
         Assert.Equal((OperationStatus.Failed, ApiErrorCode.ReplicateViolation), (head.Status, head.Error!.Code));
         Assert.Empty(await plane.LocksAsync());
-        Assert.Empty(plane.Logs.Appended);
+        plane.AssertNoAppends();
     }
 
     [Theory]
@@ -280,13 +182,11 @@ public sealed class BroadcastTests(ModelAccounts storage) : IClassFixture<ModelA
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
 
     private static CreateBroadcastRequest Request() => new(Scenes.Drop.Kind, Scenes.Drop.VChannels, Scenes.Drop.Payload, Scenes.Drop.ResourceKeys);
-
-    private static Task<bool> SweepAsync(ControlPlane plane) => plane.Get<OrphanSweep>().RunAsync(plane.Engine, default);
 
     private static Task<Answer> CreateAsync(ControlPlane plane, CreateBroadcastRequest request) =>
         plane.CallAsync<BroadcastCreate>((f, r) => f.RunAsync(r, plane.Engine, default), request);

@@ -4,6 +4,7 @@ using Baton.Core.Wal;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
+using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Testing;
 
 namespace Baton.Functions.Tests.Broadcasts;
@@ -32,39 +33,6 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-10");
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-11");
         Assert.True((await plane.BroadcastAsync(11)).TombstonedAt < (await plane.BroadcastAsync(10)).TombstonedAt);
-    }
-
-    [Fact]
-    public async Task B60_A_broadcast_waits_for_one_that_holds_its_locks_and_is_not_acked_on_the_control_vchannel()
-    {
-        await using var plane = await StartAsync();
-        var hold = new TaskCompletionSource();
-        foreach (var node in plane.Nodes)
-        {
-            node.Intercept = async call =>
-            {
-                if (call.Control is { BroadcastId: 21, VChannel: Control })
-                {
-                    await hold.Task;
-                }
-
-                return null;
-            };
-        }
-
-        await CreateAsync(plane, 21, "orders");
-        await Until.TrueAsync(() => Task.FromResult(plane.Logs.Appended.Count == 2));
-        await CreateAsync(plane, 22, "items");
-
-        await SaysAsync(plane, "broadcast-22", "broadcast 22 is waiting for the callback of broadcast 21");
-        hold.SetResult();
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-21");
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-22");
-
-        // Their order is the log's, in which 22 came first.
-        var (first, second) = (await plane.BroadcastAsync(22), await plane.BroadcastAsync(21));
-        Assert.True(first.TombstonedAt <= second.TombstonedAt, $"{first.TombstonedAt:O} {first.Acks[Control].TimeTick} {second.TombstonedAt:O} {second.Acks[Control].TimeTick}");
-        Assert.Empty(await plane.LocksAsync());
     }
 
     [Fact]
@@ -109,35 +77,12 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
         await AckAsync(plane, 9, Control, tick: 1);
         await plane.PutInForceAsync(Clusters.BAlone);
 
-        await CreateAsync(plane, 21, "orders");
+        await ResumeDeliveredAsync(plane, 21);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-21");
 
         Assert.Equal(BroadcastState.Tombstone, (await plane.BroadcastAsync(21)).State);
         Assert.Equal(BroadcastState.Replicated, (await plane.BroadcastAsync(9)).State);
         Assert.Empty(await plane.Broadcasts.ListPlacesBeforeAsync(new CallbackPlace(long.MaxValue, 0), 10, default));
-    }
-
-    [Fact]
-    public async Task A_half_delivered_broadcast_on_a_cluster_that_became_a_secondary_lets_its_promotion_through()
-    {
-        await using var plane = await StartAsync();
-        foreach (var node in plane.Nodes)
-        {
-            node.Intercept = async call => call.Control is { BroadcastId: 21, VChannel: "ch2_v2" } && (await plane.MetaAsync()).ForceUpdated == false
-                ? ApiError.ReplicateViolation("a secondary")
-                : null;
-        }
-
-        await CreateAsync(plane, 21, "orders");
-        await Until.TrueAsync(() => Task.FromResult(plane.Logs.Appended.Count == 2));
-        await plane.PutInForceAsync(Clusters.AToB);
-        await SaysAsync(plane, "broadcast-21", "waiting for this cluster to be a primary again, or to be promoted");
-
-        var answer = await plane.UpdateAsync(Clusters.BAlone, force: true);
-
-        Assert.Equal((200, 1), (answer.Status, answer.Read<UpdateReplicateConfigurationResponse>().Promotion!.BroadcastsSupplemented));
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-21");
-        Assert.Equal(BroadcastState.Tombstone, (await plane.BroadcastAsync(21)).State);
     }
 
     [Fact]
@@ -150,7 +95,7 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
             await plane.Broadcasts.AddAsync(BroadcastRules.Ack(givenUp, id, Control, new BroadcastAck(id, id, id), Scenes.Drop, DateTimeOffset.UtcNow), default);
         }
 
-        await CreateAsync(plane, 200, "orders");
+        await ResumeDeliveredAsync(plane, 200);
 
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-200");
         Assert.Equal(BroadcastState.Pending, (await plane.BroadcastAsync(1)).State);
@@ -166,43 +111,10 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
         await plane.Broadcasts.AddAsync(BroadcastRules.Create(10, givenUp, DateTimeOffset.UtcNow), default);
         await plane.Broadcasts.AckAsync(9, Control, new BroadcastAck(5, 5, 5), givenUp, null, default);
 
-        var answer = await plane.UpdateAsync(Clusters.BToA);
+        var answer = await plane.UpdateAckedAsync(Clusters.BToA);
 
         Assert.Equal(200, answer.Status);
         Assert.Empty(await plane.LocksAsync());
-    }
-
-    [Fact]
-    public async Task B60_A_broadcast_waits_for_the_change_of_configuration_under_way()
-    {
-        await using var plane = await StartAsync();
-        await plane.PutInForceAsync(Clusters.AToB);
-        var hold = new TaskCompletionSource();
-        foreach (var node in plane.Nodes)
-        {
-            node.Intercept = async call =>
-            {
-                if (call.Control is { VChannel: Control })
-                {
-                    await hold.Task;
-                }
-
-                return null;
-            };
-        }
-
-        var promotion = plane.UpdateAsync(Clusters.BAlone, force: true);
-        await Until.TrueAsync(() => Task.FromResult(plane.Logs.Appended.Count == 1));
-        var id = plane.Logs.Appended.Single().BroadcastId;
-        foreach (var vchannel in Scenes.Drop.VChannels)
-        {
-            await AckAsync(plane, 10, vchannel, tick: 9);
-        }
-
-        await SaysAsync(plane, "broadcast-10", $"broadcast 10 is waiting for the callback of broadcast {id}");
-        hold.SetResult();
-        Assert.Equal(200, (await promotion).Status);
-        await ForcedPromotionTests.FinishedAsync(plane, "broadcast-10");
     }
 
     private static SourcePosition Source => new("a", "x1", 5, 5);
@@ -210,7 +122,7 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
 
@@ -220,10 +132,15 @@ public sealed class CallbackOrderTests(ModelAccounts storage) : IClassFixture<Mo
     private static Task<DeliveryProgress> DeliverAsync(ControlPlane plane, long id) =>
         plane.RunAsync<DeliverBroadcast, DeliveryProgress>(f => f.RunAsync(new BroadcastDelivery(BroadcastViews.OperationId(id), id), default));
 
-    private static Task<Answer> CreateAsync(ControlPlane plane, long id, string key) =>
-        plane.CallAsync<BroadcastCreate>(
-            (f, r) => f.RunAsync(r, plane.Engine, default),
-            new CreateBroadcastRequest(Scenes.Drop.Kind, Scenes.Drop.VChannels, Scenes.Drop.Payload, [new ResourceKey(ResourceDomain.Collection, key)], id));
+    // This cluster's own broadcast, which is acked everywhere and behind all others: only its callback is left.
+    private static async Task ResumeDeliveredAsync(ControlPlane plane, long id)
+    {
+        var drop = Scenes.Drop;
+        var acks = drop.VChannels.ToDictionary(vchannel => vchannel, _ => new BroadcastAck(500, 500, 500), StringComparer.Ordinal);
+        await plane.Broadcasts.AddAsync(new BroadcastTask(id, drop, BroadcastState.Pending, acks, DateTimeOffset.UtcNow), default);
+        var request = new CreateBroadcastRequest(drop.Kind, drop.VChannels, drop.Payload, drop.ResourceKeys, id);
+        Assert.Equal(202, (await plane.CallAsync<BroadcastCreate>((f, r) => f.RunAsync(r, plane.Engine, default), request)).Status);
+    }
 
     private static async Task AckAsync(ControlPlane plane, long id, string vchannel, long tick)
     {

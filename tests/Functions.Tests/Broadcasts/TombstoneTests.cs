@@ -121,8 +121,10 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
     public async Task The_same_request_after_its_broadcast_was_collected_appends_nothing()
     {
         await using var plane = await StartAsync();
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var request = new CreateBroadcastRequest("drop", Message.VChannels, BroadcastId: 77);
+        await AckAsync(plane, 77, "ch1_v1", 5);
+        await AckAsync(plane, 77, "ch2_v2", 5);
         await CreateAsync(plane, request);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-77");
         plane.Time.Advance(TimeSpan.FromDays(2));
@@ -132,7 +134,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
 
         Assert.Equal((200, BroadcastState.Done), (answer.Status, answer.Read<BroadcastView>().State));
         Assert.Empty(await plane.Broadcasts.ListAsync(null, 10, default));
-        Assert.Equal(2, plane.Logs.Appended.Count);
+        plane.AssertNoAppends();
     }
 
     [Theory]

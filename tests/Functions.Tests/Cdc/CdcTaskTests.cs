@@ -7,6 +7,7 @@ using Baton.Functions.Compat;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
+using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Topology;
 using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
@@ -19,7 +20,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_source_has_a_task_for_each_channel_before_its_configuration_is_in_force()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         CdcTasksView? before = null;
         var written = 0;
         plane.Storage.Before = async call =>
@@ -32,7 +33,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
             }
         };
 
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
 
         var broadcast = Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default));
         var after = await plane.TasksAsync();
@@ -50,7 +51,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_callback_that_dies_between_the_tasks_and_the_configuration_makes_the_same_tasks_again()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.Storage.Before = call =>
         {
             if (call.EndsWith(" ReplicateConfig", StringComparison.Ordinal) && !call.StartsWith("GET", StringComparison.Ordinal))
@@ -62,7 +63,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
             return Task.CompletedTask;
         };
 
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
 
         var view = await plane.TasksAsync();
         Assert.Equal((1, 2), (view.Version, view.Tasks.Count));
@@ -72,7 +73,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_switchover_that_arrives_by_replication_makes_tasks_at_the_records_that_arrived()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         await plane.ArriveAsync(500, Clusters.BToA, ["ch1_vcontrol", "ch2"], firstLsn: 70);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-500");
@@ -85,7 +86,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_cluster_that_is_dropped_by_what_arrives_stands_alone_without_tasks_and_can_be_configured_anew()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         await plane.PutInForceAsync(Clusters.AToBAndC);
         var withoutB = new Configuration([Clusters.A, Clusters.C], new ReplicateTopology([new ReplicateEdge("a", "c")]));
 
@@ -96,7 +97,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         Assert.Equal((ClusterRole.Standalone, 2L), (view.Role, view.Version));
         Assert.Empty((await plane.TasksAsync()).Tasks);
         Assert.False((await plane.Configurations.ReadStandingAsync(default)).Replicates);
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
         Assert.Equal(2, (await plane.TasksAsync()).Tasks.Count);
     }
 
@@ -104,12 +105,12 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task The_former_source_gets_everything_since_the_promotion_when_it_is_attached_again()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone, force: true)).Status);
+        await plane.AsSecondaryAsync();
+        Assert.Equal(200, (await plane.PromoteAckedAsync()).Status);
         var forced = Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).Acks;
         Assert.Empty((await plane.TasksAsync()).Tasks);
 
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
 
         var attached = await plane.TasksAsync();
         Assert.Equal([forced["ch1_vcontrol"].Lsn + 1, forced["ch2"].Lsn + 1], attached.Tasks.Select(t => t.StartLsn));
@@ -118,8 +119,8 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         // Used once: what is between the promotion and this is there by now.
         await plane.ReportAsync("ch1", "a", new CdcReport(attached.Tasks[0].BroadcastId, Ended: true));
         await plane.ReportAsync("ch2", "a", new CdcReport(attached.Tasks[0].BroadcastId, Ended: true));
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone)).Status);
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BAlone)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
         Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(t.ConfigLsn, t.StartLsn));
     }
 
@@ -127,14 +128,14 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task Growth_adds_the_new_channel_and_leaves_the_running_tasks_alone()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        await plane.UpdateAsync(Clusters.BToA);
+        await plane.WithTwoChannelsAsync();
+        await plane.UpdateAckedAsync(Clusters.BToA);
         var first = await plane.TasksAsync();
         await plane.AddChannelAsync("ch3");
 
         // V31: not while a direction changes; V27: alone.
         Assert.Equal(400, (await plane.UpdateAsync(Grown("a", "b"))).Status);
-        Assert.Equal(200, (await plane.UpdateAsync(Grown("b", "a"))).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Grown("b", "a"))).Status);
 
         var grown = await plane.TasksAsync();
         Assert.Equal(first.Tasks, grown.Tasks.Take(2));
@@ -147,7 +148,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task V27_U37_A_growing_configuration_is_in_force_on_a_secondary_when_its_new_channel_has_it_too()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         await plane.AddChannelAsync("ch3");
         var waiting = (await plane.UpdateAsync(Grown("a", "b"), waitMs: 0)).Read<OperationAccepted>().OperationId;
 
@@ -163,10 +164,10 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_configuration_that_lists_the_channels_in_another_order_than_they_were_created_makes_tasks_by_its_own_order()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var turned = new Configuration([Clusters.A, Clusters.B with { PChannels = ["ch2", "ch1"] }], Clusters.BToA.Topology);
 
-        Assert.Equal(200, (await plane.UpdateAsync(turned)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(turned)).Status);
 
         var broadcast = Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default));
         Assert.Equal(["ch1_vcontrol", "ch2"], broadcast.Message.VChannels);
@@ -179,7 +180,7 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task A_configuration_whose_control_copy_arrives_on_another_channel_than_the_first_is_put_in_force_at_its_records()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         // a's first channel is x2, which corresponds to ch2 here.
         await plane.ArriveAsync(500, Clusters.BToA, ["ch2_vcontrol", "ch1"], firstLsn: 70);
@@ -209,8 +210,8 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task Only_the_clusters_secret_opens_the_tokens()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        await plane.UpdateAsync(new Configuration([Clusters.A with { Token = "secret-of-cluster-a" }, Clusters.B], Clusters.BToA.Topology));
+        await plane.WithTwoChannelsAsync();
+        await plane.UpdateAckedAsync(Clusters.BToA with { Clusters = [Clusters.A with { Token = "secret-of-cluster-a" }, Clusters.B] });
 
         Task<Answer> ReadAsync(string? bearer) => plane.CallAsync<CdcTasksRead>((f, r) => f.RunAsync(r, default), null, null, bearer);
 
@@ -223,8 +224,8 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task Progress_is_what_the_present_leader_said_last_and_a_state_can_be_asked_for()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        await plane.UpdateAsync(Clusters.BToA);
+        await plane.WithTwoChannelsAsync();
+        await plane.UpdateAckedAsync(Clusters.BToA);
         var channel = (await plane.StateAsync()).Channels["ch1"];
         var progress = new CdcProgress("a", CdcPhase.Shipping, 17, 30);
 
@@ -243,8 +244,8 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
     public async Task The_answer_to_a_change_says_how_each_target_stands_and_what_it_will_never_have()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        Assert.Equal([("a", null)], Standings(await plane.UpdateAsync(Clusters.BToA)));
+        await plane.WithTwoChannelsAsync();
+        Assert.Equal([("a", null)], Standings(await plane.UpdateAckedAsync(Clusters.BToA)));
         var tasks = (await plane.TasksAsync()).Tasks;
         var gap = new LsnRange(1, 40);
 
@@ -262,10 +263,10 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         // What a leader says of an earlier task of the pair tells nothing of this one.
         await BeatAsync(tasks[0], CdcPhase.Shipping, [gap]);
         await BeatAsync(tasks[1], CdcPhase.Refused, broadcastId: 1);
-        Assert.Equal([("a", null)], Standings(await plane.UpdateAsync(Clusters.BToA)));
+        Assert.Equal([("a", null)], Standings(await plane.UpdateAckedAsync(Clusters.BToA)));
 
         await BeatAsync(tasks[1], CdcPhase.Refused);
-        var answer = await plane.UpdateAsync(Clusters.BToA);
+        var answer = await plane.UpdateAckedAsync(Clusters.BToA);
         Assert.Equal([("a", CdcPhase.Refused)], Standings(answer));
         var standing = answer.Read<UpdateReplicateConfigurationResponse>().Targets!.Single();
         Assert.Equal(("Refused", 30), (standing.Reason, standing.LagMs));
@@ -273,20 +274,20 @@ public sealed class CdcTaskTests(ModelAccounts storage) : IClassFixture<ModelAcc
         var topology = (await plane.CallAsync<TopologyRead>((f, r) => f.RunAsync(r, default))).Read<TopologyView>();
         Assert.Equal([gap], Assert.Single(topology.Channels.Single(c => c.Name == tasks[0].Channel).Missing!).Ranges);
 
-        Assert.Null((await plane.UpdateAsync(Clusters.BAlone)).Read<UpdateReplicateConfigurationResponse>().Targets);
+        Assert.Null((await plane.UpdateAckedAsync(Clusters.BAlone)).Read<UpdateReplicateConfigurationResponse>().Targets);
     }
 
     [Fact]
     public async Task A_target_that_is_gone_for_good_is_given_up_once_no_configuration_names_it()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        await plane.UpdateAsync(Clusters.BToA);
+        await plane.WithTwoChannelsAsync();
+        await plane.UpdateAckedAsync(Clusters.BToA);
 
         Task<Answer> GiveUpAsync() => plane.CallAsync<CdcTasksGiveUp>((f, r) => f.RunAsync(r, default), null, ("targetCluster", "a"));
 
         Assert.Equal((409, "Conflict"), ((await GiveUpAsync()) is var refused ? refused.Status : 0, refused.Problem.Code));
-        await plane.UpdateAsync(Clusters.BAlone);
+        await plane.UpdateAckedAsync(Clusters.BAlone);
         Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Running, t.State));
         var version = (await plane.MetaAsync()).Version;
 

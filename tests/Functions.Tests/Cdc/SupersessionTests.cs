@@ -3,9 +3,9 @@ using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Cdc;
 using Baton.Functions.Compat;
-using Baton.Functions.Nodes;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Baton.Testing;
@@ -32,11 +32,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
         Assert.All((await plane.TasksAsync()).Tasks, t => Assert.Equal(CdcTaskState.Superseded, t.State));
         Assert.Single(await plane.TimelineAsync(), e => e.Kind == TimelineKinds.Superseded);
         Assert.Equal("a", (await plane.CallAsync<ReplicateConfigurationRead>((f, r) => f.RunAsync(r, default))).Read<ReplicateConfigurationView>().Superseded!.By);
-        var joined = (
-            await plane.CallAsync<NodeJoin>(
-                (f, r) => f.RunAsync(r, default),
-                new JoinNodeRequest(plane.Nodes[0].Endpoint),
-                ("nodeId", "n1"))).Read<JoinNodeResponse>();
+        var joined = (await plane.JoinAsync("n1", NodeNetwork.EndpointOf("n1"))).Read<JoinNodeResponse>();
         Assert.Equal(standing, joined.Replication);
         Assert.Null(await BeatAsync(plane));
     }
@@ -90,7 +86,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
         var report = await DepartedAsync(plane, "ch1") with { Salvage = Two };
         await plane.ReportAsync("ch1", "a", report);
 
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.AToB)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.AToB)).Status);
         await plane.ReportAsync("ch1", "a", report);
         await plane.ReportAsync("ch2", "a", await DepartedAsync(plane, "ch2"));
 
@@ -108,8 +104,8 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
         var report = await DepartedAsync(plane, "ch1");
         await plane.ReportAsync("ch1", "a", report);
 
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone)).Status);
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BAlone)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
         var late = await plane.CallReportAsync("ch1", "a", report);
 
         Assert.Equal((409, "Conflict"), (late.Status, late.Body.Contains("\"Conflict\"", StringComparison.Ordinal) ? "Conflict" : ""));
@@ -128,7 +124,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
             if (call.EndsWith(" ReplicateConfig", StringComparison.Ordinal) && !call.StartsWith("GET", StringComparison.Ordinal))
             {
                 plane.Storage.Before = null;
-                Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone)).Status);
+                Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BAlone)).Status);
             }
         };
 
@@ -144,7 +140,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
         await using var plane = await SourceAsync();
         await plane.ReportAsync("ch1", "a", await DepartedAsync(plane, "ch1"));
 
-        var answer = await plane.UpdateAsync(await GrownAsync(plane, Clusters.BToA));
+        var answer = await plane.UpdateAckedAsync(await GrownAsync(plane, Clusters.BToA));
 
         Assert.Equal(409, answer.Status);
         Assert.Contains("Attach this cluster to a", answer.Body, StringComparison.Ordinal);
@@ -156,10 +152,10 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     {
         await using var plane = await SourceAsync();
         var failback = await GrownAsync(plane, Clusters.AToB);
-        Assert.Equal(400, (await plane.UpdateAsync(failback)).Status);
+        Assert.Equal(400, (await plane.UpdateAckedAsync(failback)).Status);
         await plane.ReportAsync("ch1", "a", await DepartedAsync(plane, "ch1"));
 
-        Assert.Equal(200, (await plane.UpdateAsync(failback)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(failback)).Status);
 
         Assert.Null((await plane.Configurations.ReadAsync(default)).Superseded);
     }
@@ -223,8 +219,8 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     private async Task<ControlPlane> SourceAsync(params (string Name, string Value)[] settings)
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
-        await plane.WithTwoNodesAsync();
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        await plane.WithTwoChannelsAsync();
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
         return plane;
     }
 

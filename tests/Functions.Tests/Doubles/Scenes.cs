@@ -37,6 +37,10 @@ internal static class Scenes
         }
     }
 
+    /// <summary>No node was asked to append a broadcast or a configuration.</summary>
+    public static void AssertNoAppends(this ControlPlane plane) =>
+        Assert.DoesNotContain(plane.Network.Requests, request => request.Path.EndsWith("/control", StringComparison.Ordinal));
+
     /// <summary><c>GET /api/cdc-tasks</c>.</summary>
     public static async Task<CdcTasksView> TasksAsync(this ControlPlane plane, string? query = null) =>
         (await plane.CallAsync<CdcTasksRead>((f, r) => f.RunAsync(r, default), null, query)).Read<CdcTasksView>();

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Core.Time;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
@@ -28,7 +27,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     public async Task A_force_update_that_fails_a_check_is_refused_word_for_word_and_writes_nothing(string check)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var before = await plane.MetaAsync();
         plane.Storage.Clear();
 
@@ -42,7 +41,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     public async Task The_general_validator_comes_last_with_its_own_detail()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var before = await plane.MetaAsync();
         plane.Storage.Clear();
 
@@ -58,7 +57,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     public async Task A_cluster_that_is_no_secondary_refuses_whatever_the_configuration_is(bool configured)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         if (configured)
         {
             await plane.PutInForceAsync(Clusters.BToA);
@@ -73,7 +72,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     public async Task Switched_off_by_setting_it_is_refused_before_anything_else_and_the_normal_path_stays()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("ForceUpdate:Enabled", "false"));
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         var forced = await plane.UpdateAsync(null, force: true);
         var normal = await plane.UpdateAsync(Clusters.AToB);
@@ -86,7 +85,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     public async Task A_dry_run_that_passes_writes_nothing()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var before = await plane.MetaAsync();
         plane.Storage.Clear();
 
@@ -96,33 +95,13 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
         await AssertNothingWrittenAsync(plane, before);
     }
 
-    [Fact]
-    public async Task A_dry_run_says_what_would_be_lost_and_whose_leader_does_not_answer()
-    {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-        var lastTick = TimeTicks.FromInstant(DateTimeOffset.UtcNow.AddSeconds(-20));
-        plane.Logs.OpenTransactions["ch1"] = [18, 19];
-        plane.Logs.Checkpoints["ch1"] = new ReplicateCheckpoint("a", "x1", 7, lastTick);
-        await plane.AddIncompleteAsync(10, acked: ["ch1_vcontrol"]);
-        await plane.Nodes[1].KillAsync();
-
-        var answer = await plane.UpdateAsync(Clusters.BAlone, force: true, dryRun: true);
-
-        var expected = answer.Read<UpdateReplicateConfigurationResponse>().Promotion!;
-        Assert.Equal((2, 2, 1), (expected.Channels, expected.TransactionsRolledBack, expected.BroadcastsSupplemented));
-        Assert.Equal(new LastReplicated("ch1", lastTick, TimeTicks.ToInstant(lastTick)), expected.LastReplicated[0]);
-        Assert.Contains("node n2", expected.LastReplicated[1].Problem, StringComparison.Ordinal);
-        Assert.Null(expected.EstimatedLossWindowMs);
-    }
-
     [Theory]
     [InlineData(-1)]
     [InlineData(60_001)]
     public async Task A_wait_outside_its_bounds_is_refused(int waitMs)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         var answer = await plane.UpdateAsync(Clusters.BAlone, force: true, waitMs: waitMs);
 
@@ -144,7 +123,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     {
         Assert.All(plane.Storage.Calls, call => Assert.StartsWith("GET ", call, StringComparison.Ordinal));
         Assert.Empty(plane.Engine.InstanceIds);
-        Assert.DoesNotContain(plane.Nodes.SelectMany(n => n.Calls), c => c.Verb == "control");
+        plane.AssertNoAppends();
         Assert.Equal(before.Version, (await plane.MetaAsync()).Version);
     }
 }

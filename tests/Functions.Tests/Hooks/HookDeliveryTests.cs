@@ -7,6 +7,7 @@ using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
+using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Timeline;
 using Baton.Storage.Status;
 using Baton.Testing;
@@ -24,8 +25,8 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
         await using var plane = await FollowingAsync(receiver);
         await plane.TurnAsync();
         receiver.Received.Clear();
-        await plane.WithTwoNodesAsync();
-        var promoted = await plane.UpdateAsync(Clusters.BAlone, force: true);
+        await plane.WithTwoChannelsAsync();
+        var promoted = await plane.PromoteAckedAsync();
         await SayWhoOrderedAsync(plane, promoted.Read<UpdateReplicateConfigurationResponse>().OperationId!);
         Assert.Empty(receiver.Received);
 
@@ -58,8 +59,8 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task Without_an_address_nothing_is_written_sent_or_read()
     {
         await using var plane = await HookScene.StartAsync(storage.NewAccount(), url: null);
-        await plane.WithSourceAsync();
-        await plane.UpdateAsync(Clusters.BAlone, force: true);
+        await plane.AsSecondaryAsync();
+        await plane.PromoteAckedAsync();
         await plane.HandleAsync(UrgentQueue.Report("n1"));
         Assert.Empty(plane.Wakes());
         Assert.Null((await plane.StateAsync()).Failovers);
@@ -238,7 +239,7 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
     {
         await using var receiver = await HookReceiver.StartAsync();
         await using var plane = await HookScene.StartAsync(storage.NewAccount(), receiver.Url);
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.ClearCalls();
         plane.Sent.Away = true;
         await Assert.ThrowsAnyAsync<Exception>(() => plane.HandleAsync(UrgentQueue.Report("n1")));
@@ -265,7 +266,7 @@ public sealed class HookDeliveryTests(ModelAccounts storage) : IClassFixture<Mod
         await using var silent = await HookScene.StartAsync(storage.NewAccount(), receiver.Url, null, ("Hooks:Failovers", "false"));
         foreach (var one in new[] { silent, plane })
         {
-            await one.WithTwoNodesAsync();
+            await one.WithTwoChannelsAsync();
             var handled = await one.HandleAsync(UrgentQueue.Report("n1"));
             await one.AskAsync(handled.Reconcile);
             await one.PassIsOverAsync();

@@ -4,6 +4,7 @@ using Baton.Core.Replication;
 using Baton.Functions.Hooks;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
+using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Timeline;
 using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
@@ -20,7 +21,7 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
         await using var plane = await PrimaryAsync(hook);
         hook.Answer("""{"allow": true}""");
 
-        var answer = await OrderAsync(plane);
+        var answer = await plane.UpdateAckedAsync(Clusters.AToB);
 
         Assert.Equal((200, ClusterRole.Secondary), (answer.Status, answer.Read<UpdateReplicateConfigurationResponse>().Meta.Role));
         var asked = Assert.Single(hook.Received);
@@ -89,7 +90,7 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
         await using var hook = await HookReceiver.StartAsync();
         await using var plane = await PrimaryAsync(hook);
 
-        var answer = await OrderAsync(plane, ignoreVeto: true);
+        var answer = await plane.UpdateAckedAsync(new UpdateReplicateConfigurationRequest(Clusters.AToB) { IgnoreVeto = true });
 
         Assert.Equal(200, answer.Status);
         Assert.Empty(hook.Received);
@@ -130,9 +131,9 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
         await using var hook = await HookReceiver.StartAsync();
         await using var plane = await PrimaryAsync(hook);
 
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone)).Status);
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.AToB)).Status);
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone, force: true)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BAlone)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.AToB)).Status);
+        Assert.Equal(200, (await plane.PromoteAckedAsync()).Status);
 
         Assert.Empty(hook.Received);
     }
@@ -158,17 +159,17 @@ public sealed class PromotionVetoTests(ModelAccounts storage) : IClassFixture<Mo
     private async Task<ControlPlane> PrimaryAsync(HookReceiver hook, params (string Name, string Value)[] settings)
     {
         var plane = await HookScene.StartAsync(storage.NewAccount(), null, hook.Url, settings);
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         await plane.PutInForceAsync(Clusters.BToA);
         return plane;
     }
 
-    private static Task<Answer> OrderAsync(ControlPlane plane, bool ignoreVeto = false, bool dryRun = false, int waitMs = 30_000)
+    private static Task<Answer> OrderAsync(ControlPlane plane, bool dryRun = false, int waitMs = 30_000)
     {
         Configuration places = Clusters.AToB;
         return plane.CallAsync<ReplicateConfigurationUpdate>(
             (f, r) => f.RunAsync(r, plane.Engine, default),
-            new UpdateReplicateConfigurationRequest(places, WaitMs: waitMs, DryRun: dryRun) { IgnoreVeto = ignoreVeto });
+            new UpdateReplicateConfigurationRequest(places, WaitMs: waitMs, DryRun: dryRun));
     }
 
     private static async Task<IReadOnlyList<string>> VetoesAsync(ControlPlane plane) =>

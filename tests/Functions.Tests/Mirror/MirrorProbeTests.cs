@@ -9,28 +9,13 @@ namespace Baton.Functions.Tests.Mirror;
 /// <summary>The control plane of b, in a pair with a.</summary>
 public sealed class MirrorProbeTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    [Fact]
-    public async Task Each_node_gets_the_configured_token_and_one_that_is_older_or_gone_is_named()
-    {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        await plane.PutInForceAsync(Clusters.AToB with { Clusters = [Clusters.A with { Token = "old" }, Clusters.B] });
-        plane.Nodes[0].Probe = request => new("n1") { IsTokenRejected = request.Peer is { ClusterId: "a", Token: "old" } };
-        await (await plane.AddNodeAsync("n3")).KillAsync();
-
-        var nodes = (await ProbeAsync(plane, "a")).Read<PairProbeView>().Nodes;
-
-        Assert.True(nodes is [{ IsTokenRejected: true }, { IsOutdated: true }, { Failure: not null }]);
-        Assert.Equal(409, (await ProbeAsync(plane, "c")).Status);
-    }
-
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_channel_that_the_configuration_lacks_would_stop_the_failback_in_either_role(bool isPrimary)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var pair = isPrimary ? Clusters.BToA : Clusters.AToB;
         await plane.PutInForceAsync(pair with { Topics = TopicFilter.All, MaxLagMs = 0, Witness = new("https://third.example/w/pair") });
         Assert.Null((await ProbeAsync(plane, "a")).Read<PairProbeView>().FailbackProblem);

@@ -156,7 +156,7 @@ public sealed class PauseTests(ModelAccounts storage) : IClassFixture<ModelAccou
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         Assert.Equal("n1", (await plane.StateAsync()).Channels["ch1"].Leader);
         Assert.Equal(200, (await plane.SendAsync("PUT pause", Hour, (BatonHeaders.By, "anna"), (BatonHeaders.Reason, "upgrade"))).Status);
         plane.Time.Advance(TimeSpan.FromSeconds(10));

@@ -35,7 +35,7 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
     [Fact]
     public async Task A_probe_passes_on_a_paused_secondary_and_starts_no_other_work()
     {
-        await _http.WithSourceAsync();
+        await _http.AsSecondaryAsync();
         var pause = await _http.SendAsync("PUT pause", """{"forMs": 600000}""", (BatonHeaders.Reason, "maintenance"));
         Assert.True((await _http.StateAsync()).IsPausedAt(_http.Time.GetUtcNow()), pause.Body);
         _http.ClearCalls();

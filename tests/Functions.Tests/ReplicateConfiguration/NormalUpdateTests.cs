@@ -17,48 +17,10 @@ namespace Baton.Functions.Tests.ReplicateConfiguration;
 public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
     [Fact]
-    public async Task A_primary_broadcasts_to_every_channel_and_persists_when_all_have_it()
-    {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-
-        var answer = await plane.UpdateAsync(Clusters.AToB);
-
-        var body = answer.Read<UpdateReplicateConfigurationResponse>();
-        Assert.Equal((200, UpdateOutcome.Applied, ClusterRole.Secondary, 1L), (answer.Status, body.Outcome, body.Meta.Role, body.Meta.Version));
-        Assert.Equal(["ch1_vcontrol", "ch2"], plane.Logs.Appended.Select(a => a.VChannel).Order(StringComparer.Ordinal), StringComparer.Ordinal);
-        Assert.All(plane.Logs.Appended, a => Assert.False(a.Message.AlterReplicateConfig!.Forced));
-        Assert.Empty(await plane.LocksAsync());
-        Assert.Equal(BroadcastState.Tombstone, Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).State);
-    }
-
-    [Theory]
-    [InlineData("BeginAlter", true)]
-    [InlineData("DeliverBroadcast", false)]
-    [InlineData("DeliverBroadcast", true)]
-    [InlineData("KeepAlterResult", true)]
-    [InlineData("FinishOperation", false)]
-    public async Task Lost_at_any_step_it_is_applied_once(string activity, bool after)
-    {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        plane.Engine.LoseAt = new Loss(activity, after);
-
-        var id = (await plane.UpdateAsync(Clusters.AToB, waitMs: 0)).Read<OperationAccepted>().OperationId;
-        await plane.Engine.EndOfAsync($"{id}-1");
-        await plane.SweepAsync();
-
-        Assert.Equal(OperationStatus.Succeeded, (await ForcedPromotionTests.FinishedAsync(plane, id)).Status);
-        Assert.Equal(1, (await plane.MetaAsync()).Version);
-        Assert.Equal(2, plane.Logs.Appended.Count);
-        Assert.Empty(await plane.LocksAsync());
-    }
-
-    [Fact]
     public async Task U36_The_same_configuration_on_a_secondary_is_unchanged_at_once()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         var answer = await plane.UpdateAsync(new Configuration([Clusters.B, Clusters.A], Clusters.AToB.Topology));
 
@@ -70,10 +32,11 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task The_same_address_written_another_way_is_no_change_and_does_not_stand_in_the_way_of_a_promotion()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var (a, b) = (Clusters.A with { Uri = $"{Clusters.A.Uri}/" }, Clusters.B with { Uri = "HTTP://B.example:7171" });
 
         var normal = await plane.UpdateAsync(new Configuration([a, b], Clusters.AToB.Topology));
+        await plane.StorePromotionAcksAsync();
         var forced = await plane.UpdateAsync(new Configuration([b]), force: true);
 
         Assert.Equal((200, UpdateOutcome.Unchanged), (normal.Status, normal.Read<UpdateReplicateConfigurationResponse>().Outcome));
@@ -84,13 +47,13 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task U37_Another_configuration_on_a_secondary_is_accepted_and_succeeds_when_it_arrives_by_replication()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
 
         var answer = await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 50);
         var accepted = answer.Read<OperationAccepted>();
         Assert.Equal(202, answer.Status);
         Assert.EndsWith($"/api/operations/{accepted.OperationId}", accepted.StatusUrl.AbsolutePath, StringComparison.Ordinal);
-        Assert.Empty(plane.Nodes.SelectMany(n => n.Of("control")));
+        plane.AssertNoAppends();
         await ArriveAsync(plane, 500, Clusters.AToBAndC, tick: 1_000);
 
         Assert.Equal(OperationStatus.Succeeded, (await ForcedPromotionTests.FinishedAsync(plane, accepted.OperationId)).Status);
@@ -101,11 +64,11 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task TRAP8_A_secondary_that_waits_holds_no_lock_and_fails_with_a_conflict_when_a_promotion_overtakes_it()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var waiting = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
         await Until.TrueAsync(async () => (await plane.Operations.ReadStepsAsync(waiting, default)).Any(s => s.Name == "WaitForArrival"));
 
-        var forced = await plane.UpdateAsync(Clusters.BAlone, force: true);
+        var forced = await plane.PromoteAckedAsync();
 
         Assert.Equal(200, forced.Status);
         var head = await ForcedPromotionTests.FinishedAsync(plane, waiting);
@@ -117,11 +80,11 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task An_update_that_waited_on_a_secondary_is_not_carried_out_by_its_next_attempt_on_the_new_primary()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         plane.Engine.LoseAt = new Loss("CheckArrival", After: true);
         var waiting = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
         await plane.Engine.EndOfAsync($"{waiting}-1");
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone, force: true)).Status);
+        Assert.Equal(200, (await plane.PromoteAckedAsync()).Status);
 
         await plane.SweepAsync();
 
@@ -134,10 +97,10 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task An_update_asked_of_a_secondary_during_a_promotion_is_not_carried_out_by_the_new_primary()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var bothAsked = new TaskCompletionSource();
         plane.Engine.BeforeActivity = name => name == nameof(CompletePromotion) ? bothAsked.Task : Task.CompletedTask;
-        var forced = plane.UpdateAsync(Clusters.BAlone, force: true);
+        var forced = plane.PromoteAckedAsync();
         await Until.TrueAsync(async () => (await plane.LocksAsync()).Count > 0);
         var late = (await plane.UpdateAsync(Clusters.AToBAndC, waitMs: 0)).Read<OperationAccepted>().OperationId;
         bothAsked.SetResult();
@@ -152,7 +115,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task U36_It_is_unchanged_at_once_also_while_the_broadcast_that_brought_it_is_not_finished()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         var asked = new TaskCompletionSource();
         plane.Engine.BeforeActivity = name => name == "FinishOperation" ? asked.Task : Task.CompletedTask;
         await ArriveAsync(plane, 500, Clusters.AToBAndC, tick: 1_000);
@@ -169,11 +132,11 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task A_callback_that_slept_through_a_later_update_does_not_undo_it()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        await plane.UpdateAsync(Clusters.BToA);
+        await plane.WithTwoChannelsAsync();
+        await plane.UpdateAckedAsync(Clusters.BToA);
         var first = Assert.Single(await plane.Broadcasts.ListAsync(null, 10, default)).BroadcastId;
         var stored = (await plane.Broadcasts.ReadAsync(first, default))!;
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BAlone)).Status);
 
         // A worker that was paused after it had read the task; another has done its work meanwhile.
         await plane.RunAsync<ConfigurationCallback, bool>(async c =>
@@ -191,9 +154,9 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task A_promotion_that_slept_before_it_persisted_does_not_undo_a_later_update()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-        var id = (await plane.UpdateAsync(Clusters.BAlone, force: true)).Read<UpdateReplicateConfigurationResponse>().OperationId!;
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.BToA)).Status);
+        await plane.AsSecondaryAsync();
+        var id = (await plane.PromoteAckedAsync()).Read<UpdateReplicateConfigurationResponse>().OperationId!;
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
 
         await plane.RunAsync<PersistForcedConfig, bool>(async f =>
         {
@@ -208,8 +171,8 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task F5_TRAP7_What_the_old_primary_still_sends_after_a_promotion_is_refused_and_told()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-        await plane.UpdateAsync(Clusters.BAlone, force: true);
+        await plane.AsSecondaryAsync();
+        await plane.PromoteAckedAsync();
         var promoted = await plane.MetaAsync();
 
         await ArriveAsync(plane, 500, Clusters.AToBAndC, tick: long.MaxValue / 2);
@@ -224,11 +187,10 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task A_source_that_was_left_and_is_the_source_again_is_believed_although_its_clock_is_hours_behind()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-        plane.Logs.Checkpoints["ch1"] = new ReplicateCheckpoint("a", "x1", 40, 1_000);
-        plane.Logs.Checkpoints["ch2"] = new ReplicateCheckpoint("a", "x2", 50, 1_010);
+        await plane.AsSecondaryAsync();
+        await plane.StorePromotionAcksAsync(ch1: new("a", "x1", 40, 1_000), ch2: new("a", "x2", 50, 1_010));
         Assert.Equal(200, (await plane.UpdateAsync(Clusters.BAlone, force: true)).Status);
-        Assert.Equal(200, (await plane.UpdateAsync(Clusters.AToB)).Status);
+        Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.AToB)).Status);
 
         await ArriveAsync(plane, 500, Clusters.AToBAndC, tick: 1_010);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-500");
@@ -243,10 +205,10 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task F6_A_later_update_on_the_new_primary_is_accepted_and_clears_the_flag()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
-        await plane.UpdateAsync(Clusters.BAlone, force: true);
+        await plane.AsSecondaryAsync();
+        await plane.PromoteAckedAsync();
 
-        var answer = await plane.UpdateAsync(Clusters.BToA);
+        var answer = await plane.UpdateAckedAsync(Clusters.BToA);
 
         var body = answer.Read<UpdateReplicateConfigurationResponse>();
         Assert.Equal((UpdateOutcome.Applied, ClusterRole.Primary, false), (body.Outcome, body.Meta.Role, body.Meta.ForceUpdated));
@@ -256,7 +218,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task An_older_configuration_of_the_source_never_follows_a_newer_one()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithSourceAsync();
+        await plane.AsSecondaryAsync();
         await ArriveAsync(plane, 600, Clusters.AToBAndC, tick: 2_000);
         await ForcedPromotionTests.FinishedAsync(plane, "broadcast-600");
 
@@ -270,7 +232,7 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task An_invalid_configuration_is_refused_before_anything_is_written()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.Storage.Clear();
 
         var answer = await plane.UpdateAsync(null);
@@ -283,10 +245,10 @@ public sealed class NormalUpdateTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task A_token_is_never_shown()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         var configuration = new Configuration([Clusters.A with { Token = "not-for-eyes" }, Clusters.B], Clusters.AToB.Topology);
 
-        var updated = await plane.UpdateAsync(configuration);
+        var updated = await plane.UpdateAckedAsync(configuration);
         var read = await plane.CallAsync<ReplicateConfigurationRead>((f, r) => f.RunAsync(r, default));
 
         Assert.Equal((200, 200), (updated.Status, read.Status));

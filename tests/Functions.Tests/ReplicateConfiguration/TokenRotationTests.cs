@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Functions.Cdc;
-using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
@@ -14,8 +13,9 @@ public sealed class TokenRotationTests(ModelAccounts storage) : IClassFixture<Mo
     {
         await using var plane = await StartAsync();
         var before = await plane.Get<CdcTaskStore>().ListAsync(default);
+        var rotation = new UpdateReplicateConfigurationRequest(With("new-token-of-a")) { RotateTokens = true };
 
-        var response = await UpdateAsync(plane, new(With("new-token-of-a")) { RotateTokens = true });
+        var response = await plane.UpdateAckedAsync(rotation);
 
         Assert.Equal(UpdateOutcome.Applied, response.Read<UpdateReplicateConfigurationResponse>().Outcome);
         Assert.Equal(["new-token-of-a", "token-of-b"], (await plane.MetaAsync()).Configuration!.Clusters!.Select(c => c!.Token));
@@ -39,7 +39,7 @@ public sealed class TokenRotationTests(ModelAccounts storage) : IClassFixture<Mo
 
         foreach (var (request, error) in cases)
         {
-            var response = await UpdateAsync(plane, request);
+            var response = await plane.UpdateAckedAsync(request);
             Assert.Equal(400, response.Status);
             Assert.Contains(error, response.Problem.Detail, StringComparison.Ordinal);
         }
@@ -50,14 +50,11 @@ public sealed class TokenRotationTests(ModelAccounts storage) : IClassFixture<Mo
     private static Configuration With(string tokenOfA, string? tokenOfB = null) =>
         new([Clusters.A with { Token = tokenOfA }, Clusters.B with { Token = tokenOfB }], Clusters.BToA.Topology);
 
-    private static Task<Answer> UpdateAsync(ControlPlane plane, UpdateReplicateConfigurationRequest request) =>
-        plane.CallAsync<ReplicateConfigurationUpdate>((f, r) => f.RunAsync(r, plane.Engine, default), request with { WaitMs = 60_000 });
-
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
-        Assert.Equal(200, (await plane.UpdateAsync(With("old-token-of-a", "token-of-b"))).Status);
+        await plane.WithTwoChannelsAsync();
+        Assert.Equal(200, (await plane.UpdateAckedAsync(With("old-token-of-a", "token-of-b"))).Status);
         return plane;
     }
 }

@@ -22,7 +22,7 @@ public sealed class OrderTests(ModelAccounts storage) : IClassFixture<ModelAccou
         var id = move.Read<OperationAccepted>().OperationId;
         await Until.TrueAsync(async () =>
         {
-            await plane.BeatAllAsync();
+            await plane.SendHeartbeatsAsync();
             return (await OperationAsync(plane, id)).Status == OperationStatus.Succeeded;
         });
 
@@ -62,7 +62,7 @@ public sealed class OrderTests(ModelAccounts storage) : IClassFixture<ModelAccou
     private async Task<ControlPlane> StartAsync()
     {
         var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         return plane;
     }
 

@@ -14,7 +14,7 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task A_rebalance_that_is_asked_for_as_a_dry_run_begins_nothing_wherever_that_is_said()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
 
         const string dry = """{"dryRun":true}""";
         foreach (var (query, body) in new[] { ("?dryRun=true", "{}"), ("?dryRun=true", ""), ("?DryRun=True", dry), ("", dry) })
@@ -41,7 +41,7 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task An_order_whose_query_does_not_say_clearly_what_is_meant_is_refused_and_does_nothing(string request, string? body)
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
         plane.Storage.Clear();
 
         var answer = await plane.SendAsync(request, body);
@@ -56,7 +56,7 @@ public sealed partial class QueryTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task A_configuration_is_only_checked_where_the_query_says_so()
     {
         await using var plane = await ControlPlane.StartAsync(storage.NewAccount());
-        await plane.WithTwoNodesAsync();
+        await plane.WithTwoChannelsAsync();
 
         var answer = await plane.SendAsync(
             "PUT replicate-configuration?dryRun=true",
