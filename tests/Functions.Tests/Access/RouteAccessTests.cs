@@ -155,5 +155,5 @@ public sealed class RouteAccessTests(ModelAccounts storage) : IClassFixture<Mode
     }
 
     private Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings) =>
-        ControlPlane.StartAsync(storage.NewAccount(), null, [.. Secrets.Select(s => ($"Cluster:{s.Key}", s.Value)), .. settings]);
+        ControlPlane.StartAsync(storage.NewAccount(), [.. Secrets.Select(s => ($"Cluster:{s.Key}", s.Value)), .. settings]);
 }

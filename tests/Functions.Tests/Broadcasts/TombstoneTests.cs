@@ -149,7 +149,7 @@ public sealed class TombstoneTests(ModelAccounts storage) : IClassFixture<ModelA
     }
 
     private Task<ControlPlane> StartAsync(params (string, string)[] settings) =>
-        ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        ControlPlane.StartAsync(storage.NewAccount(), settings);
 
     private static async Task EndAsync(ControlPlane plane, params long[] ids) => await Parallel.ForEachAsync(ids, async (id, ct) =>
     {

@@ -196,7 +196,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
     public async Task The_replication_secret_alone_opens_the_route(string? bearer, int status)
     {
         await using var plane = await ControlPlane.StartAsync(
-            storage.NewAccount(), null, ("Cluster:ReplicationSecret", "the-secret-of-replication"));
+            storage.NewAccount(), ("Cluster:ReplicationSecret", "the-secret-of-replication"));
         await using var without = await ControlPlane.StartAsync(plane.Account);
 
         Assert.Equal(status, (await RouteAsync(plane, bearer)).Status);
@@ -218,7 +218,7 @@ public sealed class SupersessionTests(ModelAccounts storage) : IClassFixture<Mod
 
     private async Task<ControlPlane> SourceAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), settings);
         await plane.WithTwoChannelsAsync();
         Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
         return plane;

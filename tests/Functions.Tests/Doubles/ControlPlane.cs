@@ -40,8 +40,8 @@ internal sealed record Answer(int Status, string Body)
 }
 
 /// <summary>
-/// The control plane of cluster "b" in the test's process: the app's own composition on a model account, with the engine and the
-/// nodes played. A second one on the same account is the same cluster after a restart.
+/// The control plane of cluster "b" in the test's process: the app's own composition on a model account, with a model of the
+/// engine and no node. A second one on the same account is the same cluster after a restart.
 /// </summary>
 internal sealed class ControlPlane : IAsyncDisposable
 {
@@ -51,7 +51,6 @@ internal sealed class ControlPlane : IAsyncDisposable
     private static readonly IReadOnlyList<Type> FunctionClasses = [.. WorkerSetup.FunctionClasses.Where(t => !t.IsAbstract)];
 
     private readonly ServiceProvider _services;
-    private readonly List<NodeDouble> _nodes = [];
     private readonly ShiftedTime? _time;
 
     private ControlPlane(string account, ServiceProvider services, ShiftedTime? time, CallCounter storage)
@@ -72,20 +71,16 @@ internal sealed class ControlPlane : IAsyncDisposable
     /// <summary>Counts calls to the table service.</summary>
     public CallCounter Storage { get; }
 
-    public SharedLogs Logs { get; private init; } = new();
-
-    public IReadOnlyList<NodeDouble> Nodes => _nodes;
-
-    public static Task<ControlPlane> StartAsync(string account, SharedLogs? logs = null, params (string Name, string Value)[] settings) =>
-        StartAsync(account, new ShiftedTime(), retriesAtOnce: false, logs, settings);
+    public static Task<ControlPlane> StartAsync(string account, params (string Name, string Value)[] settings) =>
+        StartAsync(account, new ShiftedTime(), retriesAtOnce: false, settings);
 
     /// <summary>One that goes by <paramref name="time"/>, and whose storage client does not pause for long between attempts.</summary>
     public static Task<ControlPlane> StartAtAsync(
-        string account, TimeProvider time, SharedLogs? logs = null, params (string Name, string Value)[] settings) =>
-        StartAsync(account, time, retriesAtOnce: true, logs, settings);
+        string account, TimeProvider time, params (string Name, string Value)[] settings) =>
+        StartAsync(account, time, retriesAtOnce: true, settings);
 
     private static async Task<ControlPlane> StartAsync(
-        string account, TimeProvider time, bool retriesAtOnce, SharedLogs? logs, (string Name, string Value)[] settings)
+        string account, TimeProvider time, bool retriesAtOnce, (string Name, string Value)[] settings)
     {
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection(
@@ -97,7 +92,7 @@ internal sealed class ControlPlane : IAsyncDisposable
                     "ServiceBusConnection",
                     "Endpoint=sb://127.0.0.1:1;SharedAccessKeyName=none;SharedAccessKey=none;UseDevelopmentEmulator=true"),
 
-                // A busy machine must not make a node double look silent.
+                // A busy machine must not end a request that a test holds in flight.
                 new("Failover:OpenTimeoutMs", "10000"),
             ])
             .AddInMemoryCollection(settings.Select(s => new KeyValuePair<string, string?>(s.Name, s.Value)))
@@ -139,7 +134,7 @@ internal sealed class ControlPlane : IAsyncDisposable
 
         var provider = services.BuildServiceProvider(new ServiceProviderOptions { ValidateOnBuild = true, ValidateScopes = true });
         await provider.GetRequiredService<ControlPlaneTables>().StartAsync(CancellationToken.None);
-        return new ControlPlane(account, provider, time as ShiftedTime, storage) { Logs = logs ?? new SharedLogs() };
+        return new ControlPlane(account, provider, time as ShiftedTime, storage);
     }
 
     public T Get<T>()
@@ -169,22 +164,7 @@ internal sealed class ControlPlane : IAsyncDisposable
 
     public Task<IReadOnlyList<HeldLock>> LocksAsync() => Get<LockStore>().ListAsync(CancellationToken.None);
 
-    /// <summary>Starts a node and lets it join; what its join gives it, it leads.</summary>
-    public async Task<NodeDouble> AddNodeAsync(string nodeId)
-    {
-        var node = await NodeDouble.StartAsync(nodeId, Logs, Secret);
-        _nodes.Add(node);
-        var joined = await JoinAsync(nodeId, node.Endpoint);
-        Assert.Equal(200, joined.Status);
-        foreach (var assignment in joined.Read<JoinNodeResponse>().Assignments.Where(a => a.Role == Assignments.Leader))
-        {
-            node.OpenAt(assignment.Channel, assignment.Term);
-        }
-
-        return node;
-    }
-
-    /// <summary>The same of a process that answers at its address while it joins, whatever is there before and after.</summary>
+    /// <summary>The join of a process that responds at its address while it joins, whatever is there before and after.</summary>
     public async Task<Answer> JoinAsync(string nodeId, Uri endpoint, string? instance = null)
     {
         using (JoiningNodes.Answer(endpoint, new ProcessIdentity(nodeId, ClusterId, instance, 0)))
@@ -202,42 +182,15 @@ internal sealed class ControlPlane : IAsyncDisposable
     public Task<Answer> BeatAsync(string nodeId, long incarnation, params HeartbeatChannel[] channels) => CallAsync<NodeHeartbeat>(
         (f, r) => f.RunAsync(r, default), new HeartbeatRequest(incarnation, channels), ("nodeId", nodeId));
 
-    /// <summary>Every node that lives says what is open on it.</summary>
-    public async Task BeatAllAsync()
-    {
-        var state = await StateAsync();
-        foreach (var node in _nodes.Where(n => state.Nodes[n.NodeId].IsLive))
-        {
-            await BeatAsync(node.NodeId, state.Nodes[node.NodeId].Incarnation, [.. node.Open.Select(o => new HeartbeatChannel(o.Key, o.Value, "leader", 0, 0))]);
-        }
-    }
-
     public async Task AddChannelAsync(string name)
     {
         var answer = await CallAsync<Functions.Channels.ChannelCreate>((f, r) => f.RunAsync(r, default), new CreateChannelRequest(), ("name", name));
         Assert.Equal(201, answer.Status);
     }
 
-    /// <summary>Two nodes and channels ch1 and ch2, one led by each.</summary>
-    public async Task WithTwoNodesAsync()
-    {
-        // In this order: n1 leads the metadata, so that of both it would be the last to be given ch1.
-        await AddNodeAsync("n1");
-        await AddChannelAsync("ch1");
-        await AddNodeAsync("n2");
-        await AddChannelAsync("ch2");
-    }
-
     /// <summary>Puts a configuration in force as if it had been for long.</summary>
     public Task PutInForceAsync(Configuration configuration) => Configurations.ApplyAsync(
         Guid.NewGuid().ToString("N"), s => s with { Meta = s.Meta with { Configuration = configuration, ForceUpdated = false } }, CancellationToken.None);
-
-    /// <summary>Two nodes, two channels, and cluster "a" as the source.</summary>
-    public async Task WithSourceAsync()
-    {
-        await WithTwoNodesAsync();
-        await PutInForceAsync(Clusters.AToB);
-    }
 
     /// <summary>Calls an HTTP function, as the host's adapter would.</summary>
     public Task<Answer> CallAsync<TFunction>(Func<TFunction, HttpRequest, Task<IResult>> call, object? body = null, params (string Name, string Value)[] route)
@@ -315,11 +268,6 @@ internal sealed class ControlPlane : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await Engine.DisposeAsync();
-        foreach (var node in _nodes)
-        {
-            await node.DisposeAsync();
-        }
-
         await _services.DisposeAsync();
     }
 }

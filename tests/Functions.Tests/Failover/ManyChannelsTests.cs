@@ -121,7 +121,7 @@ public sealed class ManyChannelsTests(ModelAccounts storage, ITestOutputHelper o
     // n1 leads everything.
     private async Task<ControlPlane> StartAsync(int channels, params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), settings);
         await plane.JoinNodesAsync(Nodes);
         IReadOnlyList<ReplicaState> replicas = [new("n2", ReplicaMode.Sync, ReplicaProgress.InSync, 12_345), new("n3", ReplicaMode.Sync, ReplicaProgress.InSync, 12_345)];
         await plane.States.UpdateAsync(

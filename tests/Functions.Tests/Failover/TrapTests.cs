@@ -16,7 +16,7 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     [Fact]
     public async Task TRAP1_A_failed_node_that_swallows_everything_is_never_called()
     {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:OpenTimeoutMs", "50"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("Failover:OpenTimeoutMs", "50"));
         await plane.JoinNodesAsync("n1");
         await plane.AddChannelAsync("ch1");
         await plane.JoinNodesAsync("n2");
@@ -170,8 +170,8 @@ public sealed class TrapTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     public async Task TRAP13_When_everything_starts_at_once_each_term_of_a_channel_has_one_leader_and_none_goes_back()
     {
         const int Nodes = 6;
-        await using var a = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Failover:SuspicionCooldownMs", "0"));
-        await using var b = await ControlPlane.StartAsync(a.Account, null, ("Failover:SuspicionCooldownMs", "0"));
+        await using var a = await ControlPlane.StartAsync(storage.NewAccount(), ("Failover:SuspicionCooldownMs", "0"));
+        await using var b = await ControlPlane.StartAsync(a.Account, ("Failover:SuspicionCooldownMs", "0"));
         var written = new Dictionary<long, ClusterState>();
         var gate = new Lock();
         foreach (var plane in (ControlPlane[])[a, b])

@@ -229,7 +229,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), settings);
         await plane.WithTwoChannelsAsync();
         return plane;
     }

@@ -36,10 +36,6 @@ internal static class UrgentQueue
     {
         plane.Storage.Clear();
         plane.Network.Clear();
-        foreach (var node in plane.Nodes)
-        {
-            node.Calls.Clear();
-        }
     }
 }
 

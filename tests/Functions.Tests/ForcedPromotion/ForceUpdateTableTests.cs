@@ -71,7 +71,7 @@ public sealed class ForceUpdateTableTests(ModelAccounts storage) : IClassFixture
     [Fact]
     public async Task Switched_off_by_setting_it_is_refused_before_anything_else_and_the_normal_path_stays()
     {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("ForceUpdate:Enabled", "false"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("ForceUpdate:Enabled", "false"));
         await plane.AsSecondaryAsync();
 
         var forced = await plane.UpdateAsync(null, force: true);

@@ -15,7 +15,6 @@ internal static class HookScene
         string account, string? url, string? vetoUrl = null, params (string Name, string Value)[] more) =>
         ControlPlane.StartAsync(
             account,
-            null,
             [("Hooks:Url", url ?? ""), ("Hooks:VetoUrl", vetoUrl ?? ""), ("Hooks:Secret", HookReceiver.Secret), .. more]);
 
     /// <summary>The messages that ask for webhooks to be delivered.</summary>

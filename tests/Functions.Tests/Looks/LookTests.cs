@@ -343,7 +343,7 @@ public sealed class LookTests(ModelAccounts storage) : IClassFixture<ModelAccoun
     }
 
     private async Task<ControlPlane> StartAsync(string? account = null) =>
-        await ControlPlane.StartAsync(account ?? storage.NewAccount(), null, ("Placement:AutoRebalance", "false"));
+        await ControlPlane.StartAsync(account ?? storage.NewAccount(), ("Placement:AutoRebalance", "false"));
 
     private static LookChain LookChainOf(ControlPlane plane) => plane.Get<LookChain>();
 

@@ -140,7 +140,7 @@ public sealed class LeavingTests(ModelAccounts storage) : IClassFixture<ModelAcc
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), settings);
         await plane.WithTwoChannelsAsync();
         return plane;
     }

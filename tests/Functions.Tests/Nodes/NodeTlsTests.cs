@@ -19,7 +19,7 @@ public sealed class NodeTlsTests(ModelAccounts storage) : IClassFixture<ModelAcc
         using var certificate = new NewCertificate(NodeName);
         await using var node = await NodeAsync(certificate);
         await using var plane = await ControlPlane.StartAsync(
-            storage.NewAccount(), null, ("Tls:Ca", await File.ReadAllTextAsync(certificate.RootFile)), ("Tls:ServerName", NodeName));
+            storage.NewAccount(), ("Tls:Ca", await File.ReadAllTextAsync(certificate.RootFile)), ("Tls:ServerName", NodeName));
         plane.Time.Stop();
         await plane.JoinAsync("n1", new UriBuilder(node.Address) { Scheme = "http" }.Uri, "before");
 

@@ -57,7 +57,7 @@ public sealed class OperationListTests(ModelAccounts storage) : IClassFixture<Mo
     [Fact]
     public async Task Operations_of_an_earlier_version_are_listed_and_looked_after_also_one_that_it_begins_beside_this_one()
     {
-        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("History:RetentionDays", "0"));
+        await using var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("History:RetentionDays", "0"));
         await AddHeadAsync(plane, "old-end", OperationStatus.Failed, daysAgo: 300);
         await AddHeadAsync(plane, "old-run", OperationStatus.Running, daysAgo: 1);
         Assert.Equal(["old-run"], (await plane.Operations.ListRunningAsync(default)).Select(h => h.Id));

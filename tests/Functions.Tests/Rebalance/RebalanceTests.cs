@@ -269,7 +269,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         // What an operator moves afterwards stays, also when another process looks.
         var channel = (await plane.StateAsync()).Channels.First(c => c.Value.Leader == "n1").Key;
         await plane.States.UpdateAsync(s => Core.Cluster.Switchover.Move(s, channel, s.Channels[channel].Replicas[0].NodeId).State, default);
-        await using var other = await ControlPlane.StartAsync(plane.Account, null, ("Placement:LeaderPolicy", "Spread"));
+        await using var other = await ControlPlane.StartAsync(plane.Account, ("Placement:LeaderPolicy", "Spread"));
         await WatchMembersAsync(other);
         other.Time.Advance(TimeSpan.FromMinutes(11));
         await WatchMembersAsync(other);
@@ -285,7 +285,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         await UntilFinishedAsync(plane);
         Assert.Null(await WatchMembersAsync(plane));
 
-        await using var other = await ControlPlane.StartAsync(plane.Account, null, ("Placement:LeaderPolicy", "PreferCoordinator"));
+        await using var other = await ControlPlane.StartAsync(plane.Account, ("Placement:LeaderPolicy", "PreferCoordinator"));
 
         Assert.Equal(TimeSpan.FromMinutes(1), await WatchMembersAsync(other));
     }
@@ -342,7 +342,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
     // n1 and n2 lead half of the channels each, with a copy on the other; n3 is new.
     private async Task<ControlPlane> StartAsync(int channels = 6, params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, [("Placement:LeaderPolicy", "Spread"), .. settings]);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), [("Placement:LeaderPolicy", "Spread"), .. settings]);
         await plane.JoinNodesAsync("n1", "n2", "n3");
         await plane.States.UpdateAsync(
             s => s with

@@ -1,9 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Operations;
-using Baton.Functions.Nodes;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
@@ -35,23 +33,4 @@ internal static class Passes
         meanwhile?.Invoke();
         return await plane.Operations.ReadAsync(RoutineReconcile.OperationId, default) is { Status: not OperationStatus.Running };
     });
-
-    /// <summary>A beat of every node with exactly what it has open.</summary>
-    public static async Task BeatAsync(this ControlPlane plane)
-    {
-        foreach (var node in plane.Nodes)
-        {
-            await plane.Get<HeartbeatStore>().WriteAsync(node.NodeId, [.. node.Open.Select(c => new HeartbeatChannel(c.Key, c.Value, Assignments.Leader, 0, 0))], default);
-        }
-    }
-
-    public static void ForgetCalls(this ControlPlane plane)
-    {
-        foreach (var node in plane.Nodes)
-        {
-            node.Calls.Clear();
-        }
-
-        plane.Storage.Clear();
-    }
 }

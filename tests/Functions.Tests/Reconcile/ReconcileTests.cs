@@ -117,7 +117,7 @@ public sealed class ReconcileTests(ModelAccounts storage) : IClassFixture<ModelA
     // Silent after ten minutes: none of these tests is about silence, whatever the machine is busy with.
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), logs: null, ("Failover:HeartbeatTimeoutMs", "600000"));
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("Failover:HeartbeatTimeoutMs", "600000"));
         await plane.WithTwoChannelsAsync();
         return plane;
     }

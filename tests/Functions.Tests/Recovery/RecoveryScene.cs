@@ -29,7 +29,7 @@ internal static class RecoveryScene
         this ModelAccounts storage, string[] channels, int replicas, params (string Name, string Value)[] settings)
     {
         // The test sends the heartbeats, and a busy machine must not make them old.
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, [("Failover:HeartbeatTimeoutMs", "600000"), .. settings]);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), [("Failover:HeartbeatTimeoutMs", "600000"), .. settings]);
         plane.Engine.BeforeActivity = _ => new TaskCompletionSource().Task;
         string[] followers = [.. Enumerable.Range(2, replicas).Select(number => $"n{number}")];
         await plane.JoinNodesAsync(["n1", .. followers]);

@@ -114,7 +114,7 @@ public sealed class ChangedBodyTests(ModelAccounts storage) : IClassFixture<Mode
     // A source whose channels have a copy each. What is accepted begins, and then waits: nothing writes beside the next request.
     private async Task<ControlPlane> StartAsync()
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, ("Cluster:GatewaySecret", GatewaySecret));
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), ("Cluster:GatewaySecret", GatewaySecret));
         await plane.WithTwoChannelsAsync();
         Assert.Equal(200, (await plane.UpdateAckedAsync(Clusters.BToA)).Status);
         await plane.ChangeChannelsAsync(c => c with

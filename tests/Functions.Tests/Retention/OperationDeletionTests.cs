@@ -79,7 +79,7 @@ public sealed class OperationDeletionTests(ModelAccounts storage) : IClassFixtur
     {
         await using var plane = await StartAsync();
         await CrashAsync(plane, 3);
-        await using var restarted = await ControlPlane.StartAsync(plane.Account, null, ("History:RetentionDays", "365"));
+        await using var restarted = await ControlPlane.StartAsync(plane.Account, ("History:RetentionDays", "365"));
 
         await restarted.ExpireAsync();
 

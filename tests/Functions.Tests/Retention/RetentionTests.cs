@@ -379,5 +379,5 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
         plane.Get<RecoveryLogStore>().ReadAsync(null, null, 100, default);
 
     private Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings) =>
-        ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        ControlPlane.StartAsync(storage.NewAccount(), settings);
 }

@@ -83,7 +83,7 @@ public sealed class DeletedLogTests(ModelAccounts storage) : IClassFixture<Model
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), settings);
         await plane.JoinNodesAsync("n1");
         var created = await plane.CallAsync<TopicChannelsCreate>(
             (f, r) => f.RunAsync(r, default), new CreateTopicChannelsRequest(1, [.. Channels.Select(c => new TopicChannel(c, 5))]));

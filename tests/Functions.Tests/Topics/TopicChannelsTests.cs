@@ -234,7 +234,7 @@ public sealed class TopicChannelsTests(ModelAccounts storage) : IClassFixture<Mo
 
     private async Task<ControlPlane> StartAsync(params (string Name, string Value)[] settings)
     {
-        var plane = await ControlPlane.StartAsync(storage.NewAccount(), null, settings);
+        var plane = await ControlPlane.StartAsync(storage.NewAccount(), settings);
         await plane.JoinNodesAsync("n1", "n2");
         return plane;
     }
