@@ -14,7 +14,7 @@ public sealed class ApiDocumentTests
     public async Task It_has_every_path_of_a_gateway_with_its_secret_and_no_other()
     {
         await using var app = GatewayApplication.Build(
-            [], builder => builder.Configuration.AddInMemoryCollection(TestGateway.Good(ClosedPort.Address)));
+            [], builder => builder.Configuration.AddInMemoryCollection(TestGateway.Good()));
         var endpoints = ((IEndpointRouteBuilder)app).DataSources.SelectMany(s => s.Endpoints).OfType<RouteEndpoint>();
 
         (await ApiDocument.ReadAsync()).AssertHasRoutesOf(ApiDocument.Gateway, [.. endpoints.SelectMany(RoutesOf)]);

@@ -26,7 +26,7 @@ public sealed class SlowReaderTests
         await using var gateway = GatewayApplication.Build([], builder =>
         {
             builder.Logging.ClearProviders();
-            builder.Configuration.AddInMemoryCollection(TestGateway.Good(ClosedPort.Address));
+            builder.Configuration.AddInMemoryCollection(TestGateway.Good());
 
             // The same as the door's own, in less time.
             builder.Services.PostConfigure<KestrelServerOptions>(

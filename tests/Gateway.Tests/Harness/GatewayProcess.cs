@@ -26,13 +26,10 @@ internal sealed class GatewayProcess : IAsyncDisposable
     /// <summary>The lines of its error output.</summary>
     public ConcurrentQueue<string> Errors { get; }
 
-    /// <summary>Starts one without peers: its control plane refuses connections.</summary>
-    public static GatewayProcess Start(params (string Key, string Value)[] settings) => Start(ClosedPort.Address, settings);
-
-    /// <summary>Starts one with good settings but for these.</summary>
-    public static GatewayProcess Start(Uri controlPlane, params (string Key, string Value)[] settings)
+    /// <summary>Starts one with good settings but for these. It has no peers: its control plane refuses connections.</summary>
+    public static GatewayProcess Start(params (string Key, string Value)[] settings)
     {
-        var environment = TestGateway.Good(controlPlane).ToDictionary(s => EnvironmentName(s.Key), s => s.Value!, StringComparer.OrdinalIgnoreCase);
+        var environment = TestGateway.Good().ToDictionary(s => EnvironmentName(s.Key), s => s.Value!, StringComparer.OrdinalIgnoreCase);
         environment["ExitWhenStdinCloses"] = "true";
         foreach (var (key, value) in settings)
         {
@@ -50,16 +47,6 @@ internal sealed class GatewayProcess : IAsyncDisposable
         var ready = await _process.WaitForLineAsync(l => l.Contains(Ready, StringComparison.Ordinal), Patience, CancellationToken.None);
         _http.BaseAddress = new Uri(ready[(ready.IndexOf(Ready, StringComparison.Ordinal) + Ready.Length)..].Trim());
     }
-
-    /// <summary>Waits until it listens and has a route.</summary>
-    public async Task IsReadyAsync()
-    {
-        await ListensAsync();
-        await Eventually.HoldsAsync(async () => !(await MetricsAsync()).Contains("\nbaton_gateway_route_version -1\n", StringComparison.Ordinal), "the gateway has a route");
-    }
-
-    public Task<HttpResponseMessage> AppendAsync(string channel) =>
-        _http.PostAsync(new Uri($"channels/{channel}/messages", UriKind.Relative), TestGateway.Json("""{"messages":[{"payload":"AAAA"}]}"""));
 
     public Task<HttpResponseMessage> GetAsync(string path) => _http.GetAsync(new Uri(path, UriKind.Relative));
 

@@ -39,11 +39,9 @@ internal sealed class TestGateway : IAsyncDisposable
     public RouteTable Routes => Services.GetRequiredService<RouteTable>();
 
     /// <summary>Starts one without peers: its control plane refuses connections. It has no route, unless the test gives it one.</summary>
-    public static Task<TestGateway> StartAsync(params (string Key, string Value)[] settings) => StartAsync(TimeProvider.System, settings);
-
-    public static async Task<TestGateway> StartAsync(TimeProvider time, params (string Key, string Value)[] settings)
+    public static async Task<TestGateway> StartAsync(params (string Key, string Value)[] settings)
     {
-        var values = Good(ClosedPort.Address);
+        var values = Good();
         foreach (var (key, value) in settings)
         {
             values[key] = value;
@@ -52,7 +50,6 @@ internal sealed class TestGateway : IAsyncDisposable
         var app = GatewayApplication.Build(["--hostBuilder:reloadConfigOnChange=false"], builder =>
         {
             builder.Logging.ClearProviders();
-            builder.Services.AddSingleton(time);
             builder.Configuration.AddInMemoryCollection(values);
         });
         await app.StartAsync();
@@ -60,7 +57,7 @@ internal sealed class TestGateway : IAsyncDisposable
     }
 
     /// <summary>Settings of a gateway whose requests are held for as long as a slow machine needs.</summary>
-    public static Dictionary<string, string?> Good(Uri controlPlane) => new(StringComparer.OrdinalIgnoreCase)
+    public static Dictionary<string, string?> Good() => new(StringComparer.OrdinalIgnoreCase)
     {
         ["Gateway:Id"] = "gateway-1",
         ["Gateway:ListenPort"] = "0",
@@ -68,17 +65,18 @@ internal sealed class TestGateway : IAsyncDisposable
         ["Gateway:AttemptTimeoutMs"] = "60000",
         ["Gateway:ConnectTimeoutMs"] = "30000",
         ["Cluster:ClientSecret"] = ClientSecret,
-        ["ControlPlane:Url"] = controlPlane.ToString(),
+        ["ControlPlane:Url"] = ClosedPort.Address.ToString(),
         ["ControlPlane:Key"] = "key-of-the-test",
     };
 
-    public static StringContent Json(string json) => new(json, Encoding.UTF8, "application/json");
-
     /// <summary>An append of one message.</summary>
-    public Task<HttpResponseMessage> AppendAsync(string channel, string payload = "AAAA", CancellationToken ct = default) =>
-        Client.PostAsync(new Uri($"channels/{channel}/messages", UriKind.Relative), Json($$"""{"messages":[{"payload":"{{payload}}"}]}"""), ct);
+    public async Task<HttpResponseMessage> AppendAsync(string channel, CancellationToken ct = default)
+    {
+        using var body = new StringContent("""{"messages":[{"payload":"AAAA"}]}""", Encoding.UTF8, "application/json");
+        return await Client.PostAsync(new Uri($"channels/{channel}/messages", UriKind.Relative), body, ct);
+    }
 
-    public Task<HttpResponseMessage> GetAsync(string path, CancellationToken ct = default) => Client.GetAsync(new Uri(path, UriKind.Relative), ct);
+    public Task<HttpResponseMessage> GetAsync(string path) => Client.GetAsync(new Uri(path, UriKind.Relative));
 
     /// <summary>The gateway's metrics.</summary>
     public Task<string> MetricsAsync() => Anonymous.GetStringAsync(new Uri("metrics", UriKind.Relative));
@@ -101,14 +99,11 @@ internal sealed class TestGateway : IAsyncDisposable
     public async Task AppendUntilAsync(Func<Task<bool>> holds, string what)
     {
         using var client = new CancellationTokenSource();
-        var append = AppendAsync("ch", ct: client.Token);
+        var append = AppendAsync("ch", client.Token);
         await Eventually.HoldsAsync(holds, what);
         await client.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => append);
     }
-
-    /// <summary>Stops it as SIGTERM does.</summary>
-    public Task StopAsync() => _app.StopAsync();
 
     public async ValueTask DisposeAsync()
     {

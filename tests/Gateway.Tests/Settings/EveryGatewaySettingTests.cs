@@ -6,7 +6,7 @@ namespace Baton.Gateway.Tests.Settings;
 /// <summary>Every setting of every section that a gateway has.</summary>
 public sealed class EveryGatewaySettingTests
 {
-    private readonly EverySetting _settings = new(GatewayApplication.Build, TestGateway.Good(ClosedPort.Address));
+    private readonly EverySetting _settings = new(GatewayApplication.Build, TestGateway.Good());
 
     [Fact]
     public Task A_text_that_does_not_fit_has_a_line_with_the_setting_and_the_fix() => _settings.IsNamedWhenItsTextDoesNotFitAsync();

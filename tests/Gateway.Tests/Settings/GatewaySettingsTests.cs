@@ -116,7 +116,7 @@ public sealed class GatewaySettingsTests
     // Good settings, but for those in the arguments: they would cover them.
     private static WebApplication Build(string[] arguments, params (string Name, string Value)[] settings)
     {
-        var values = TestGateway.Good(ClosedPort.Address);
+        var values = TestGateway.Good();
         foreach (var (name, value) in settings)
         {
             values[name] = value;

@@ -87,7 +87,7 @@ public sealed class TelemetryExportTests
     [InlineData(TelemetryExport.PerChannel, "yes")]
     public void What_does_not_fit_stops_the_start(string setting, string value)
     {
-        var values = TestGateway.Good(ClosedPort.Address);
+        var values = TestGateway.Good();
         values[TelemetryExport.Endpoint] = "http://127.0.0.1:1";
         values[setting] = value;
         var fault = Assert.Throws<InvalidSettingException>(
