@@ -35,6 +35,13 @@ public sealed class StatusCommandTests
                 [json["topology"], json["topology"]!["nodes"]![0], json["gateway"]],
                 program => Assert.Equal(version, (string?)program!["programVersion"]));
 
+            var olderNode = Tap.Rewrite<TopologyView>(cluster.A.ControlPlane, "GET /api/topology", (_, topology) => topology with
+            {
+                Nodes = [topology.Nodes[0] with { ProgramVersion = null }],
+            });
+            Assert.Null(JsonNode.Parse(await cluster.ExpectAsync("status --json"))!["topology"]!["nodes"]![0]!["programVersion"]);
+            olderNode.Remove();
+
             var proxyError = Results.Content("<html>Bad gateway</html>", "text/html", statusCode: 502);
             Tap.Intercept(gateway, "GET /health", (http, _) => proxyError.ExecuteAsync(http));
             var down = await cluster.ExpectAsync("status", 0, "(1); gateway did not respond\n");

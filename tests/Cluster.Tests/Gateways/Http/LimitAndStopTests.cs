@@ -73,6 +73,20 @@ public sealed class LimitAndStopTests
     });
 
     [Fact]
+    public Task After_SIGTERM_a_long_poll_of_an_offline_channel_gets_503_with_the_reason() =>
+        RunAsync(nodes: 1, ["Gateway:HoldMs=1000"], async s =>
+        {
+            s.DeliverReports();
+            s.Leader.KillForNow();
+            var read = s.CallAsync<ReadResponse>("channels/ch/messages?waitMs=60000");
+            await s.Cluster.UntilAsync("the channel is offline", () => s.Routes.Find("ch") is { Leader: null });
+
+            await s.Gateway.TerminateAsync().WaitAsync(TimeSpan.FromSeconds(5), s.Cluster.Test);
+
+            Assert.Contains("no live node", (await read).AssertProblem(ApiErrorCode.Unavailable).Detail, StringComparison.Ordinal);
+        });
+
+    [Fact]
     public Task After_SIGTERM_a_long_poll_returns_what_there_is() => RunAsync(nodes: 1, async s =>
     {
         var next = await s.NextLsnAsync();
