@@ -3,15 +3,11 @@ using System.Reflection;
 using Azure.Messaging.ServiceBus;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Functions;
-using Baton.Functions.Hosting;
-using Baton.Functions.Requests;
 using Baton.Functions.Tests.Doubles;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Logging;
 
 namespace Baton.Cluster.Tests.Platform;
 
@@ -22,15 +18,13 @@ namespace Baton.Cluster.Tests.Platform;
 [SuppressMessage("Design", "CA1001", Justification = "The engine stops with the virtual clock.")]
 internal sealed class FunctionsHost : IEngineWorker
 {
-    public const string FunctionKey = "function-key", AdminKey = "admin-key";
+    public const string FunctionKey = HttpFunctions.FunctionKey, AdminKey = HttpFunctions.AdminKey;
 
     // As host.json has it.
     private static readonly TimeSpan WorkItemVisibility = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan TimerInterval = TimeSpan.FromMinutes(5);
 
     private static readonly Assembly App = typeof(Composition).Assembly;
-    private static readonly Type[] Classes = [.. WorkerSetup.FunctionClasses.Where(type => !type.IsAbstract)];
-    private static readonly (AppFunction, HttpTriggerAttribute)[] Routes = [.. AppFunction.TriggeredBy<HttpTriggerAttribute>(App)];
     private static readonly (AppFunction, TimerTriggerAttribute)[] Schedules = [.. AppFunction.TriggeredBy<TimerTriggerAttribute>(App)];
     private static readonly (AppFunction, ServiceBusTriggerAttribute)[] Queues =
         [.. AppFunction.TriggeredBy<ServiceBusTriggerAttribute>(App)];
@@ -63,24 +57,16 @@ internal sealed class FunctionsHost : IEngineWorker
     {
         var builder = WebApplication.CreateSlimBuilder(args);
         builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(System.Net.IPAddress.Loopback, 0));
-        builder.Services.AddCapabilities(builder.Configuration);
-        Array.ForEach(Classes, type => builder.Services.AddTransient(type));
+        builder.Services.AddFunctionApp(builder.Configuration);
         configure(builder);
         var app = builder.Build();
-        foreach (var (function, trigger) in Routes)
-        {
-            app.MapMethods($"api/{trigger.Route}", trigger.Methods!, http => ServeAsync(http, function, trigger.AuthLevel));
-        }
-
+        app.MapFunctions(_ => _engine);
         app.Lifetime.ApplicationStarted.Register(() => _worker = (process, app.Services));
         return app;
     }
 
     /// <summary>Runs an orchestrator's turn or an activity. The task hub is in the storage account.</summary>
     public Task<T> RunAsync<T>(Func<IServiceProvider, Task<T>> work) => RunAsync(work, WorkItemVisibility);
-
-    private static void LogFailure(IServiceProvider services, AppFunction function, Exception e) =>
-        services.GetRequiredService<ILogger<FunctionsHost>>().LogError(e, "The function {Function} failed", function.Name);
 
     private async Task<T> RunAsync<T>(Func<IServiceProvider, Task<T>> work, TimeSpan redeliveryDelay)
     {
@@ -103,34 +89,6 @@ internal sealed class FunctionsHost : IEngineWorker
         }
     }
 
-    // What the host and HttpAnswers do, which needs the worker's own context.
-    private async Task ServeAsync(HttpContext http, AppFunction function, AuthorizationLevel level)
-    {
-        var key = http.Request.Headers["x-functions-key"];
-        if (level != AuthorizationLevel.Anonymous && key != AdminKey && (level == AuthorizationLevel.Admin || key != FunctionKey))
-        {
-            http.Response.StatusCode = StatusCodes.Status401Unauthorized;
-            return;
-        }
-
-        try
-        {
-            KnownQuery.Check(http, function.Name);
-            Orders.Take(http.Request);
-            var result = (IResult?)await function.RunAsync(http.RequestServices, http.Request, _engine, http.RequestAborted);
-            await result!.ExecuteAsync(http);
-        }
-        catch (Exception e) when (!http.RequestAborted.IsCancellationRequested)
-        {
-            if (!ProblemResult.IsCallers(e))
-            {
-                LogFailure(http.RequestServices, function, e);
-            }
-
-            await ProblemResult.From(e).ExecuteAsync(http);
-        }
-    }
-
     private Task<bool> TriggerAsync(AppFunction function, object input, TimeSpan redeliveryDelay) => RunAsync(
         async services =>
         {
@@ -143,7 +101,7 @@ internal sealed class FunctionsHost : IEngineWorker
             }
             catch (Exception e)
             {
-                LogFailure(services, function, e);
+                HttpFunctions.LogFailure(services, function, e);
                 return false;
             }
         },

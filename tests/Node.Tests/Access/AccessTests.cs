@@ -19,7 +19,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task Without_a_secret_everything_but_health_is_refused_and_nothing_changes()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var before = await node.StatusAsync(channel);
         string[] posts = ["messages", "transactions", "transactions/1/messages", "transactions/1/commit", "transactions/1/rollback", "open", "close", "control", "replicate"];
@@ -44,7 +44,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task The_client_secret_gives_no_orders(string path, string body)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/{path}", body), ApiErrorCode.Unauthorized);
         Assert.Equal(1, (await node.StatusAsync(channel)).Term);
@@ -59,7 +59,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task A_wrong_secret_is_refused(string scheme, string secret)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         using var request = new HttpRequestMessage(HttpMethod.Post, $"channels/{channel}/messages") { Content = new StringContent(Write, Encoding.UTF8, "application/json") };
         request.Headers.Authorization = new AuthenticationHeaderValue(scheme, secret);
@@ -72,7 +72,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: ("Cluster:ReplicationSecret", ReplicationSecret));
         await pair.FollowAsync(node);
         List<string> opened = [];
@@ -109,7 +109,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     [InlineData(ReplicationSecret)]
     public async Task Without_a_replication_secret_none_is_taken(string given)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, settings: ("Cluster:ReplicationSecret", ""));
         var problem = await TestNode.ProblemAsync(SendAsync(node, HttpMethod.Post, "channels/c/replicate", given, "{}"), ApiErrorCode.Unauthorized);
         Assert.Contains("replication secret", problem.Detail, StringComparison.Ordinal);
@@ -122,7 +122,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task An_alternate_opens_the_same_routes_as_its_secret(string setting, string secret)
     {
         const string Alternate = "an-alternate-of-the-test";
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(
             fixture, plane, settings: [("Cluster:ReplicationSecret", ReplicationSecret), (setting, Alternate)]);
 
@@ -148,7 +148,7 @@ public sealed class AccessTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task The_control_secret_opens_the_client_paths_too()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var written = await TestNode.OkAsync<AppendResponse>(node.PostRawAsync($"channels/{channel}/messages", Write, node.Control));
         Assert.Equal(1, written.FirstLsn);

@@ -50,8 +50,8 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
     [Fact]
     public async Task A_node_that_has_not_loaded_the_metadata_responds_503()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesJoins = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Joins.IsDown = true;
         await using var node = await TestNode.StartAsync(fixture, plane);
 
         var problem = await TestNode.ProblemAsync(GetAsync(node, "channels/t-0/messages"), ApiErrorCode.Unavailable);

@@ -23,8 +23,8 @@ public sealed class MistakenBodiesTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task No_mistake_in_a_channels_body_is_a_fault_and_none_that_is_refused_writes()
     {
         string[] channels = ["plain", "begun", "txn", "switched", "followed-1", "followed-2", "followed-3"];
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", [.. channels.Select(c => new Assignment(c, "leader", 1, null))]);
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channels);
         await using var node = await TestNode.StartAsync(fixture, plane);
         foreach (var channel in channels)
         {

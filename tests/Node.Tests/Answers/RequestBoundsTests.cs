@@ -22,7 +22,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Slow_uploads_keep_nobody_from_appending()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Smallest);
         var budget = node.Services.GetRequiredService<BodyBudget>();
         using var gone = new CancellationTokenSource();
@@ -51,7 +51,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_large_request_without_room_is_refused_and_small_ones_are_not()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Smallest);
         var budget = node.Services.GetRequiredService<BodyBudget>();
         await TakeAllAsync(budget);
@@ -69,7 +69,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     public async Task An_order_of_the_control_plane_finds_room_where_no_client_does()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Smallest);
         var budget = node.Services.GetRequiredService<BodyBudget>();
         for (var taken = 0; taken < BodyLimits.BodyBytes; taken += BodyLimits.SmallBytes)
@@ -88,7 +88,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Whatever_becomes_of_a_request_its_room_is_given_back()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Smallest);
         var budget = node.Services.GetRequiredService<BodyBudget>();
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", "{"), ApiErrorCode.InvalidArgument);
@@ -115,7 +115,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task A_body_that_announces_too_much_is_refused_before_anything_of_it_is_sent()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         using var patience = new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromSeconds(60) };
         using var patient = new HttpClient(patience) { BaseAddress = node.Client.BaseAddress };
@@ -129,7 +129,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task A_body_that_stops_coming_loses_its_place_and_its_sender_is_told()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(
             fixture,
             plane,
@@ -152,7 +152,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task Long_names_and_headers_are_answered_in_words_and_health_by_HEAD_too()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         var name = new string('c', 50_000);
         var problem = await TestNode.ProblemAsync(node.Client.GetAsync($"channels/{name}/messages"), ApiErrorCode.InvalidArgument);
@@ -171,7 +171,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Reads_that_may_wait_are_bounded_and_others_are_not()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: ("Node:MaxWaitingReaders", "2"));
         var readers = node.Services.GetRequiredService<WaitingReaders>();
         Task<ReadResponse>[] waiting = [node.ReadAsync(channel, waitMs: 60_000), node.ReadAsync(channel, waitMs: 60_000)];

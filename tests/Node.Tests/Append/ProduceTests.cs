@@ -20,14 +20,14 @@ public sealed class ProduceTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     private readonly string _channel = NodeFixture.NewChannel();
     private readonly string _opening = NodeFixture.NewChannel();
     private readonly List<Task<ReadOnlyMemory<byte>>> _calls = [];
-    private ScriptedControlPlane _plane = null!;
+    private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
     private BodyBudget Budget => _node.Services.GetRequiredService<BodyBudget>();
 
     public async Task InitializeAsync()
     {
-        _plane = await ScriptedControlPlane.StartAsync();
+        _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel, settings: Settings);
     }
 
@@ -43,7 +43,7 @@ public sealed class ProduceTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         const int Batches = KafkaBatch.MaxInFlightOfGateway;
         foreach (var term in new[] { 1, 2 })
         {
-            _plane.Assign(_node.Id, new Assignment(_channel, "leader", term, null));
+            _plane.Assign(_node.Id, term, _channel);
             for (var n = 0; n < Batches; n++)
             {
                 Send(n, bytes: n % 32 == 0 ? 100_000 : 10, term: term);
@@ -71,7 +71,7 @@ public sealed class ProduceTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
         Send(20, isPipelined: false);
         Assert.NotNull((await ReadAsync(1))[0].Written);
-        _plane.Assign(_node.Id, new Assignment(_channel, "leader", 1, null), new Assignment(_opening, "leader", 1, null));
+        _plane.Assign(_node.Id, term: 1, _channel, _opening);
 
         Assert.Equal(Enumerable.Range(1, 20).Select(lsn => (long?)lsn), (await ReadAsync(20)).Select(r => r.Written?.FirstLsn));
     }

@@ -1,11 +1,13 @@
 using Baton.Core.Api;
+using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
+using Baton.Functions.Tables;
 using Baton.Node.Audit;
-using Baton.Node.Cluster;
 using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
+using Baton.Storage.Status;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -22,8 +24,8 @@ public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFix
         var leader = await scene.AddConfiguredAsync("n1", builder => builder.Logging.AddProvider(log));
         var follower = await scene.AddAsync("n2");
         await scene.KnownByAllAsync();
-        var cluster = (ScriptedCluster)leader.Services.GetRequiredService<ICluster>();
-        cluster.TimelineFailures = 1;
+        var timeline = scene.Plane.Service<ControlPlaneTables>().Timeline;
+        await timeline.DeleteAsync();
         await Eventually.HoldsAsync(
             async () =>
             {
@@ -32,6 +34,8 @@ public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFix
                 return response.IsSuccessStatusCode;
             },
             "the user is created");
+        await leader.CalledAsync("timeline", 1, "failed");
+        await timeline.CreateAsync();
         follower.Client.DefaultRequestHeaders.Add(BatonHeaders.Principal, "user 'bob' over Kafka");
 
         await TestNode.OkAsync<AppendResponse>(follower.Client.SendAsAsync(
@@ -53,7 +57,9 @@ public sealed class AuditTrailTests(NodeFixture fixture) : IClassFixture<NodeFix
                 "Deleted topic Orders. By user 'bob' over Kafka (client: two lines). Reason: none given",
             ],
             log.Of<AuditTrail>());
-        await Eventually.HoldsAsync(() => cluster.Timeline.Count == 4, "the timeline has them");
-        Assert.Equal(log.Of<AuditTrail>(), cluster.Timeline.Select(e => $"{e.Summary} By {e.By}. Reason: {e.Reason ?? "none given"}"));
+        IReadOnlyList<ChangeEntry> entries = [];
+        await Eventually.HoldsAsync(
+            async () => (entries = await TimelineRow.ReadAsync<ChangeEntry>(timeline, 10, default)).Count == 4, "the timeline has them");
+        Assert.Equivalent(log.Of<AuditTrail>(), entries.Select(e => $"{e.Summary} By {e.By}. Reason: {e.Reason ?? "none given"}"));
     }
 }

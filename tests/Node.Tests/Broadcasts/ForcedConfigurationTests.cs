@@ -14,7 +14,7 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var local = await TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(600_000)));
         await pair.FollowAsync(node);
@@ -43,7 +43,7 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         ControlResponse first;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
@@ -74,7 +74,7 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(600_000)));
         var answer = await TestNode.OkAsync<ControlResponse>(pair.ChangeAsync(node, 9, pair.Replicating, forced: true, ignored: true));
@@ -89,12 +89,13 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)));
         await Eventually.HoldsAsync(() => !plane.Acks.IsEmpty, "the ack arrives");
-        var (id, ack) = Assert.Single(plane.Acks);
+        var accepted = Assert.Single(plane.Acks);
+        var (id, ack) = (accepted.Id, accepted.Body);
         Assert.Equal((77L, $"{channel}_v1", 2L), (id, ack.VChannel, ack.Ack.Lsn));
         Assert.Equal([$"{channel}_v1", $"{channel}_v2"], ack.Message.VChannels);
         Assert.Equal(new SourcePosition(Pair.Source, pair.SourceChannel, 1, 10), ack.Source);
@@ -107,14 +108,14 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var first = await pair.FollowAsync(node);
         Assert.Equal((1L, 1L), (first.Ack.Lsn, first.Term));
         Assert.True(first.Ack.TimeTick > 0);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)));
         await Eventually.HoldsAsync(() => !plane.Acks.IsEmpty, "the replicated record's ack arrives");
-        Assert.DoesNotContain(plane.Acks, a => a.BroadcastId == 1);
+        Assert.DoesNotContain(plane.Acks, a => a.Id == 1);
     }
 
     [Fact]
@@ -122,18 +123,18 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesAcks = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Acks.IsDown = true;
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)));
         var forced = pair.ForceAsync(node);
         await Eventually.HoldsAsync(async () => (await node.StatusAsync(channel)).ReplicateRole == ClusterRole.Standalone, "the configuration is in force");
-        await Eventually.HoldsAsync(() => Volatile.Read(ref plane.AcksRefused) > 0, "an ack is refused");
+        await Eventually.HoldsAsync(() => plane.Acks.Rejected > 0, "an ack is refused");
         Assert.False(forced.IsCompleted);
-        plane.TakesAcks = true;
+        plane.Acks.IsDown = false;
         await TestNode.OkAsync<ControlResponse>(forced);
-        Assert.Contains(plane.Acks, a => a.BroadcastId == 77);
+        Assert.Contains(plane.Acks, a => a.Id == 77);
     }
 
     [Fact]
@@ -141,13 +142,13 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesAcks = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Acks.IsDown = true;
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: ("Node:AckFlushTimeoutMs", "100"));
         await pair.FollowAsync(node);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)));
         await TestNode.ProblemAsync(pair.ForceAsync(node), ApiErrorCode.Unavailable);
-        plane.TakesAcks = true;
+        plane.Acks.IsDown = false;
         await Eventually.HoldsAsync(() => !plane.Acks.IsEmpty, "the ack arrives");
         ControlResponse? again = null;
         await Eventually.HoldsAsync(
@@ -168,17 +169,17 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesAcks = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Acks.IsDown = true;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
             await pair.FollowAsync(node);
             await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)));
         }
 
-        plane.TakesAcks = true;
+        plane.Acks.IsDown = false;
         await using var next = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2");
-        await Eventually.HoldsAsync(() => plane.Acks.Any(a => a.BroadcastId == 77 && a.Request.VChannel == $"{channel}_v1"), "the ack arrives");
+        await Eventually.HoldsAsync(() => plane.Acks.Any(a => a.Id == 77 && a.Body.VChannel == $"{channel}_v1"), "the ack arrives");
     }
 
     [Fact]
@@ -186,13 +187,13 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesAcks = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Acks.IsDown = true;
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, [.. Enumerable.Range(1, 1_000).Select(i => pair.Broadcast(i, i, 1_000 + i))]));
         await TestNode.ProblemAsync(pair.ReplicateAsync(node, pair.Broadcast(1_001, 1_001, 9_999)), ApiErrorCode.Overloaded);
-        plane.TakesAcks = true;
+        plane.Acks.IsDown = false;
         await Eventually.HoldsAsync(() => plane.Acks.Count == 1_000, "every ack arrives");
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1_003, 1_003, 9_999)));
     }
@@ -202,7 +203,7 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         foreach (var isolation in new[] { "all", "committed" })

@@ -20,7 +20,7 @@ public sealed class AttachmentTests(NodeFixture fixture) : IClassFixture<NodeFix
         await scene.AreSameAsync();
         await scene.ConfigureSourceAsync(scene.AloneA);
         await scene.Source.AppendAsync(scene.SourceChannel, "detached");
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "the end is reported");
         if (byItself)
         {
             await scene.ConfigureTargetAsync(scene.AloneB);

@@ -1,8 +1,11 @@
 using System.Text;
+using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
+using Baton.Functions.Cdc;
+using Baton.Functions.Tables;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Cdc;
@@ -15,16 +18,16 @@ internal sealed class CdcScene : IAsyncDisposable
     private long _broadcasts = 1_000;
     private long _tasks;
 
-    private CdcScene(NodeFixture fixture, ScriptedControlPlane sourcePlane, ScriptedControlPlane targetPlane, TargetDoor door)
+    private CdcScene(NodeFixture fixture, TestControlPlane sourcePlane, TestControlPlane targetPlane, TargetDoor door)
     {
         (_fixture, SourcePlane, TargetPlane, Door) = (fixture, sourcePlane, targetPlane, door);
         ClusterA = new ReplicateCluster("a", "http://a.example", [SourceChannel], "token-of-a");
-        ClusterB = new ReplicateCluster("b", targetPlane.Address.ToString(), [TargetChannel], TestNode.ControlSecret);
+        ClusterB = new ReplicateCluster("b", targetPlane.Address.ToString(), [TargetChannel], TestNode.ReplicationSecret);
     }
 
-    public ScriptedControlPlane SourcePlane { get; }
+    public TestControlPlane SourcePlane { get; }
 
-    public ScriptedControlPlane TargetPlane { get; }
+    public TestControlPlane TargetPlane { get; }
 
     public TargetDoor Door { get; }
 
@@ -52,27 +55,36 @@ internal sealed class CdcScene : IAsyncDisposable
 
     public static async Task<CdcScene> SetAsync(NodeFixture fixture, params (string Key, string Value)[] settings)
     {
-        var scene = new CdcScene(fixture, await ScriptedControlPlane.StartAsync(), await ScriptedControlPlane.StartAsync(), await TargetDoor.OpenAsync());
+        var scene = new CdcScene(
+            fixture,
+            await TestControlPlane.StartAsync(fixture, ("Cluster:Id", "a")),
+            await TestControlPlane.StartAsync(fixture, ("Cluster:Id", "b")),
+            await TargetDoor.OpenAsync());
         await scene.LeadSourceAsync(1, settings);
         await scene.LeadTargetAsync(1);
         return scene;
     }
 
-    /// <summary>A node leads the source channel at this term.</summary>
+    /// <summary>A node leads the source channel at this term. The former leader is not told.</summary>
     public async Task LeadSourceAsync(long term, params (string Key, string Value)[] settings)
     {
+        Source?.Tables.IsDown = true;
         Source = await TestNode.LeadingAsync(
-            _fixture, SourcePlane, SourceChannel, term, $"a-{term}", [("Cluster:Id", "a"), ("Cdc:RetryDelayMs", "10"), ("Cdc:RetryMaxDelayMs", "200"), .. settings]);
+            _fixture, SourcePlane, SourceChannel, term, $"a-{term}",
+            [("Cdc:RetryDelayMs", "10"), ("Cdc:RetryMaxDelayMs", "200"), .. settings]);
         _nodes.Add(Source);
     }
 
     /// <summary>A node leads the target channel at this term, behind the door.</summary>
     public async Task LeadTargetAsync(long term)
     {
-        Target = await TestNode.LeadingAsync(_fixture, TargetPlane, TargetChannel, term, $"b-{term}", ("Cluster:Id", "b"));
+        Target?.Tables.IsDown = true;
+        Target = await TestNode.StartAsync(_fixture, TargetPlane, $"b-{term}", ("Cluster:ReplicationSecret", TestNode.ReplicationSecret));
         _nodes.Add(Target);
+        await TargetPlane.AdvertiseAsync(Target, Door.Address);
+        TargetPlane.Assign(Target.Id, term, TargetChannel);
+        await Target.LeadsAsync(TargetChannel, term);
         Door.Behind = Target.Client.BaseAddress;
-        TargetPlane.Route = new RouteView(term, new Dictionary<string, RouteEntry>(StringComparer.Ordinal) { [TargetChannel] = new(Door.Address, $"b-{term}", term) });
     }
 
     /// <summary>The target is configured, then the source, and the task is given out.</summary>
@@ -86,18 +98,30 @@ internal sealed class CdcScene : IAsyncDisposable
     public async Task ConfigureAndRunAsync()
     {
         ConfigLsn = (await ConfigureSourceAsync(ToB)).Ack.Lsn;
-        Run(TaskAs(CdcTaskState.Running));
+        await RunAsync(TaskAs(CdcTaskState.Running));
     }
 
-    public CdcTaskView TaskAs(CdcTaskState state) =>
-        new(SourceChannel, "b", TargetChannel, TargetPlane.Address.ToString(), TestNode.ControlSecret, ++_tasks, 1, ConfigLsn, state,
-            DateTimeOffset.UnixEpoch);
+    public CdcTask TaskAs(CdcTaskState state) =>
+        new(SourceChannel, "b", TargetChannel, TargetPlane.Address.ToString(), TestNode.ReplicationSecret, ++_tasks, 1, ConfigLsn,
+            Version: 1, state, DateTimeOffset.UnixEpoch);
 
     /// <summary>These are the tasks from now on.</summary>
-    public void Run(params CdcTaskView[] tasks)
+    public async Task RunAsync(params CdcTask[] tasks)
     {
-        SourcePlane.CdcTasks = tasks;
+        await StoreAsync(tasks);
         SourcePlane.Replication = new ReplicateStanding((SourcePlane.Replication?.Version ?? 0) + 1, Replicates: true);
+    }
+
+    /// <summary>Replaces the stored tasks. Nodes read them at the configuration's next version.</summary>
+    public async Task StoreAsync(params CdcTask[] tasks)
+    {
+        var table = SourcePlane.Service<ControlPlaneTables>().CdcTasks;
+        await foreach (var row in table.QueryAsync<TableEntity>())
+        {
+            await table.DeleteEntityAsync(row.PartitionKey, row.RowKey);
+        }
+
+        await SourcePlane.Service<CdcTaskStore>().WriteAsync(read: [], tasks, CancellationToken.None);
     }
 
     public Task<ControlResponse> ConfigureSourceAsync(ReplicateConfiguration configuration, bool ignored = false) =>

@@ -15,7 +15,7 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task A_task_ends_when_the_target_has_the_configuration_without_it_and_nothing_behind_that_is_sent()
     {
         await using var scene = await CdcScene.SetAsync(fixture);
-        scene.SourcePlane.ReportStatus = 503;
+        scene.SourcePlane.CdcReports.IsDown = true;
         await scene.ReplicateAsync();
         await scene.Source.AppendAsync(scene.SourceChannel, "p1");
         await scene.AreSameAsync();
@@ -23,13 +23,14 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         var end = (await scene.ConfigureSourceAsync(scene.AloneA)).Ack.Lsn;
         await scene.Source.AppendAsync(scene.SourceChannel, "behind");
         await Eventually.HoldsAsync(() => scene.Door.Lsns.Count(lsn => lsn == end) > 1, "the end is sent again");
-        Assert.Equal(0, scene.SourcePlane.ReportsRefused);
+        Assert.Equal(0, scene.SourcePlane.CdcReports.Rejected);
 
         scene.Door.Decides = _ => Fate.Through;
-        await Eventually.HoldsAsync(() => scene.SourcePlane.ReportsRefused > 1, "the end is reported again");
-        scene.SourcePlane.ReportStatus = 200;
+        await Eventually.HoldsAsync(() => scene.SourcePlane.CdcReports.Rejected > 1, "the end is reported again");
+        scene.SourcePlane.CdcReports.IsDown = false;
         await Eventually.HoldsAsync(() => scene.Progress() is null, "it is over");
-        var (channel, target, report) = Assert.Single(scene.SourcePlane.Reports);
+        var (route, report) = Assert.Single(scene.SourcePlane.CdcReports);
+        var (channel, target) = ((string?)route["channel"], (string?)route["targetCluster"]);
         Assert.Equal((scene.SourceChannel, "b", new CdcReport(1, Ended: true)), (channel, target, report));
         Assert.Equal(end, scene.Door.Lsns[^1]);
         var led = ((ChannelTable)scene.Source.Services.GetService(typeof(ChannelTable))!).Find(scene.SourceChannel)!;
@@ -52,12 +53,12 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await scene.Source.AppendAsync(scene.SourceChannel, "behind");
         await Eventually.HoldsAsync(async () => (await scene.Target.StatusAsync(scene.TargetChannel)).ReplicateRole == ClusterRole.Standalone, "the target has the end");
         await scene.Source.StopAsync();
-        Assert.Empty(scene.SourcePlane.Reports);
+        Assert.Empty(scene.SourcePlane.CdcReports);
 
         scene.Door.Decides = _ => Fate.Through;
         await scene.LeadSourceAsync(2);
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
-        Assert.True(Assert.Single(scene.SourcePlane.Reports).Report.Ended);
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "the end is reported");
+        Assert.True(Assert.Single(scene.SourcePlane.CdcReports).Body.Ended);
         Assert.Equal(OnlyP1, await CdcScene.TextsAsync(scene.Target, scene.TargetChannel));
     }
 
@@ -87,11 +88,11 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         scene.Door.Decides = _ => Fate.Through;
 
         await scene.StandsAsync(CdcPhase.Superseded);
-        await Eventually.HoldsAsync(() => scene.SourcePlane.Reports.Any(r => r.Report.Salvage is not null), "what it lacks is reported");
-        Assert.Null(scene.SourcePlane.Reports.First().Report.Salvage);
-        var departure = scene.SourcePlane.Reports.First().Report.Departure!;
+        await Eventually.HoldsAsync(() => scene.SourcePlane.CdcReports.Any(r => r.Body.Salvage is not null), "what it lacks is reported");
+        Assert.Null(scene.SourcePlane.CdcReports.First().Body.Salvage);
+        var departure = scene.SourcePlane.CdcReports.First().Body.Departure!;
         Assert.Equal(("b", "a", scene.SourceChannel, taken), (departure.By, departure.From.ClusterId, departure.From.Channel, departure.From.Lsn));
-        var salvage = scene.SourcePlane.Reports.Last().Report.Salvage!;
+        var salvage = scene.SourcePlane.CdcReports.Last().Body.Salvage!;
 
         // The broadcast 77, at commit + 1, is there all the same.
         Assert.Equal([new SalvageRange(first, first, 1), new SalvageRange(second, second, 1), new SalvageRange(commit + 2, last, 2)], salvage.Ranges);
@@ -100,9 +101,13 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
 
         // It goes on as the log grows, and shrinks when the other broadcast has come.
         var late = (await scene.Source.AppendAsync(scene.SourceChannel, "late")).LastLsn;
-        await Eventually.HoldsAsync(() => scene.SourcePlane.Reports.Last().Report.Salvage is { Count: 5 } s && s.Ranges[^1].LastLsn == late, "the growth is reported");
+        await Eventually.HoldsAsync(
+            () => scene.SourcePlane.CdcReports.Last().Body.Salvage is { Count: 5 } s && s.Ranges[^1].LastLsn == late,
+            "the growth is reported");
         await CdcScene.BroadcastAsync(scene.Target, scene.TargetChannel, 78);
-        await Eventually.HoldsAsync(() => scene.SourcePlane.Reports.Last().Report.Salvage is { Count: 4 } s && s.Ranges[^1].FirstLsn == last, "the broadcast is not lacking any more");
+        await Eventually.HoldsAsync(
+            () => scene.SourcePlane.CdcReports.Last().Body.Salvage is { Count: 4 } s && s.Ranges[^1].FirstLsn == last,
+            "the broadcast is not lacking any more");
         Assert.Equal(OnlyP1, await CdcScene.TextsAsync(scene.Target, scene.TargetChannel));
     }
 
@@ -121,10 +126,10 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await TestNode.OkAsync<ReplicateResponse>(scene.Source.PostAsync(
             $"channels/{scene.SourceChannel}/replicate", new ReplicateRequest("b", scene.TargetChannel, [taken]), scene.Source.Control));
         var departure = new ReplicateDeparture("b", 9, new ReplicateCheckpoint("a", scene.SourceChannel, config, 1));
-        scene.Run(scene.TaskAs(CdcTaskState.Superseded) with { StartLsn = config, ConfigLsn = config, Departure = departure });
+        await scene.RunAsync(scene.TaskAs(CdcTaskState.Superseded) with { StartLsn = config, ConfigLsn = config, Departure = departure });
 
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "what it lacks is reported");
-        Assert.Equal([new SalvageRange(only, only, 1)], Assert.Single(scene.SourcePlane.Reports).Report.Salvage!.Ranges);
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "what it lacks is reported");
+        Assert.Equal([new SalvageRange(only, only, 1)], Assert.Single(scene.SourcePlane.CdcReports).Body.Salvage!.Ranges);
     }
 
     [Fact]
@@ -135,10 +140,10 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         var config = (await scene.ConfigureSourceAsync(scene.ToB)).Ack.Lsn;
         var last = (await scene.Source.AppendAsync(scene.SourceChannel, "p1", "p2")).LastLsn;
         var departure = new ReplicateDeparture("b", 9, new ReplicateCheckpoint("a", scene.SourceChannel, config, 1));
-        scene.Run(scene.TaskAs(CdcTaskState.Superseded) with { StartLsn = config, ConfigLsn = config, Departure = departure });
+        await scene.RunAsync(scene.TaskAs(CdcTaskState.Superseded) with { StartLsn = config, ConfigLsn = config, Departure = departure });
 
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "what it lacks is reported");
-        var report = Assert.Single(scene.SourcePlane.Reports).Report;
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "what it lacks is reported");
+        var report = Assert.Single(scene.SourcePlane.CdcReports).Body;
         Assert.Equal(departure, report.Departure);
         Assert.Equal([new SalvageRange(config + 1, last, 2)], report.Salvage!.Ranges);
         Assert.Empty(scene.Door.Came);

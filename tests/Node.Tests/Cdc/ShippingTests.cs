@@ -1,10 +1,12 @@
 using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Core.Wal;
+using Baton.Functions.Cdc;
 using Baton.Node.Cdc;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
+using Microsoft.AspNetCore.Http;
 
 namespace Baton.Node.Tests.Cdc;
 
@@ -123,7 +125,7 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         // As by an answer that was long on its way: whoever asked for it takes the node along when this throws.
         var around = (CdcSurroundings)services.GetService(typeof(CdcSurroundings))!;
         await led.Cdc.FollowAsync([], around);
-        await led.Cdc.FollowAsync([scene.TaskAs(CdcTaskState.Running)], around);
+        await led.Cdc.FollowAsync([scene.TaskAs(CdcTaskState.Running).ToView(withToken: true)], around);
         Assert.Empty(led.Cdc.Progress());
     }
 
@@ -137,7 +139,7 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await TestNode.OkAsync<ReplicateResponse>(scene.Target.PostAsync(
             $"channels/{scene.TargetChannel}/replicate", new ReplicateRequest("a", scene.SourceChannel, [beyond]), scene.Target.Control));
 
-        scene.Run(scene.TaskAs(CdcTaskState.Running) with { ConfigLsn = config });
+        await scene.RunAsync(scene.TaskAs(CdcTaskState.Running) with { ConfigLsn = config });
         await scene.StandsAsync(CdcPhase.Refused);
         Assert.Contains("LSN 1000", scene.Progress()!.Reason, StringComparison.Ordinal);
         Assert.True(scene.Progress()!.LagMs > 0);
@@ -164,21 +166,22 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     public async Task A_target_that_was_away_catches_up()
     {
         await using var scene = await CdcScene.SetAsync(fixture);
-        (scene.Door.Decides, scene.TargetPlane.ShowsRoute) = (_ => Fate.Lost, false);
+        var route = scene.TargetPlane.Tap("ReplicationRouteRead");
+        (scene.Door.Decides, route.IsDown) = (_ => Fate.Lost, true);
         await scene.ReplicateAsync();
         await scene.Source.AppendAsync(scene.SourceChannel, [.. Enumerable.Range(0, 40).Select(i => $"p{i}")]);
-        await Eventually.HoldsAsync(() => scene.TargetPlane.RoutesAsked > 4, "it is asked again");
+        await Eventually.HoldsAsync(() => route.Requests > 4, "it is asked again");
         Assert.True(scene.Progress() is { Phase: CdcPhase.Connecting, LagMs: > 0, Reason: not null }, $"{scene.Progress()}");
 
-        (scene.Door.Decides, scene.TargetPlane.ShowsRoute) = (_ => Fate.Through, true);
+        (scene.Door.Decides, route.IsDown) = (_ => Fate.Through, false);
         await scene.AreSameAsync();
-        var asked = scene.TargetPlane.RoutesAsked;
+        var asked = route.Requests;
 
         // Its control plane is not needed while its leader answers.
-        scene.TargetPlane.ShowsRoute = false;
+        route.IsDown = true;
         await scene.Source.AppendAsync(scene.SourceChannel, "last");
         await scene.AreSameAsync();
-        Assert.Equal(asked, scene.TargetPlane.RoutesAsked);
+        Assert.Equal(asked, route.Requests);
     }
 
     [Fact]
@@ -232,14 +235,15 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         await using var scene = await CdcScene.SetAsync(fixture);
         await scene.ConfigureTargetAsync(scene.ToB);
-        scene.SourcePlane.CdcTasksVersion = 0;
+        var tasks = scene.SourcePlane.Tap("CdcTasksRead");
+        tasks.Response = Results.Json(new CdcTasksView(0, [scene.TaskAs(CdcTaskState.Running).ToView(withToken: true)]), BatonJson.Options);
         await scene.ConfigureAndRunAsync();
-        await Eventually.HoldsAsync(() => scene.SourcePlane.CdcTasksAsked > 2, "it is asked again");
+        await Eventually.HoldsAsync(() => tasks.Requests > 2, "it is asked again");
         Assert.Null(scene.Progress());
 
-        scene.SourcePlane.CdcTasksVersion = null;
+        tasks.Response = null;
         await scene.StandsAsync(CdcPhase.Shipping);
-        scene.Run();
+        await scene.RunAsync();
         await Eventually.HoldsAsync(() => scene.Progress() is null, "it stops");
     }
 

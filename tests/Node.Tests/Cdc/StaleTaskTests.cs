@@ -24,8 +24,8 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
         await scene.ConfigureSourceAsync(becomesSecondary ? ToA(scene) : scene.AloneA);
 
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
-        Assert.True(Assert.Single(scene.SourcePlane.Reports).Report.Ended);
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "the end is reported");
+        Assert.True(Assert.Single(scene.SourcePlane.CdcReports).Body.Ended);
     }
 
     [Fact]
@@ -44,7 +44,7 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
         scene.Door.Decides = _ => Fate.Through;
 
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "the end is reported");
         var target = await scene.Target.StatusAsync(scene.TargetChannel);
         Assert.Equal((ClusterRole.Secondary, handedOver), (target.ReplicateRole, target.LastLsn));
     }
@@ -62,7 +62,7 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
         scene.Door.Decides = _ => Fate.Through;
 
-        await Eventually.HoldsAsync(() => !scene.SourcePlane.Reports.IsEmpty, "the end is reported");
+        await Eventually.HoldsAsync(() => !scene.SourcePlane.CdcReports.IsEmpty, "the end is reported");
         await scene.AreSameAsync();
         Assert.Equal(ClusterRole.Primary, (await scene.Target.StatusAsync(scene.TargetChannel)).ReplicateRole);
     }
@@ -79,7 +79,7 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
         scene.Door.Decides = _ => Fate.Through;
 
-        await Eventually.HoldsAsync(() => scene.SourcePlane.Reports.Any(r => r.Report.Salvage is { Count: 1 }), "the record is listed");
+        await Eventually.HoldsAsync(() => scene.SourcePlane.CdcReports.Any(r => r.Body.Salvage is { Count: 1 }), "the record is listed");
     }
 
     [Fact]
@@ -89,8 +89,8 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await scene.ConfigureTargetAsync(scene.ToB);
         await scene.ConfigureTargetAsync(scene.AloneB, forced: true);
         var configLsn = (await scene.ConfigureSourceAsync(scene.ToB)).Ack.Lsn;
-        scene.SourcePlane.CdcTasks = [scene.TaskAs(CdcTaskState.Running) with { ConfigLsn = configLsn }];
-        MirrorPeer[] peers = [new("b", $"{scene.TargetPlane.Address}", TestNode.ControlSecret, null)];
+        await scene.StoreAsync(scene.TaskAs(CdcTaskState.Running) with { ConfigLsn = configLsn });
+        MirrorPeer[] peers = [new("b", $"{scene.TargetPlane.Address}", TestNode.ReplicationSecret, null)];
         scene.SourcePlane.Replication = new ReplicateStanding(1, Replicates: true)
         {
             Mirror = new(TopicFilter.All, null, peers) { PromotedFrom = "b" },
@@ -100,7 +100,7 @@ public sealed class StaleTaskTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await scene.ConfigureTargetAsync(scene.ToB);
 
         await scene.StandsAsync(CdcPhase.Shipping);
-        Assert.Empty(scene.SourcePlane.Reports);
+        Assert.Empty(scene.SourcePlane.CdcReports);
     }
 
     private static ReplicateConfiguration ToA(CdcScene scene) =>

@@ -16,8 +16,7 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
     private const string Other = "node-2";
 
     private readonly string _channel = NodeFixture.NewChannel();
-    private ScriptedControlPlane _plane = null!;
-    private StoredCluster _cluster = null!;
+    private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
     private ChannelTable Channels => _node.Services.GetRequiredService<ChannelTable>();
@@ -26,10 +25,10 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
 
     public async Task InitializeAsync()
     {
-        _plane = await ScriptedControlPlane.StartAsync();
-        _cluster = await StoredCluster.CreateAsync(fixture, Me, Other);
-        _node = await TestNode.StartAsync(
-            fixture, _plane, Me, StoredCluster.Configure, ("Storage:ConnectionString", _cluster.ConnectionString));
+        _plane = await TestControlPlane.StartAsync(fixture);
+        _plane.AddNode(Other);
+        _node = await TestNode.StartAsync(fixture, _plane, Me);
+        await _node.JoinedAsync();
     }
 
     public async Task DisposeAsync()
@@ -44,10 +43,10 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
         var moved = NodeFixture.NewChannel();
         await LeadAndAppendAsync(_channel, 1);
         await LeadAndAppendAsync(moved, 1);
-        await PutAsync(moved, Other, 2);
+        Put(moved, Other, 2);
         await Eventually.HoldsAsync(() => Channels.Find(moved) is null, "the moved channel is closed");
 
-        await DeleteAsync();
+        Delete();
 
         await Eventually.HoldsAsync(async () => !await HasSeriesAsync(), "its series are gone");
         await SlotIsReleasedAsync();
@@ -58,11 +57,11 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
     [Fact]
     public async Task A_replica_drops_the_series_and_the_follower_of_a_deleted_channel()
     {
-        await PutAsync(_channel, Other, 3, new ReplicaState(Me, ReplicaMode.Sync, default, 0));
+        Put(_channel, Other, 3, new ReplicaState(Me, ReplicaMode.Sync, default, 0));
         await Eventually.HoldsAsync(HasSeriesAsync, "it follows");
         var follower = WeakFollower();
 
-        await DeleteAsync();
+        Delete();
 
         await Eventually.HoldsAsync(async () => !await HasSeriesAsync(), "its series are gone");
         await Eventually.HoldsAsync(
@@ -78,7 +77,7 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task The_log_refuses_a_late_open_request_after_the_slot_is_released()
     {
         await LeadAndAppendAsync(_channel, 2);
-        await DeleteAsync();
+        Delete();
         await SlotIsReleasedAsync();
 
         var late = _node.PostAsync($"channels/{_channel}/open", new OpenChannelRequest(2), _node.Control);
@@ -92,7 +91,7 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_channel_that_is_created_again_is_led_and_counted_from_zero()
     {
         await LeadAndAppendAsync(_channel, 1);
-        await DeleteAsync();
+        Delete();
         await SlotIsReleasedAsync();
 
         await LeadAndAppendAsync(_channel, 2);
@@ -102,12 +101,12 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
 
     private async Task LeadAndAppendAsync(string channel, long term)
     {
-        await PutAsync(channel, Me, term);
+        Put(channel, Me, term);
         await _node.LeadsAsync(channel, term);
         await _node.AppendAsync(channel, "one");
     }
 
-    private Task PutAsync(string channel, string leader, long term, params ReplicaState[] replicas) => _cluster.ChangeAsync(s => s with
+    private void Put(string channel, string leader, long term, params ReplicaState[] replicas) => _plane.Change(s => s with
     {
         Channels = new Dictionary<string, ChannelState>(s.Channels, StringComparer.Ordinal)
         {
@@ -115,8 +114,8 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
         },
     });
 
-    private Task DeleteAsync() =>
-        _cluster.ChangeAsync(s => s with { Channels = s.Channels.Where(c => c.Key != _channel).ToDictionary(StringComparer.Ordinal) });
+    private void Delete() =>
+        _plane.Change(s => s with { Channels = s.Channels.Where(c => c.Key != _channel).ToDictionary(StringComparer.Ordinal) });
 
     private Task SlotIsReleasedAsync() => Eventually.HoldsAsync(() => Channels.TermSeen(_channel) == 0, "its slot is released");
 

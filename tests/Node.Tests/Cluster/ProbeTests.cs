@@ -1,9 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Detection;
-using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
@@ -24,23 +22,10 @@ public sealed class ProbeTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         // The kernel accepts connections, as for a frozen process.
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Watch = new WatchRules(600_000, 10_000) { PingTimeoutMs = pingTimeoutMs };
-        var cluster = await StoredCluster.CreateAsync(fixture, "node-1");
-        await using var node = await TestNode.StartAsync(
-            fixture, plane, "node-1", StoredCluster.Configure, ("Storage:ConnectionString", cluster.ConnectionString));
-        await cluster.ChangeAsync(state => state with
-        {
-            Nodes = new Dictionary<string, NodeState>(StringComparer.Ordinal)
-            {
-                ["node-1"] = new(node.Client.BaseAddress!, 1),
-                ["silent"] = new(new Uri($"http://{silent.LocalEndpoint}/"), 1),
-            },
-        });
-        await Eventually.HoldsAsync(
-            () => node.Services.GetRequiredService<Membership>().IsReady
-                && node.Services.GetRequiredService<ICluster>().Known?.Version == cluster.State.Version,
-            "it has joined, and knows the state");
+        await using var plane = await TestControlPlane.StartAsync(fixture, ("Failover:PingTimeoutMs", $"{pingTimeoutMs}"));
+        plane.AddNode("silent", new Uri($"http://{silent.LocalEndpoint}/"));
+        await using var node = await TestNode.StartAsync(fixture, plane);
+        await Eventually.HoldsAsync(() => node.Services.GetRequiredService<Membership>().IsReady, "it has joined, and knows the state");
 
         // A witness that is slow itself gives no result.
         await Eventually.HoldsAsync(
@@ -54,7 +39,7 @@ public sealed class ProbeTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData("node=node-1&timeoutMs=3001")]
     public async Task A_query_that_names_no_node_or_waits_too_long_is_rejected(string query)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
 
         await TestNode.ProblemAsync(node.Client.GetAsync($"probe?{query}"), ApiErrorCode.InvalidArgument);

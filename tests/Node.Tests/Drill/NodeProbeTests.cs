@@ -3,13 +3,14 @@ using Baton.Core.Drill;
 using Baton.Core.Mirror;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
+using Microsoft.AspNetCore.Http;
 
 namespace Baton.Node.Tests.Drill;
 
 /// <summary>A node of cluster a probes cluster b.</summary>
 public sealed class NodeProbeTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     private CatalogueScene _a = null!;
     private CatalogueScene _b = null!;
@@ -47,10 +48,11 @@ public sealed class NodeProbeTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.True(result is { PeerProblem: not null, IsTokenRejected: false });
     }
 
-    // The control plane of these tests has no route for them.
     [Fact]
     public async Task Reports_that_the_control_plane_rejects_are_a_problem_only_with_a_witness()
     {
+        _a.Plane.Tap("WitnessReport").Response = Results.NotFound();
+
         Assert.Null((await ProbeAsync(Request)).ReportProblem);
         Assert.Contains("responded 404", (await ProbeAsync(Request with { HasWitness = true })).ReportProblem, StringComparison.Ordinal);
     }

@@ -168,7 +168,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     public async Task Nothing_is_written_or_advertised_while_a_node_does_not_know_the_protocol()
     {
         await using var scene = new CoordinatorScene(await CatalogueScene.StartAsync(fixture, nodes: 0));
-        scene.Cluster.Plane.DropsConsumerProtocol = true;
+        scene.Cluster.Plane.IsUpgraded = false;
         await scene.Cluster.AddConfiguredAsync("n1", _ => { });
         await scene.Cluster.KnownByAllAsync();
 
@@ -185,7 +185,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     {
         await using var a = await StartAsync(1, ("Cluster:Id", "a"));
         await using var b = await CoordinatorScene.StartAsync(fixture, 1, ("Cluster:Id", "b"));
-        b.Cluster.Plane.TakesTopics = true;
+        b.Cluster.Plane.TopicCreations.IsDown = false;
         await a.MirrorToAsync(b);
         a.ChangeMirroring(standing => standing with { MaxLagMs = 0 });
         var consumer = new TestConsumer(a, "m");
@@ -221,7 +221,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     {
         await using var a = await StartAsync(1, ("Cluster:Id", "a"));
         await using var b = await CoordinatorScene.StartAsync(fixture, 1, ("Cluster:Id", "b"));
-        b.Cluster.Plane.TakesTopics = true;
+        b.Cluster.Plane.TopicCreations.IsDown = false;
         var consumer = new TestConsumer(a, "m");
         await consumer.JoinAsync();
         await a.MirrorToAsync(b);
@@ -263,7 +263,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     private async Task<CoordinatorScene> StartAsync(int nodes = 1, params (string Key, string Value)[] settings)
     {
         var scene = await CoordinatorScene.StartAsync(fixture, nodes, settings);
-        scene.Cluster.Plane.TakesTopics = true;
+        scene.Cluster.Plane.TopicCreations.IsDown = false;
         await TestProducer.CreateTopicAsync(scene.Cluster, 4);
         return scene;
     }

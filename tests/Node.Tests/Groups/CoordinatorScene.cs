@@ -23,7 +23,7 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
 {
     public const string Group = TestProducer.Group;
 
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     public CatalogueScene Cluster => cluster;
 
@@ -45,8 +45,8 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
 
     public static async Task<CoordinatorScene> StartAsync(NodeFixture fixture, int nodes, params (string Key, string Value)[] settings)
     {
-        var scene = new CoordinatorScene(await CatalogueScene.StartAsync(fixture, nodes: 0));
-        scene.Cluster.Plane.TakesTopics = false;
+        var scene = new CoordinatorScene(await CatalogueScene.StartAsync(fixture, nodes: 0, settings));
+        scene.Cluster.Plane.TopicCreations.IsDown = true;
         for (var i = 1; i <= nodes; i++)
         {
             await scene.Cluster.AddConfiguredAsync(
@@ -83,8 +83,8 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
     /// <summary>Makes this cluster, "a", the primary of "b".</summary>
     public async Task MirrorToAsync(CoordinatorScene b)
     {
-        b.Cluster.Plane.Mirroring = Standing("a", "a", cluster);
-        cluster.Plane.Mirroring = Standing(null, "b", b.Cluster);
+        b.Cluster.Plane.Replication = Standing("a", "a", cluster);
+        cluster.Plane.Replication = Standing(null, "b", b.Cluster);
         await Eventually.HoldsAsync(() => b.State.Mirror is not null, "b follows a");
 
         static ReplicateStanding Standing(string? source, string peer, CatalogueScene at) =>
@@ -93,8 +93,8 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
 
     public void ChangeMirroring(Func<MirrorStanding, MirrorStanding> change)
     {
-        var standing = cluster.Plane.Mirroring!;
-        cluster.Plane.Mirroring = standing with { Version = standing.Version + 1, Mirror = change(standing.Mirror!) };
+        var standing = cluster.Plane.Replication!;
+        cluster.Plane.Replication = standing with { Version = standing.Version + 1, Mirror = change(standing.Mirror!) };
     }
 
     public async Task FailOverAsync()

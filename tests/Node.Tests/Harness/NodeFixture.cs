@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using Azure.Data.Tables;
 using Baton.Storage;
+using Baton.Storage.Cluster;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
@@ -34,6 +36,9 @@ public class NodeFixture : IAsyncLifetime
     /// <summary>An account of its own, for a test of a log whose name is given.</summary>
     internal string NewAccount() => _accounts.NewAccount();
 
+    /// <summary>An account without a cluster, for the tables of the next one.</summary>
+    internal virtual Task<string> NewClusterAccountAsync() => Task.FromResult(NewAccount());
+
     /// <summary>The storage of an account's logs.</summary>
     internal IWalStorage Logs(string? account = null) => _logs.GetOrAdd(account ?? ConnectionString, OpenLogs);
 
@@ -54,6 +59,18 @@ public class NodeFixture : IAsyncLifetime
 /// <summary>Keeps the logs in the account too: for tests of what is stored, and for those that share a log with another process.</summary>
 public sealed class AzureNodeFixture : NodeFixture
 {
+    /// <summary>A node has one account, so each test's cluster replaces the last beside the logs.</summary>
+    internal override async Task<string> NewClusterAccountAsync()
+    {
+        var tables = new TableServiceClient(ConnectionString);
+        foreach (var table in new[] { TableNames.ClusterState, TableNames.Nodes, TableNames.ReplicateConfig })
+        {
+            await tables.DeleteTableAsync(table);
+        }
+
+        return ConnectionString;
+    }
+
     private protected override IWalStorage OpenLogs(string account) =>
         new AzureWalStorage(BatonStorage.Open(new StorageOptions { ConnectionString = account }));
 }

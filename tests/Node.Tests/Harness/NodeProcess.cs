@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Baton.Cluster.Tests.Platform;
 using Baton.Core.Api;
 using Baton.DevHost.Processes;
 
@@ -37,7 +38,7 @@ internal sealed class NodeProcess : IAsyncDisposable
         }
     }
 
-    public static async Task<NodeProcess> StartAsync(NodeFixture fixture, ScriptedControlPlane plane, string id, params (string Key, string Value)[] settings)
+    public static async Task<NodeProcess> StartAsync(TestControlPlane plane, string id, params (string Key, string Value)[] settings)
     {
         var environment = new Dictionary<string, string>(StringComparer.Ordinal)
         {
@@ -48,8 +49,8 @@ internal sealed class NodeProcess : IAsyncDisposable
             ["Cluster__Secret"] = TestNode.ControlSecret,
             ["Cluster__ClientSecret"] = TestNode.ClientSecret,
             ["ControlPlane__Url"] = plane.Address.ToString(),
-            ["ControlPlane__Key"] = ScriptedControlPlane.Key,
-            ["Storage__ConnectionString"] = fixture.ConnectionString,
+            ["ControlPlane__Key"] = HttpFunctions.FunctionKey,
+            ["Storage__ConnectionString"] = plane.Account,
             ["ExitWhenStdinCloses"] = "true",
         };
         foreach (var (key, value) in settings)
@@ -83,12 +84,10 @@ internal sealed class NodeProcess : IAsyncDisposable
         return await _http.SendAsync(request);
     }
 
-    /// <summary>Makes it lead a channel by a command: it has no tables in which to read its assignments.</summary>
-    public async Task OpenAsync(string channel, long term)
-    {
-        await Eventually.HoldsAsync(() => Lines.Any(l => l.Contains("joined as incarnation", StringComparison.Ordinal)), "it has joined");
-        await TestNode.OkAsync<ChannelStatus>(SendAsync(HttpMethod.Post, $"channels/{channel}/open", new OpenChannelRequest(term)));
-    }
+    /// <summary>Waits until it leads a channel.</summary>
+    public Task LeadsAsync(string channel) => Eventually.HoldsAsync(
+        async () => (await TestNode.OkAsync<ChannelStatus>(SendAsync(HttpMethod.Get, $"channels/{channel}/status"))).Role == "leader",
+        $"it leads {channel}");
 
     public Task TerminateAsync() => _process.TerminateAsync(CancellationToken.None);
 

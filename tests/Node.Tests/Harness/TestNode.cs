@@ -2,11 +2,17 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
+using Azure.Core;
+using Azure.Data.Tables;
+using Baton.Cluster.Tests.Platform;
 using Baton.Core.Api;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
+using Baton.Node.Leadership;
+using Baton.Node.Tests.Status;
+using Baton.Storage;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Baton.Testing;
@@ -19,20 +25,23 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Tests.Harness;
 
-/// <summary>A whole node in this process: real Kestrel on a free port, the fixture's storage, the scripted control plane.</summary>
+/// <summary>A whole node in this process: real Kestrel on a free port, the fixture's logs, and the tables of a control plane.</summary>
 internal sealed class TestNode : IAsyncDisposable
 {
     public const string ClusterId = "b";
     public const string ControlSecret = "control-secret-of-the-test";
     public const string ClientSecret = "client-secret-of-the-test";
+    public const string ReplicationSecret = "replication-secret-of-the-test";
 
     private readonly WebApplication _app;
+    private readonly TestControlPlane _plane;
     private readonly TempFolder _replicas;
     private readonly OwnNodes _nodes;
 
-    private TestNode(WebApplication app, string id, TempFolder replicas)
+    private TestNode(WebApplication app, TestControlPlane plane, string id, TempFolder replicas)
     {
-        (_app, _replicas) = (app, replicas);
+        (_app, _plane, _replicas) = (app, plane, replicas);
+        Instance = app.Services.GetRequiredService<Membership>().Instance;
         Id = id;
         var address = new Uri(app.Urls.First());
         Client = NewClient(address, ClientSecret);
@@ -53,6 +62,12 @@ internal sealed class TestNode : IAsyncDisposable
 
     public string Id { get; }
 
+    /// <summary>Tells this process from others with the same id.</summary>
+    public string Instance { get; }
+
+    /// <summary>A test that needs it from the node's start on registers its own.</summary>
+    public TableTap Tables => Services.GetRequiredService<TableTap>();
+
     public HttpClient Client { get; }
 
     public HttpClient Control { get; }
@@ -61,14 +76,18 @@ internal sealed class TestNode : IAsyncDisposable
 
     public IServiceProvider Services => _app.Services;
 
-    public static Task<TestNode> StartAsync(NodeFixture fixture, ScriptedControlPlane plane, string id = "node-1", params (string Key, string Value)[] settings) =>
+    public static Task<TestNode> StartAsync(
+        NodeFixture fixture, TestControlPlane plane, string id = "node-1", params (string Key, string Value)[] settings) =>
         StartAsync(fixture, plane, id, configure: null, settings);
 
-    public static Task<TestNode> StartAsync(NodeFixture fixture, ScriptedControlPlane plane, string id, StorageFault? fault, params (string Key, string Value)[] settings) =>
+    public static Task<TestNode> StartAsync(
+        NodeFixture fixture, TestControlPlane plane, string id, StorageFault? fault, params (string Key, string Value)[] settings) =>
         StartAsync(fixture, plane, id, fault, TimeProvider.System, settings);
 
     /// <summary>A node whose clock the test sets.</summary>
-    public static Task<TestNode> StartAsync(NodeFixture fixture, ScriptedControlPlane plane, string id, StorageFault? fault, TimeProvider time, params (string Key, string Value)[] settings) =>
+    public static Task<TestNode> StartAsync(
+        NodeFixture fixture, TestControlPlane plane, string id, StorageFault? fault, TimeProvider time,
+        params (string Key, string Value)[] settings) =>
         StartAsync(
             fixture,
             plane,
@@ -83,11 +102,12 @@ internal sealed class TestNode : IAsyncDisposable
             },
             settings);
 
-    public static Task<TestNode> StartAsync(NodeFixture fixture, ScriptedControlPlane plane, string id, Action<WebApplicationBuilder>? configure, params (string Key, string Value)[] settings) =>
-        StartAsync(fixture, plane.Address, id, configure, settings);
-
-    /// <summary>A node of any control plane that takes <see cref="ScriptedControlPlane.Key"/>.</summary>
-    public static async Task<TestNode> StartAsync(NodeFixture fixture, Uri plane, string id, Action<WebApplicationBuilder>? configure, params (string Key, string Value)[] settings)
+    public static async Task<TestNode> StartAsync(
+        NodeFixture fixture,
+        TestControlPlane plane,
+        string id,
+        Action<WebApplicationBuilder>? configure,
+        params (string Key, string Value)[] settings)
     {
         var values = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase)
         {
@@ -95,15 +115,16 @@ internal sealed class TestNode : IAsyncDisposable
             ["Node:ListenPort"] = "0",
             ["Node:HeartbeatIntervalMs"] = "50",
             ["Node:SlowReadMs"] = "600000",
+            ["Node:RejoinTimeoutMs"] = "3600000",
 
             // A control plane that a test has silenced does not say goodbye either.
             ["Node:DrainTimeoutMs"] = "300",
-            ["Cluster:Id"] = ClusterId,
+            ["Cluster:Id"] = plane.ClusterId,
             ["Cluster:Secret"] = ControlSecret,
             ["Cluster:ClientSecret"] = ClientSecret,
-            ["ControlPlane:Url"] = plane.ToString(),
-            ["ControlPlane:Key"] = ScriptedControlPlane.Key,
-            ["Storage:ConnectionString"] = fixture.ConnectionString,
+            ["ControlPlane:Url"] = plane.Address.ToString(),
+            ["ControlPlane:Key"] = HttpFunctions.FunctionKey,
+            ["Storage:ConnectionString"] = plane.Account,
         };
         // Its own unless the test gives it one, in which it then finds what an earlier node has left.
         var replicas = new TempFolder();
@@ -117,31 +138,66 @@ internal sealed class TestNode : IAsyncDisposable
         {
             builder.Logging.ClearProviders();
             builder.Configuration.AddInMemoryCollection(values);
-            builder.Services.AddSingleton<ICluster>(_ => new ScriptedCluster(plane, id));
+            builder.Services.AddSingleton<TableTap>();
+            builder.Services.AddSingleton<StorageClientSetup>(s => client =>
+            {
+                if (client is TableClientOptions)
+                {
+                    client.Transport = ModelAccounts.TransportTo(plane.Account)!;
+                    client.AddPolicy(s.GetRequiredService<TableTap>(), HttpPipelinePosition.PerCall);
+                }
+            });
             configure?.Invoke(builder);
 
             // With logs in the account the node keeps its own storage clients, unless the test intercepts their calls.
             if (fixture is not AzureNodeFixture || builder.Services.Any(s => s.ServiceType == typeof(ILogInterceptor)))
             {
                 builder.Services.AddSingleton(s => new WalStore(
-                    new InterceptedLogs(fixture.Logs(values["Storage:ConnectionString"]), s.GetService<ILogInterceptor>()),
+                    new InterceptedLogs(fixture.Logs(plane.LogAccount), s.GetService<ILogInterceptor>()),
                     s.GetRequiredService<IOptions<WalOptions>>().Value,
                     s.GetRequiredService<TimeProvider>(),
                     s.GetRequiredService<ILoggerFactory>()));
             }
         });
+        plane.PrepareRestart(id);
         await app.StartAsync();
-        return new TestNode(app, id, replicas);
+        return new TestNode(app, plane, id, replicas);
     }
 
     /// <summary>A node that leads <paramref name="channel"/> at <paramref name="term"/>, from its join on.</summary>
-    public static async Task<TestNode> LeadingAsync(NodeFixture fixture, ScriptedControlPlane plane, string channel, long term = 1, string id = "node-1", params (string Key, string Value)[] settings)
+    public static async Task<TestNode> LeadingAsync(
+        NodeFixture fixture, TestControlPlane plane, string channel, long term = 1, string id = "node-1",
+        params (string Key, string Value)[] settings)
     {
-        plane.Assign(id, new Assignment(channel, "leader", term, null));
+        plane.Assign(id, term, channel);
         var node = await StartAsync(fixture, plane, id, settings);
         await node.LeadsAsync(channel, term);
         return node;
     }
+
+    public Task JoinedAsync() => Eventually.HoldsAsync(() => Services.GetRequiredService<Membership>().Incarnation > 0, $"{Id} has joined");
+
+    /// <summary>Waits until the node has read the cluster state as it is now.</summary>
+    public Task ReadsStateAsync()
+    {
+        var version = _plane.State.Version;
+        return Eventually.HoldsAsync(() => Services.GetRequiredService<ICluster>().Known?.Version >= version, $"{Id} has read the state");
+    }
+
+    /// <summary>Waits for this many more heartbeats.</summary>
+    public Task HeartbeatsAsync(int count)
+    {
+        var wanted = Tables.Heartbeats + count;
+        return Eventually.HoldsAsync(() => Tables.Heartbeats >= wanted, $"{Id} writes {count} more heartbeats");
+    }
+
+    /// <summary>Waits until the node's metrics count at least this many calls of one kind to its cluster.</summary>
+    public Task CalledAsync(string call, int count, string outcome = "ok") =>
+        Eventually.HoldsAsync(async () => await CountCallsAsync(call, outcome) >= count, $"{count} {call} calls of {Id} are {outcome}");
+
+    public async Task<int> CountCallsAsync(string call, string outcome = "ok") => (int)PrometheusText
+        .Parse(await Client.GetStringAsync("metrics"))
+        .Value("baton_node_control_plane_calls_total", ("call", call), ("outcome", outcome));
 
     /// <summary>Waits until the node leads a channel.</summary>
     public Task LeadsAsync(string channel, long term) =>
@@ -209,11 +265,15 @@ internal sealed class TestNode : IAsyncDisposable
         return problem;
     }
 
-    public Task StopAsync() => _app.StopAsync();
+    public Task StopAsync()
+    {
+        _plane.RejectJoinsOf(this);
+        return _app.StopAsync();
+    }
 
     public async ValueTask DisposeAsync()
     {
-        await _app.StopAsync();
+        await StopAsync();
         await _app.DisposeAsync();
         Links.Dispose();
         _nodes.Dispose();

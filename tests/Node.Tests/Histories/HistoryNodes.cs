@@ -14,13 +14,13 @@ namespace Baton.Node.Tests.Histories;
 internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 {
     private readonly NodeFixture _fixture;
-    private readonly ScriptedControlPlane _plane;
+    private readonly TestControlPlane _plane;
     private readonly Seat[] _seats = [new("node-1"), new("node-2")];
     private int _leader;
     private bool _oldLives;
     private long _term;
 
-    private HistoryNodes(NodeFixture fixture, ScriptedControlPlane plane) => (_fixture, _plane) = (fixture, plane);
+    private HistoryNodes(NodeFixture fixture, TestControlPlane plane) => (_fixture, _plane) = (fixture, plane);
 
     public string Channel { get; private set; } = "";
 
@@ -36,8 +36,8 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 
     public static async Task<HistoryNodes> StartAsync(NodeFixture fixture, bool journal)
     {
-        var nodes = new HistoryNodes(fixture, await ScriptedControlPlane.StartAsync());
-        nodes._plane.UsesJournal = journal;
+        var nodes = new HistoryNodes(fixture, await TestControlPlane.StartAsync(fixture));
+        nodes._plane.IsUpgraded = journal;
         foreach (var seat in nodes._seats)
         {
             seat.Node = await nodes.StartAsync(seat);
@@ -134,7 +134,6 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 
     private async Task<TestNode> StartAsync(Seat seat)
     {
-        var joins = _plane.Joins.Count;
         var node = await TestNode.StartAsync(
             _fixture,
             _plane,
@@ -144,10 +143,11 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
                 // A snapshot every few records is below what settings allow.
                 builder.Services.RemoveAll<IValidateOptions<NodeSettings>>();
                 builder.Services.AddSingleton<TimeProvider>(seat.Clock);
+                builder.Services.AddSingleton(new TableTap { IsDown = true });
             },
             ("Node:SnapshotEveryRecords", "5"),
             ("Node:HeartbeatIntervalMs", "600000"));
-        await Eventually.HoldsAsync(() => _plane.Joins.Count > joins, $"{seat.Id} has joined");
+        await node.JoinedAsync();
         return node;
     }
 

@@ -17,7 +17,7 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     [Fact]
     public async Task A_node_has_no_background_work_outside_the_runner_and_stops_its_membership_before_what_that_uses()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1");
 
         var hosted = node.Services.GetServices<IHostedService>().Select(s => s.GetType())
@@ -34,7 +34,7 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     public async Task A_new_job_that_fails_is_in_the_status_and_the_metrics_until_it_succeeds()
     {
         var job = new FailingJob();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, "n1", b => b.Services.AddSingleton(job).AddJobs<FailingJob>());
 
         var problem = await ReportedAsync(node, "new");
@@ -68,7 +68,7 @@ public sealed class NodeJobsTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         var responds = new TaskCompletionSource();
         using var disk = new ModelReplicaDisk { Gate = responds.Task };
         using var store = new ReplicaStore(disk, new ReplicaLogOptions(), new HastyTime(), NullLogger.Instance);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, "n1", b => b.Services.AddSingleton(store));
 
         Assert.EndsWith("does not respond.", (await ReportedAsync(node, "replica-disk")).Cause, StringComparison.Ordinal);

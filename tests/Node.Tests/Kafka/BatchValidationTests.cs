@@ -148,8 +148,11 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
     public async Task A_leader_writes_no_batch_before_its_metadata_has_the_topic()
     {
         await CreateAsync(("cleanup.policy", "compact"));
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var early = await TestNode.LeadingAsync(fixture, plane, Channel);
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, Channel);
+        await using var early = await TestNode.StartAsync(
+            fixture, plane, "node-1", builder => builder.Services.AddSingleton(new TableTap { IsDown = true }));
+        await early.LeadsAsync(Channel, 1);
 
         await TestNode.ProblemAsync(SendAsync(early, Batch((1, null))), ApiErrorCode.Unavailable);
         early.Services.GetRequiredService<MetadataCopy>().Publish(Node.Services.GetRequiredService<MetadataCopy>().State);

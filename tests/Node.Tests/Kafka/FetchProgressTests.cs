@@ -71,8 +71,8 @@ public sealed class FetchProgressTests(NodeFixture fixture) : IClassFixture<Node
     {
         var (slow, fast) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
         var storage = new HeldReads(slow);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("n", new Assignment(slow, "leader", 1, null), new Assignment(fast, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("n", term: 1, slow, fast);
         await using var node = await TestNode.StartAsync(
             fixture, plane, "n", b => b.Services.AddSingleton<ILogInterceptor>(storage),
             ("Node:SlowReadMs", "100"), ("Node:MaxRecentBytes", "0"));

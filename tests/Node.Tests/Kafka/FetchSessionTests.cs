@@ -12,12 +12,12 @@ namespace Baton.Node.Tests.Kafka;
 public sealed class FetchSessionTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
     private readonly string _channel = NodeFixture.NewChannel();
-    private ScriptedControlPlane _plane = null!;
+    private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
     public async Task InitializeAsync()
     {
-        _plane = await ScriptedControlPlane.StartAsync();
+        _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel);
         await _node.AppendAsync(_channel, new string('x', 1_000));
     }

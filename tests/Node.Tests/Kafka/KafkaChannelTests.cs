@@ -16,12 +16,12 @@ namespace Baton.Node.Tests.Kafka;
 public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
     private readonly string _channel = NodeFixture.NewChannel();
-    private ScriptedControlPlane _plane = null!;
+    private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
     public async Task InitializeAsync()
     {
-        _plane = await ScriptedControlPlane.StartAsync();
+        _plane = await TestControlPlane.StartAsync(fixture);
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel);
     }
 
@@ -115,7 +115,6 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
         await EndAsync(await BeginAsync("rolled back"), "rollback");
         var before = (await FetchAsync(3)).Head;
         await _node.DisposeAsync();
-        _plane.Assign("node-1", new Assignment(_channel, "leader", 2, null));
         _node = await TestNode.LeadingAsync(fixture, _plane, _channel, term: 2);
 
         Assert.Equal((5, 3), (before.EndLsn, before.StableLsn));
@@ -333,7 +332,7 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private async Task LeadAsync(long term, params string[] channels)
     {
-        _plane.Assign("node-1", [.. channels.Select(c => new Assignment(c, "leader", term, null))]);
+        _plane.Assign("node-1", term, channels);
         foreach (var channel in channels)
         {
             await _node.LeadsAsync(channel, term);

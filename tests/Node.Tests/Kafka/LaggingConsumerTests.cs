@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Time;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
@@ -37,11 +36,12 @@ public sealed class LaggingConsumerTests(NodeFixture fixture) : IClassFixture<No
         await first.CheckpointAsync();
         if (hasReplica)
         {
-            scene.AssignFollower(first);
+            scene.AssignFollower();
             await scene.FollowsAsync(next, Messages + 1);
         }
 
         var wanted = Assert.Single(scene.OpenStore().ReadAsync(scene.Channel, 230, 230, default).ToBlockingEnumerable());
+        first.Tables.IsDown = true;
         await LeadAsync(next, 2);
         var log = next.Services.GetRequiredService<ChannelTable>().Led(scene.Channel).Kafka;
 
@@ -58,7 +58,7 @@ public sealed class LaggingConsumerTests(NodeFixture fixture) : IClassFixture<No
 
         Task LeadAsync(TestNode node, long term)
         {
-            scene.Plane.Assign(node.Id, new Assignment(scene.Channel, Assignments.Leader, term, null));
+            scene.Plane.Assign(node.Id, term, scene.Channel);
             return node.LeadsAsync(scene.Channel, term);
         }
     }

@@ -19,7 +19,7 @@ public sealed class LargestBatchTests(AzureNodeFixture fixture) : IClassFixture<
         await using (var leader = await scene.LeadAsync())
         {
             var stored = await AppendAsync(leader, scene.Channel);
-            scene.AssignFollower(leader);
+            scene.AssignFollower();
             await using var follower = await scene.StartFollowerAsync();
             await scene.FollowsAsync(follower, stored);
 

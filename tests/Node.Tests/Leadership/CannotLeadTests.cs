@@ -1,5 +1,3 @@
-using System.Collections.Concurrent;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Edge.Queues;
 using Baton.Node.Channels;
@@ -21,32 +19,32 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         var (bad, good) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
         var fault = new StorageFault { Kind = LogCallKind.Seal };
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         await using (var former = await TestNode.LeadingAsync(fixture, plane, bad, id: "node-0"))
         {
             await former.AppendAsync(bad, "earlier");
         }
 
-        plane.Assign("node-1", new Assignment(good, "leader", 1, null));
+        plane.Assign("node-1", term: 1, good);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. FewAttempts, ("Node:OpenGiveUpMs", "60000")]);
         await node.LeadsAsync(good, 1);
         fault.Broken = true;
-        plane.Assign("node-1", new Assignment(good, "leader", 1, null), new Assignment(bad, "leader", 7, null));
-        await Eventually.HoldsAsync(() => !plane.Failures.IsEmpty, "it reports itself");
-        var beats = plane.Beats.Count;
-        await Eventually.HoldsAsync(() => plane.Beats.Count >= beats + 5, "it beats on");
+        plane.Assign("node-1", term: 7, bad);
+        await Eventually.HoldsAsync(() => !plane.Queue.Reports.IsEmpty, "it reports itself");
+        await node.HeartbeatsAsync(5);
         fault.Broken = false;
 
-        var (nodeId, report) = Assert.Single(plane.Failures);
-        Assert.Equal(("node-1", new ChannelAtTerm(bad, 7), 1L, "node-1"), (nodeId, Assert.Single(report.Leaderships!), report.Incarnation, report.ObservedBy));
+        var report = Assert.Single(plane.Queue.Reports);
+        Assert.Equal(
+            ("node-1", new ChannelAtTerm(bad, 7), 1L, "node-1"),
+            (report.NodeId, Assert.Single(report.Leaderships!), report.Incarnation, report.ObservedBy));
         Assert.True(Names.IsValidId(report.EventId));
         Assert.InRange(report.Reason.Length, 1, 1_000);
-        plane.Assign("node-1", new Assignment(good, "leader", 1, null));
         await using var next = await TestNode.LeadingAsync(fixture, plane, bad, term: 8, id: "node-2");
         Assert.Equal(2, (await next.AppendAsync(bad, "served")).FirstLsn);
         Assert.Equal(1, (await node.AppendAsync(good, "kept")).FirstLsn);
-        Assert.Single(plane.Joins, j => j.NodeId == "node-1");
+        Assert.Equal(1, plane.JoinsOf("node-1"));
     }
 
     [Fact]
@@ -54,15 +52,15 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         var channel = NodeFixture.NewChannel();
         var away = TablesAway();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, away, ("Node:OpenGiveUpMs", "300"));
         var since = System.Diagnostics.Stopwatch.GetTimestamp();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
-        await Eventually.HoldsAsync(() => !plane.Failures.IsEmpty, "it reports itself");
+        plane.Assign("node-1", term: 1, channel);
+        await Eventually.HoldsAsync(() => !plane.Queue.Reports.IsEmpty, "it reports itself");
         Assert.InRange(System.Diagnostics.Stopwatch.GetElapsedTime(since).TotalMilliseconds, 300, double.MaxValue);
         var refused = away.Dropped;
         await Eventually.HoldsAsync(() => away.Dropped > refused + 4, "it tries on");
-        Assert.Single(plane.Failures);
+        Assert.Single(plane.Queue.Reports);
 
         // Nobody else was there to lead it.
         away.Broken = false;
@@ -70,9 +68,9 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Single(plane.Joins);
 
         away.Broken = true;
-        plane.Assign("node-1", new Assignment(channel, "leader", 2, null));
-        await Eventually.HoldsAsync(() => plane.Failures.Count == 2, "the next term is another report");
-        Assert.Equal([new ChannelAtTerm(channel, 2)], plane.Failures.Last().Report.Leaderships!);
+        plane.Assign("node-1", term: 2, channel);
+        await Eventually.HoldsAsync(() => plane.Queue.Reports.Count == 2, "the next term is another report");
+        Assert.Equal([new ChannelAtTerm(channel, 2)], plane.Queue.Reports.Last().Leaderships!);
     }
 
     [Fact]
@@ -80,33 +78,31 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         var channel = NodeFixture.NewChannel();
         var away = TablesAway();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesFailures = false;
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Queue.IsDown = true;
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await StartAsync(plane, away, ("Node:OpenGiveUpMs", "10"));
-        await Eventually.HoldsAsync(() => plane.Failures.Count >= 3, "it says so again");
-        plane.TakesFailures = true;
-        var said = plane.Failures.Count;
-        await Eventually.HoldsAsync(() => plane.Failures.Count > said, "it is taken");
-        said = plane.Failures.Count;
-        var beats = plane.Beats.Count;
-        await Eventually.HoldsAsync(() => plane.Beats.Count >= beats + 5, "it beats on");
-        Assert.InRange(plane.Failures.Count, said, said + 1);
-        Assert.Single(plane.Failures.Select(f => f.Report.EventId).Distinct());
+        await Eventually.HoldsAsync(() => plane.Queue.Reports.Count >= 3, "it says so again");
+        plane.Queue.IsDown = false;
+        var said = plane.Queue.Reports.Count;
+        await Eventually.HoldsAsync(() => plane.Queue.Reports.Count > said, "it is taken");
+        said = plane.Queue.Reports.Count;
+        await node.HeartbeatsAsync(5);
+        Assert.InRange(plane.Queue.Reports.Count, said, said + 1);
+        Assert.Single(plane.Queue.Reports.Select(f => f.EventId).Distinct());
     }
 
     [Fact]
     public async Task It_is_said_twenty_times_at_most()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesFailures = false;
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Queue.IsDown = true;
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await StartAsync(plane, TablesAway(), ("Node:OpenGiveUpMs", "10"), ("Node:HeartbeatIntervalMs", "10"));
-        await Eventually.HoldsAsync(() => plane.Failures.Count == 20, "it says so");
-        var beats = plane.Beats.Count;
-        await Eventually.HoldsAsync(() => plane.Beats.Count >= beats + 20, "it beats on");
-        Assert.Equal(20, plane.Failures.Count);
+        await Eventually.HoldsAsync(() => plane.Queue.Reports.Count == 20, "it says so");
+        await node.HeartbeatsAsync(20);
+        Assert.Equal(20, plane.Queue.Reports.Count);
     }
 
     [LongFact]
@@ -115,8 +111,8 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
         // The queue itself: where an answer may come too late, a report is rightly repeated.
         const int Channels = 10_000;
         var urgent = new UrgentQueue();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", [.. Enumerable.Range(0, Channels).Select(i => new Assignment($"many-{i}", "leader", 3, null))]);
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 3, [.. Enumerable.Range(0, Channels).Select(i => $"many-{i}")]);
         await using var node = await StartAsync(
             plane,
             TablesAway(),
@@ -129,7 +125,8 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         // Each round goes out after an answered join or heartbeat, and only its last report is not full.
         var reports = urgent.Reports.ToList();
-        Assert.InRange(reports.Count, Channels / Leaderships.Max, (Channels / Leaderships.Max) + plane.Beats.Count + plane.Joins.Count);
+        var rounds = node.Tables.Heartbeats + plane.Joins.Count;
+        Assert.InRange(reports.Count, Channels / Leaderships.Max, (Channels / Leaderships.Max) + rounds);
         Assert.All(reports, r => Assert.True(Leaderships.AreValid(r.Leaderships!)));
         Assert.Equal(Channels, reports.SelectMany(r => r.Leaderships!).Distinct().Count());
         Assert.Equal(Channels, reports.Sum(r => r.Leaderships!.Count));
@@ -146,23 +143,22 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         var manifest = await fixture.OpenStore().ReadManifestAsync(channel, CancellationToken.None);
         await fixture.Logs().Segments.DeleteAsync(manifest!.Segments[^1].BlobName(channel), CancellationToken.None);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 2, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 2, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", ("Node:OpenGiveUpMs", "10"));
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<ChannelTable>().TermSeen(channel) == 2, "it has tried");
-        var beats = plane.Beats.Count;
-        await Eventually.HoldsAsync(() => plane.Beats.Count >= beats + 5, "it beats on");
-        Assert.Empty(plane.Failures);
+        await node.HeartbeatsAsync(5);
+        Assert.Empty(plane.Queue.Reports);
         Assert.Single(plane.Joins);
     }
 
     private static StorageFault TablesAway() => new() { Kind = LogCallKind.ReadRow, Broken = true };
 
-    private Task<TestNode> StartAsync(ScriptedControlPlane plane, StorageFault away, params (string, string)[] settings) =>
+    private Task<TestNode> StartAsync(TestControlPlane plane, StorageFault away, params (string, string)[] settings) =>
         StartAsync(plane, away, _ => { }, settings);
 
     private async Task<TestNode> StartAsync(
-        ScriptedControlPlane plane, StorageFault away, Action<IServiceCollection> add, params (string, string)[] settings)
+        TestControlPlane plane, StorageFault away, Action<IServiceCollection> add, params (string, string)[] settings)
     {
         var node = await TestNode.StartAsync(
             fixture,
@@ -172,17 +168,5 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
             [.. FewAttempts, .. settings]);
         await Eventually.HoldsAsync(() => !plane.Joins.IsEmpty, "it has joined");
         return node;
-    }
-
-    /// <summary>The queue of urgent messages, as a node with a connection to it has it.</summary>
-    private sealed class UrgentQueue : IMessageQueues
-    {
-        public ConcurrentQueue<UrgentFailoverMessage> Reports { get; } = new();
-
-        public Task SendAsync(string queue, string message, TimeSpan delay, CancellationToken cancellationToken)
-        {
-            Reports.Enqueue(JsonSerializer.Deserialize<UrgentFailoverMessage>(message, BatonJson.Options)!);
-            return Task.CompletedTask;
-        }
     }
 }

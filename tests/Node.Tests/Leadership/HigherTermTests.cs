@@ -6,7 +6,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
 
-/// <summary>A node that meets a term above its own reads its assignments at once. By itself it would not beat within the test.</summary>
+/// <summary>A node that meets a term above its own reads its assignments at once. Its heartbeats fail, so they tell it nothing.</summary>
 public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     private static readonly (string, string)[] Rarely = [("Node:HeartbeatIntervalMs", "60000"), ("Node:OpenWaitMs", "0")];
@@ -15,16 +15,15 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_request_by_a_route_of_a_higher_term_makes_it_ask_and_open()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 4, null));
+        plane.Assign(node.Id, term: 4, channel);
 
         using var answer = await GetAsync(node, $"channels/{channel}/messages", "4");
         Assert.Equal(421, (int)answer.StatusCode);
 
         await node.LeadsAsync(channel, 4);
-        Assert.Equal(2, plane.Reads);
-        Assert.Empty(plane.Beats);
+        Assert.Equal(2, await node.CountCallsAsync("assignments"));
     }
 
     [Theory]
@@ -33,16 +32,16 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_term_that_it_knows_makes_it_ask_for_nothing(string term)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, settings: Rarely);
+        node.Tables.FailsHeartbeats = true;
         var triggered = Triggered(node);
 
         Assert.True((await GetAsync(node, $"channels/{channel}/messages", term)).IsSuccessStatusCode);
         Assert.False(triggered.IsCompleted);
-        Assert.Empty(plane.Beats);
 
         // The leader itself may be behind as well.
-        plane.Assign(node.Id, new Assignment(channel, "leader", 3, null));
+        plane.Assign(node.Id, term: 3, channel);
         Assert.True((await GetAsync(node, $"channels/{channel}/status", "3")).IsSuccessStatusCode);
         await node.LeadsAsync(channel, 3);
     }
@@ -51,7 +50,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Many_requests_are_served_by_few_reads()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane);
         var since = Stopwatch.GetTimestamp();
         for (var i = 0; i < 20; i++)
@@ -62,10 +61,11 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
             }
         }
 
-        await Eventually.HoldsAsync(() => plane.Reads > 1, "it reads");
+        await node.CalledAsync("assignments", 2);
 
         // Counted before the time is taken: whatever comes in between was due by then. A timer may fire a little early.
-        var (reads, most) = (plane.Reads - 1, (Stopwatch.GetElapsedTime(since) / StateFollower.ReadInterval * 1.1) + 1);
+        var reads = await node.CountCallsAsync("assignments") - 1;
+        var most = (Stopwatch.GetElapsedTime(since) / StateFollower.ReadInterval * 1.1) + 1;
         Assert.True(reads <= most, $"{reads} reads, at most {most} were due");
     }
 
@@ -73,23 +73,22 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task After_a_failed_read_requests_cause_no_other_but_news_does()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane);
-        plane.TakesHeartbeats = false;
+        node.Tables.IsDown = true;
         using var first = await GetAsync(node, $"channels/{channel}/status", "9");
-        await Eventually.HoldsAsync(() => plane.Reads == 2, "it reads");
+        await node.CalledAsync("assignments", 1, "failed");
 
-        plane.TakesHeartbeats = true;
-        plane.Assign(node.Id, new Assignment(channel, "leader", 9, null));
+        node.Tables.IsDown = false;
+        plane.Assign(node.Id, term: 9, channel);
         for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < 4 * StateFollower.ReadInterval;)
         {
             using var next = await GetAsync(node, $"channels/{channel}/status", "9");
         }
 
-        Assert.Equal(2, plane.Reads);
+        Assert.Equal((1, 1), (await node.CountCallsAsync("assignments"), await node.CountCallsAsync("assignments", "failed")));
         await TestNode.OkAsync<OpenChannelsResponse>(node.PostAsync("channels/open", new OpenChannelsRequest([]), node.Control));
         await node.LeadsAsync(channel, 9);
-        Assert.Empty(plane.Beats);
     }
 
     [Theory]
@@ -103,7 +102,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_header_that_is_no_term_is_refused(string term)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Rarely);
         var triggered = Triggered(node);
 
@@ -114,7 +113,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
     [Fact]
     public async Task Nobody_without_a_secret_makes_it_ask()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane);
         var triggered = Triggered(node);
         using var request = new HttpRequestMessage(HttpMethod.Get, $"channels/{NodeFixture.NewChannel()}/status") { Headers = { { BatonHeaders.Term, "9" } } };
@@ -132,10 +131,11 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         return await node.Client.SendAsync(request);
     }
 
-    private async Task<TestNode> StartAsync(ScriptedControlPlane plane)
+    private async Task<TestNode> StartAsync(TestControlPlane plane)
     {
         var node = await TestNode.StartAsync(fixture, plane, "node-1", Rarely);
-        await Eventually.HoldsAsync(() => plane.Reads == 1, "it has joined");
+        node.Tables.FailsHeartbeats = true;
+        await node.CalledAsync("assignments", 1);
         return node;
     }
 }

@@ -12,7 +12,7 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_node_that_leads_nothing_says_so()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         var problem = await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", """{"messages":[{"payload":"YQ=="}]}"""), ApiErrorCode.NotLeader);
         Assert.Null(problem.Leader);
@@ -24,8 +24,9 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task NotLeader_names_the_leader_once_it_is_known()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Route = new RouteView(7, new Dictionary<string, RouteEntry>(StringComparer.Ordinal) { [channel] = new(new Uri("http://127.0.0.1:9/"), "node-9", 4) });
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.AddNode("node-9");
+        plane.Assign("node-9", term: 4, channel);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await Eventually.HoldsAsync(
             async () => (await TestNode.ProblemAsync(node.Client.GetAsync($"channels/{channel}/messages"), ApiErrorCode.NotLeader)).Leader is { NodeId: "node-9", Term: 4 },
@@ -36,7 +37,7 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_second_node_opens_at_a_higher_term_and_sees_the_same()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         string[] before;
         await using (var first = await TestNode.LeadingAsync(fixture, plane, channel))
         {
@@ -56,12 +57,11 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_deposed_node_answers_NotLeader_and_stops_serving()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var old = await TestNode.LeadingAsync(fixture, plane, channel);
         await old.AppendAsync(channel, "kept");
-        plane.TakesHeartbeats = false;
-        await using var second = await StartUnjoinedAsync(plane, "node-2");
-        await TestNode.OkAsync<ChannelStatus>(second.PostAsync($"channels/{channel}/open", new OpenChannelRequest(2), second.Control));
+        old.Tables.IsDown = true;
+        await using var second = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2");
 
         await TestNode.ProblemAsync(old.PostRawAsync($"channels/{channel}/messages", """{"messages":[{"payload":"YQ=="}]}"""), ApiErrorCode.NotLeader);
         await Eventually.HoldsAsync(async () => (await old.StatusAsync(channel)).Role == "none", "the deposed node lets go");
@@ -73,12 +73,11 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_deposed_node_reports_no_sequence_error_for_a_batch_that_follows_one_at_its_successor()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var old = await TestNode.LeadingAsync(fixture, plane, channel);
         await ProduceAsync(old, sequence: 0);
-        plane.TakesHeartbeats = false;
-        await using var second = await StartUnjoinedAsync(plane, "node-2");
-        await TestNode.OkAsync<ChannelStatus>(second.PostAsync($"channels/{channel}/open", new OpenChannelRequest(2), second.Control));
+        old.Tables.IsDown = true;
+        await using var second = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2");
         await ProduceAsync(second, sequence: 1);
 
         var failure = await Assert.ThrowsAsync<ApiException>(() => ProduceAsync(old, sequence: 2));
@@ -96,11 +95,11 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_long_poll_on_a_deposed_node_ends_with_NotLeader()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var poll = node.Client.GetAsync($"channels/{channel}/messages?waitMs=60000");
         await Eventually.HoldsAsync(() => node.WaitingReaders(channel) == 1, "the reader waits");
-        plane.Assign(node.Id);
+        plane.Unassign(node.Id);
         await TestNode.ProblemAsync(poll, ApiErrorCode.NotLeader);
     }
 
@@ -110,7 +109,7 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Opening_at_an_equal_or_older_term_is_a_conflict_and_changes_nothing(long term)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 3);
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/open", new OpenChannelRequest(term), node.Control), ApiErrorCode.Conflict);
         await using var other = await TestNode.StartAsync(fixture, plane, "node-2");
@@ -123,10 +122,10 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Open_at_a_higher_term_on_the_leader_itself_carries_on()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await node.AppendAsync(channel, "a");
-        plane.Assign(node.Id, new Assignment(channel, "leader", 5, null));
+        plane.Assign(node.Id, term: 5, channel);
         await node.LeadsAsync(channel, 5);
         Assert.Equal((2L, 5L), await FirstAndTermAsync(node.AppendAsync(channel, "b")));
         Assert.Equal(["a", "b"], await node.TextsAsync(channel));
@@ -136,7 +135,7 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Close_ends_serving_and_refuses_a_lower_term()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 3);
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/close", new CloseChannelRequest(2), node.Control), ApiErrorCode.Conflict);
         Assert.Equal("leader", (await node.StatusAsync(channel)).Role);
@@ -145,10 +144,10 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
         await TestNode.ProblemAsync(node.Client.GetAsync($"channels/{channel}/messages"), ApiErrorCode.NotLeader);
 
         // Still assigned at term 3: what was closed by order stays closed until a higher term comes.
-        plane.Heartbeats.Clear();
+        await node.HeartbeatsAsync(2);
         await Eventually.HoldsAsync(() => plane.Heartbeats.TryGetValue(node.Id, out var beat) && beat.Channels.Count == 0, "it beats on without the channel");
         Assert.Equal("none", (await node.StatusAsync(channel)).Role);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 4, null));
+        plane.Assign(node.Id, term: 4, channel);
         await node.LeadsAsync(channel, 4);
         Assert.Single(plane.Joins);
     }
@@ -157,11 +156,10 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_node_forgotten_by_the_control_plane_joins_again_and_leads_at_its_new_term()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await node.AppendAsync(channel, "a");
-        plane.Forget(node.Id);
-        await plane.AssignAfterRejoinAsync(node.Id, new Assignment(channel, "leader", 2, null));
+        plane.ChangeNode(node.Id, member => member with { Failed = true });
         await node.LeadsAsync(channel, 2);
         Assert.Equal(["a"], await node.TextsAsync(channel));
     }
@@ -170,17 +168,21 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_term_opened_just_before_a_rejoin_is_not_opened_again_and_the_next_one_is()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 2, null));
+        plane.Assign(node.Id, term: 2, channel);
         await node.LeadsAsync(channel, 2);
         await node.AppendAsync(channel, "a");
 
-        plane.Forget(node.Id);
-        await Eventually.HoldsAsync(() => plane.Beats.Count(b => b.Beat.Incarnation == 2) >= 3, "it is offered term 2 again and again");
+        // It joins again with nothing to lead, and is then offered term 2 by every heartbeat.
+        plane.Unassign(node.Id);
+        plane.Fail(node.Id);
+        await Eventually.HoldsAsync(() => plane.Joins.Count == 2, "it joins again");
+        plane.Assign(node.Id, term: 2, channel);
+        await node.HeartbeatsAsync(3);
 
         Assert.Equal("none", (await node.StatusAsync(channel)).Role);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 3, null));
+        plane.Assign(node.Id, term: 3, channel);
         await node.LeadsAsync(channel, 3);
         Assert.Equal(["a"], await node.TextsAsync(channel));
     }
@@ -189,14 +191,14 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_node_serves_on_while_the_control_plane_is_away_and_joins_when_it_comes()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesHeartbeats = false;
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Joins.IsDown = true;
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane);
         Assert.True((await node.Anonymous.GetAsync("health")).IsSuccessStatusCode);
-        plane.TakesHeartbeats = true;
+        plane.Joins.IsDown = false;
         await node.LeadsAsync(channel, 1);
-        plane.TakesHeartbeats = false;
+        (plane.Joins.IsDown, node.Tables.IsDown) = (true, true);
         Assert.Equal(1, (await node.AppendAsync(channel, "a")).FirstLsn);
     }
 
@@ -204,34 +206,33 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Heartbeats_say_what_is_held_and_how_far_it_is()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 2);
         await node.AppendAsync(channel, "a", "b");
         await Eventually.HoldsAsync(
             () => plane.Heartbeats.TryGetValue(node.Id, out var beat) && beat.Channels is [{ Term: 2, Role: "leader", FlushedLsn: 2, CommittedLsn: 2 } held] && held.Name == channel,
             "a heartbeat reports LSN 2");
-        Assert.Equal(1, plane.Heartbeats[node.Id].Incarnation);
-        Assert.Equal(plane.Joins.Single().Request.Endpoint, node.Client.BaseAddress);
+        Assert.Equal(1, plane.State.Nodes[node.Id].Incarnation);
+        Assert.Equal(plane.Joins.Single().Body.Endpoint, node.Client.BaseAddress);
     }
 
     [Fact]
     public async Task A_term_that_the_log_has_seen_is_not_opened_and_a_higher_one_is()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using (var writer = await fixture.OpenStore().OpenAsync(channel, 6, "somebody", null, CancellationToken.None))
         {
             Assert.Equal(6, writer.Term);
         }
 
-        plane.Assign("node-1", new Assignment(channel, "leader", 5, null));
+        plane.Assign("node-1", term: 5, channel);
         await using var node = await TestNode.StartAsync(fixture, plane);
+        await node.JoinedAsync();
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/open", new OpenChannelRequest(6), node.Control), ApiErrorCode.Conflict);
-        plane.Assign("node-1", new Assignment(channel, "leader", 7, null));
+        plane.Assign("node-1", term: 7, channel);
         await node.LeadsAsync(channel, 7);
     }
-
-    private async Task<TestNode> StartUnjoinedAsync(ScriptedControlPlane plane, string id) => await TestNode.StartAsync(fixture, plane, id);
 
     private static async Task<(long, long)> FirstAndTermAsync(Task<AppendResponse> append)
     {

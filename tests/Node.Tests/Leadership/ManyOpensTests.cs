@@ -18,8 +18,8 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channels = Enumerable.Range(0, 12).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "3"));
 
         Assert.Equal(12, await OrderAsync(node, 1, channels));
@@ -30,9 +30,8 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(0, await OrderAsync(node, 1, channels));
 
         // What it is to open keeps no heartbeat waiting, and an answer that says the same orders nothing twice.
-        plane.Assign(node.Id, [.. channels.Select(c => new Assignment(c, "leader", 1, null))]);
-        var beats = plane.Beats.Count;
-        await Eventually.HoldsAsync(() => plane.Beats.Count >= beats + 3, "it beats");
+        plane.Assign(node.Id, term: 1, channels);
+        await node.HeartbeatsAsync(3);
         Assert.Equal((3, 12 - waiting, waiting), (gate.Held, table.OpeningsUnderWay, table.OpeningsWaiting));
 
         gate.Open();
@@ -47,10 +46,10 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channels = Enumerable.Range(0, 5).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = false;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"), ("Node:OpenWaitMs", "60000"));
-        plane.Assign(node.Id, [.. channels.Select(c => new Assignment(c, "leader", 1, null))]);
+        plane.Assign(node.Id, term: 1, channels);
         await OrderAsync(node, 1, channels);
         await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
 
@@ -69,9 +68,10 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     public async Task Only_terms_above_those_seen_are_news_and_the_highest_of_a_channel_counts()
     {
         var (led, other) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, led, term: 3);
-        plane.Assign(node.Id, new Assignment(led, "leader", 4, null), new Assignment(other, "leader", 6, null));
+        plane.Assign(node.Id, term: 4, led);
+        plane.Assign(node.Id, term: 6, other);
         Assert.Equal(0, await OrderAsync(node, (led, 3), (led, 2)));
         Assert.InRange(await OrderAsync(node, (led, 4), (other, 5), (other, 6)), 0, 2);
         await node.LeadsAsync(led, 4);
@@ -83,11 +83,11 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channels = Enumerable.Range(0, 3).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = false;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"));
         // Not the third: a heartbeat would order it as well.
-        plane.Assign(node.Id, [.. channels[..2].Select(c => new Assignment(c, "leader", 1, null))]);
+        plane.Assign(node.Id, term: 1, channels[..2]);
         await OrderAsync(node, 1, channels[..2]);
         await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
         var single = TestNode.OkAsync<ChannelStatus>(node.PostAsync($"channels/{channels[2]}/open", new OpenChannelRequest(1), node.Control));
@@ -95,7 +95,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         Assert.Equal(1, gate.Held);
 
         // Otherwise the first heartbeat after its opening would release it, perhaps before the response.
-        plane.Assign(node.Id, [.. channels.Select(c => new Assignment(c, "leader", 1, null))]);
+        plane.Assign(node.Id, term: 1, channels);
         gate.Open();
 
         Assert.Equal((1L, "leader"), await single is var opened ? (opened.Term, opened.Role) : default);
@@ -110,8 +110,8 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channels = Enumerable.Range(0, 20).Select(_ => NodeFixture.NewChannel()).ToArray();
         var gate = new StorageGate();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         await using var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1"));
         await OrderAsync(node, 1, channels);
         await Eventually.HoldsAsync(() => gate.Held == 1, "the first is being opened");
@@ -133,7 +133,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [InlineData("""{"channels":[{"channel":"ok","term":1},{"channel":"also","term":9007199254740992}]}""")]
     public async Task An_order_that_is_wrong_anywhere_opens_nothing(string body)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await TestNode.ProblemAsync(node.PostRawAsync("channels/open", body, node.Control), ApiErrorCode.InvalidArgument);
         Assert.Equal(0, node.Services.GetRequiredService<ChannelTable>().TermOrdered("ok"));
@@ -144,8 +144,8 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [InlineData(false)]
     public async Task Twenty_thousand_channels_are_an_order_and_one_more_is_not(bool journal)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         var gate = new StorageGate();
         await using (var node = await StartAsync(plane, gate, ("Node:OpensAtOnce", "1")))
         {
@@ -156,8 +156,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
             Assert.Equal(20_000, await OrderAsync(node, tooMany[1..]));
             await Eventually.HoldsAsync(() => gate.Held > 0, "the first is being opened");
             Assert.Equal((1, 20_000), (gate.Held, Openings(node)));
-            var beats = plane.Beats.Count;
-            await Eventually.HoldsAsync(() => plane.Beats.Count >= beats + 3, "it beats");
+            await node.HeartbeatsAsync(3);
             var stopping = node.StopAsync();
             await Eventually.HoldsAsync(() => Openings(node) == 1, "they are dropped");
             gate.Open();
@@ -168,7 +167,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [Fact]
     public async Task Only_the_control_plane_may_order()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await TestNode.ProblemAsync(node.PostAsync("channels/open", Body(("stolen", 1))), ApiErrorCode.Unauthorized);
         await TestNode.ProblemAsync(node.PostAsync("channels/open", Body(("stolen", 1)), node.Anonymous), ApiErrorCode.Unauthorized);
@@ -192,7 +191,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         return (await TestNode.OkAsync<OpenChannelsResponse>(Task.FromResult(answer))).News;
     }
 
-    private async Task<TestNode> StartAsync(ScriptedControlPlane plane, StorageGate gate, params (string, string)[] settings)
+    private async Task<TestNode> StartAsync(TestControlPlane plane, StorageGate gate, params (string, string)[] settings)
     {
         var node = await TestNode.StartAsync(
             fixture,
@@ -200,7 +199,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
             "node-1",
             builder => builder.Services.AddSingleton<ILogInterceptor>(gate),
             settings);
-        await Eventually.HoldsAsync(() => !plane.Beats.IsEmpty, "it has joined");
+        await Eventually.HoldsAsync(() => node.Tables.Heartbeats > 0, "it has joined");
         return node;
     }
 }

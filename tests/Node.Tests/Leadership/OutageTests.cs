@@ -12,7 +12,7 @@ public sealed class OutageTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task A_node_that_is_told_to_fail_cuts_its_connections_and_answers_nobody_until_its_time_is_over()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var waiting = node.Control.GetAsync($"channels/{channel}/messages?from=1&waitMs=30000");
 
@@ -27,7 +27,7 @@ public sealed class OutageTests(NodeFixture fixture) : IClassFixture<NodeFixture
     [Fact]
     public async Task Only_the_control_plane_can_order_it_and_not_for_long()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
 
         await TestNode.ProblemAsync(node.PostRawAsync("outage", """{"ms":1000}"""), ApiErrorCode.Unauthorized);

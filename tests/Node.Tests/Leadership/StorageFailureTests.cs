@@ -16,18 +16,17 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, FewAttempts);
         await node.LeadsAsync(channel, 1);
         await node.SaveStateAsync(channel);
         await node.AppendAsync(channel, "kept");
 
-        fault.Broken = true;
+        (fault.Broken, plane.Joins.IsDown) = (true, true);
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", Write), ApiErrorCode.Unavailable);
-        fault.Broken = false;
-        await plane.AssignAfterRejoinAsync("node-1", new Assignment(channel, "leader", 2, null));
+        (fault.Broken, plane.Joins.IsDown) = (false, false);
         await node.LeadsAsync(channel, 2);
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync($"channels/{channel}/messages", Write));
         Assert.Equal(["kept", "a"], await node.TextsAsync(channel));
@@ -38,8 +37,8 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, ("Wal:MaxAttempts", "1000"), ("Wal:GiveUpMs", "600000"), ("Wal:RetryMaxDelayMs", "50"));
         await node.LeadsAsync(channel, 1);
         await node.SaveStateAsync(channel);
@@ -63,14 +62,14 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault { Broken = true };
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
+        plane.Assign("node-1", term: 1, channel);
+        plane.Joins.BeforeResponse = () => Task.FromResult(plane.Joins.IsDown = true);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. FewAttempts, ("Node:OpenGiveUpMs", "100")]);
         await Eventually.HoldsAsync(() => fault.Dropped >= 2, "opening fails");
-        await Eventually.HoldsAsync(() => plane.Joins.Count >= 2, "the term is spent, so it joins again");
-        fault.Broken = false;
-        plane.Assign("node-1", new Assignment(channel, "leader", 2, null));
+        await Eventually.HoldsAsync(() => plane.Joins.Rejected > 0, "the term is spent, so it joins again");
+        (fault.Broken, plane.Joins.IsDown) = (false, false);
         await node.LeadsAsync(channel, 2);
         await node.AppendAsync(channel, "served");
     }
@@ -80,7 +79,7 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault { Kind = LogCallKind.WriteRow, Broken = true };
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, FewAttempts);
         await Eventually.HoldsAsync(() => !plane.Joins.IsEmpty, "it has joined");
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/open", new OpenChannelRequest(1), node.Control), ApiErrorCode.Unavailable);
@@ -93,15 +92,14 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
         var fault = new StorageFault();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, FewAttempts);
         await node.LeadsAsync(channel, 1);
         await node.SaveStateAsync(channel);
-        fault.Broken = true;
+        (fault.Broken, plane.Joins.IsDown) = (true, true);
         await TestNode.ProblemAsync(pair.ChangeAsync(node, 1, pair.Replicating), ApiErrorCode.Unavailable);
-        fault.Broken = false;
-        await plane.AssignAfterRejoinAsync("node-1", new Assignment(channel, "leader", 2, null));
+        (fault.Broken, plane.Joins.IsDown) = (false, false);
         await node.LeadsAsync(channel, 2);
         await node.AppendAsync(channel, "still writable");
     }
@@ -110,7 +108,7 @@ public sealed class StorageFailureTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_node_that_stops_does_not_wait_for_its_long_polls()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         Task<HttpResponseMessage> poll;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {

@@ -17,14 +17,13 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_write_waits_for_the_channel_that_the_node_is_told_to_open_and_is_served_there()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, Long);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 4, null));
+        plane.Assign(node.Id, term: 4, channel);
 
         var written = await TestNode.OkAsync<AppendResponse>(AppendAsync(node, channel, 4));
 
         Assert.Equal((1L, 4L), (written.FirstLsn, written.Term));
-        Assert.Empty(plane.Beats);
         Assert.Equal(["waited"], await node.TextsAsync(channel));
     }
 
@@ -32,9 +31,9 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_leader_that_is_to_lead_at_a_higher_term_answers_at_that_term()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, settings: Long);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 3, null));
+        plane.Assign(node.Id, term: 3, channel);
         Assert.Equal(3, (await TestNode.OkAsync<AppendResponse>(AppendAsync(node, channel, 3))).Term);
     }
 
@@ -42,7 +41,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task While_it_waits_nothing_of_its_body_is_taken_in_and_an_order_wakes_it()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, Long);
         var waiting = AppendAsync(node, channel, 2);
         await WaitingAsync(node, 1);
@@ -59,9 +58,9 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault { Kind = LogCallKind.WriteRow, Broken = true };
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, [.. Long, ("Wal:MaxAttempts", "2"), ("Wal:RetryDelayMs", "1")]);
-        await JoinedAsync(plane);
+        await node.CalledAsync("assignments", 1);
         var waiting = AppendAsync(node, channel, 2);
         await WaitingAsync(node, 1);
 
@@ -75,10 +74,10 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_channel_that_is_seen_to_be_another_nodes_ends_the_wait()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, Long);
         await fixture.FenceAsync(channel, 5);
-        plane.Assign(node.Id, new Assignment(channel, "leader", 4, null));
+        plane.Assign(node.Id, term: 4, channel);
         await TestNode.ProblemAsync(AppendAsync(node, channel, 5).WaitAsync(Patience / 2), ApiErrorCode.NotLeader);
     }
 
@@ -87,16 +86,16 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     [InlineData("30")]
     public async Task Its_time_ends_the_wait_and_it_is_answered_as_any_other(string waitMs)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, ("Node:HeartbeatIntervalMs", "60000"), ("Node:OpenWaitMs", waitMs));
         await TestNode.ProblemAsync(AppendAsync(node, NodeFixture.NewChannel(), 9), ApiErrorCode.NotLeader);
-        await Eventually.HoldsAsync(() => plane.Reads == 2, "it has read the state");
+        await node.CalledAsync("assignments", 2);
     }
 
     [Fact]
     public async Task A_caller_that_goes_away_waits_no_longer()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, Long);
         using var gone = new CancellationTokenSource();
         var waiting = AppendAsync(node, NodeFixture.NewChannel(), 9, ct: gone.Token);
@@ -109,7 +108,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Fact]
     public async Task A_node_that_stops_keeps_none_waiting()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, Long);
         var waiting = AppendAsync(node, NodeFixture.NewChannel(), 9);
         await WaitingAsync(node, 1);
@@ -121,7 +120,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task Readers_of_the_nodes_own_copy_and_orders_do_not_wait()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Long);
         await node.AppendAsync(channel, "a");
         using var local = new HttpRequestMessage(HttpMethod.Get, $"channels/{channel}/messages?local=true") { Headers = { { BatonHeaders.Term, "9" } } };
@@ -140,12 +139,11 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
     private static Task WaitingAsync(TestNode node, int requests) =>
         Eventually.HoldsAsync(() => node.Services.GetRequiredService<ChannelTable>().RequestsWaiting == requests, $"{requests} requests wait");
 
-    private static Task JoinedAsync(ScriptedControlPlane plane) => Eventually.HoldsAsync(() => plane.Reads == 1, "it has joined");
-
-    private async Task<TestNode> StartAsync(ScriptedControlPlane plane, params (string, string)[] settings)
+    private async Task<TestNode> StartAsync(TestControlPlane plane, params (string, string)[] settings)
     {
         var node = await TestNode.StartAsync(fixture, plane, "node-1", settings);
-        await JoinedAsync(plane);
+        node.Tables.FailsHeartbeats = true;
+        await node.CalledAsync("assignments", 1);
         return node;
     }
 }

@@ -43,8 +43,8 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
     {
         var random = new Random(seed);
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         LostAnswer[] lost = [new(), new()];
         await using var one = await StartAsync(plane, "node-1", lost[0]);
         await using var two = await StartAsync(plane, "node-2", lost[1]);
@@ -165,11 +165,11 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
     }
 
     // Heartbeats would close what the control plane does not assign.
-    private Task<TestNode> StartAsync(ScriptedControlPlane plane, string id, LostAnswer lost) => TestNode.StartAsync(
+    private Task<TestNode> StartAsync(TestControlPlane plane, string id, LostAnswer lost) => TestNode.StartAsync(
         fixture,
         plane,
         id,
-        builder => builder.Services.AddSingleton<ILogInterceptor>(lost),
+        builder => builder.Services.AddSingleton<ILogInterceptor>(lost).AddSingleton(new TableTap { IsDown = true }),
         ("Node:HeartbeatIntervalMs", "60000"),
         ("Wal:MaxAttempts", "1"));
 

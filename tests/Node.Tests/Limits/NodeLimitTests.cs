@@ -10,7 +10,6 @@ using Baton.Edge.Limits;
 using Baton.Kafka.Records;
 using Baton.Node.Answers;
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
 using Baton.Node.Kafka;
 using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
@@ -96,8 +95,8 @@ public sealed class NodeLimitTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var channels = Enumerable.Range(0, StateSize.MaxChannelBytes / 64)
             .ToDictionary(i => $"{i % 2}{i:D39}", i => new ChannelState(null, 0, 1, [], i), StringComparer.Ordinal);
         await CatalogueScene.WriteAsync(scene.Follower, new CreateTopic("last", 1, 1));
-        ((ScriptedCluster)scene.Leader.Services.GetRequiredService<ICluster>()).Known =
-            scene.Plane.State with { Channels = channels.Concat(scene.Plane.State.Channels).ToDictionary(StringComparer.Ordinal) };
+        scene.Plane.Change(s => s with { Channels = channels.Concat(s.Channels).ToDictionary(StringComparer.Ordinal) });
+        await scene.Leader.ReadsStateAsync();
 
         foreach (var node in scene.Nodes)
         {

@@ -11,7 +11,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task What_was_appended_is_read_in_order_with_its_names()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 3);
         var request = new AppendRequest([new MessageBody([1, 2], $"{channel}_v1", "k"), new MessageBody([])]);
         var written = await TestNode.OkAsync<AppendResponse>(node.PostAsync($"channels/{channel}/messages", request));
@@ -40,7 +40,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Concurrent_writers_get_dense_positions_and_none_is_lost()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var answers = await Task.WhenAll(Enumerable.Range(0, 64).Select(i => node.AppendAsync(channel, $"m{i}", $"n{i}")));
         Assert.Equal(Enumerable.Range(0, 64).Select(i => 1L + (2 * i)), answers.Select(a => a.FirstLsn).Order());
@@ -52,7 +52,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_read_stops_at_max_and_goes_on_from_there()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await node.AppendAsync(channel, "a", "b", "c", "d", "e");
         List<string> seen = [];
@@ -72,7 +72,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task An_answer_is_bounded_in_bytes()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         for (var i = 0; i < 6; i++)
         {
@@ -88,7 +88,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_long_poll_wakes_on_an_append()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await node.AppendAsync(channel, "before");
         var poll = node.ReadAsync(channel, from: 2, waitMs: 60_000);
@@ -104,7 +104,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_long_poll_that_sees_nothing_ends_empty_where_it_began()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var read = await node.ReadAsync(channel, from: 7, waitMs: 1);
         Assert.Empty(read.Messages);
@@ -115,7 +115,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_producers_repeat_gets_the_first_answer_and_appends_nothing()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var request = new AppendRequest([new MessageBody([1]), new MessageBody([2])], new ProducerStamp("p1", 5));
         var path = $"channels/{channel}/messages";
@@ -130,7 +130,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Repeats_sent_at_once_append_once()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var request = new AppendRequest([new MessageBody([1])], new ProducerStamp("p1", 1));
         var answers = await Task.WhenAll(Enumerable.Range(0, 16).Select(_ => TestNode.OkAsync<AppendResponse>(node.PostAsync($"channels/{channel}/messages", request))));
@@ -142,7 +142,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_repeat_after_a_restart_gets_the_first_answer()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         var request = new AppendRequest([new MessageBody([1])], new ProducerStamp("p1", 1));
         AppendResponse first;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))

@@ -38,7 +38,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_malformed_write_is_an_invalid_argument_and_appends_nothing(string body)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var problem = await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", body), ApiErrorCode.InvalidArgument);
         Assert.DoesNotContain("System.", problem.Detail, StringComparison.Ordinal);
@@ -50,7 +50,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Other_paths_refuse_what_is_malformed_too()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         (string Path, string Body)[] calls =
         [
@@ -99,7 +99,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task What_a_body_leaves_out_is_named(string path, string body, string member)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var problem = await TestNode.ProblemAsync(
             node.PostRawAsync(string.Format(System.Globalization.CultureInfo.InvariantCulture, path, channel), body, node.Control),
@@ -115,7 +115,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     [InlineData("c%2F..%2Fh")]
     public async Task A_bad_channel_name_is_an_invalid_argument(string channel)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", """{"messages":[{"payload":"YQ=="}]}"""), ApiErrorCode.InvalidArgument);
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/open", """{"term":1}""", node.Control), ApiErrorCode.InvalidArgument);
@@ -132,7 +132,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_bad_query_is_an_invalid_argument(string query)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.ProblemAsync(node.Client.GetAsync($"channels/{channel}/messages?{query}"), ApiErrorCode.InvalidArgument);
     }
@@ -141,7 +141,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task What_is_too_large_is_refused_and_appends_nothing()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var path = $"channels/{channel}/messages";
 
@@ -163,7 +163,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_body_over_the_limit_is_refused_whether_or_not_it_says_its_length(bool saysLength)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var body = Encoding.UTF8.GetBytes($$"""{"messages":[{"payload":"{{Convert.ToBase64String(new byte[7 * 1024 * 1024])}}"}]}""");
         using var request = new HttpRequestMessage(HttpMethod.Post, $"channels/{channel}/messages") { Content = new ByteArrayContent(body) };
@@ -177,7 +177,7 @@ public sealed class BadRequestTests(NodeFixture fixture) : IClassFixture<NodeFix
     [Fact]
     public async Task Errors_that_no_endpoint_makes_have_the_same_shape()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await TestNode.ProblemAsync(node.Client.GetAsync("nowhere"), ApiErrorCode.NotFound);
         using var wrongMethod = await node.Client.DeleteAsync("health");

@@ -13,7 +13,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task What_was_appended_in_frames_is_read_in_json()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: 3);
         var written = await AppendAsync(node, channel, new AppendRequest([new MessageBody([1, 2], $"{channel}_v1", "k"), new MessageBody([])]));
         Assert.Equal((1, 2, 3), (written.FirstLsn, written.LastLsn, written.Term));
@@ -36,7 +36,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task Bodies_of_many_requests_at_once_do_not_mix()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
 
         // Buffers are used again: what one request has handed to the log must not change under it when the next one comes.
@@ -61,7 +61,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_write_repeated_in_the_other_form_gets_the_first_answer(bool framesFirst)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var request = new AppendRequest([new MessageBody([1]), new MessageBody([2])], new ProducerStamp("p1", 5));
         Task<AppendResponse> InFrames() => AppendAsync(node, channel, request);
@@ -78,7 +78,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_transaction_takes_messages_in_both_forms()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(60_000)));
         var path = $"channels/{channel}/transactions/{begun.TxnId}";
@@ -94,7 +94,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_transaction_is_bounded_in_frames_too()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(60_000)));
         var path = $"channels/{channel}/transactions/{begun.TxnId}/messages";
@@ -111,7 +111,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task The_limits_are_those_of_json()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         (MessageBody[] Messages, ProducerStamp? Producer, ApiErrorCode Code, string Detail)[] cases =
         [
@@ -138,7 +138,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task What_is_malformed_is_refused_with_its_place_and_appends_nothing()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var whole = AppendFrames.Encode(new AppendRequest([new MessageBody("text"u8.ToArray())]));
         var flipped = (byte[])whole.Clone();
@@ -172,7 +172,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task Another_content_type_is_refused_and_both_are_named(string? type)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         foreach (var path in (string[])["messages", "transactions/1/messages"])
         {
@@ -187,7 +187,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task The_content_type_may_have_parameters_and_capitals()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var body = AppendFrames.Encode(new AppendRequest([new MessageBody([1])]));
         await TestNode.OkAsync<AppendResponse>(PostAsync(node, $"channels/{channel}/messages", body, "Application/X-Baton-Frames; v=1"));
@@ -200,7 +200,7 @@ public sealed class FrameAppendTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         const int limit = 8 * 1024 * 1024;
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.ProblemAsync(PostAsync(node, $"channels/{channel}/messages", BodyOf(limit + 1), saysLength: saysLength), ApiErrorCode.PayloadTooLarge);
         Assert.Equal(0, (await node.StatusAsync(channel)).LastLsn);

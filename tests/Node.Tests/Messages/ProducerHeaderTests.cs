@@ -16,7 +16,7 @@ public sealed class ProducerHeaderTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_write_with_the_same_stamp_again_gets_the_first_answer_and_appends_nothing(bool frames, bool inTransaction)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var path = $"channels/{channel}/messages";
         if (inTransaction)
@@ -42,7 +42,7 @@ public sealed class ProducerHeaderTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_stamp_in_the_body_wins_and_is_the_same_stamp(bool frames)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var stamped = new AppendRequest([new MessageBody([1])], new ProducerStamp("client", 5));
         Task<AppendResponse> Send(string? stamp, AppendRequest request) => TestNode.OkAsync<AppendResponse>(SendAsync(node, $"channels/{channel}/messages", stamp, request, frames));
@@ -61,7 +61,7 @@ public sealed class ProducerHeaderTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_producer_without_a_sequence_stamps_nothing_and_each_write_is_appended(bool inTransaction)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var path = $"channels/{channel}/messages";
         if (inTransaction)
@@ -107,7 +107,7 @@ public sealed class ProducerHeaderTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task A_header_that_is_no_stamp_is_refused_and_named_whatever_the_body_says(string stamp)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var request = new AppendRequest([new MessageBody([1])], new ProducerStamp("client", 5));
         var problem = await TestNode.ProblemAsync(SendAsync(node, $"channels/{channel}/messages", stamp, request, frames: false), ApiErrorCode.InvalidArgument);
@@ -119,7 +119,7 @@ public sealed class ProducerHeaderTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task Two_stamps_are_none()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         using var request = new HttpRequestMessage(HttpMethod.Post, $"channels/{channel}/messages") { Content = new ByteArrayContent(AppendFrames.Encode(new AppendRequest([new MessageBody([1])]))) };
         request.Content.Headers.ContentType = new MediaTypeHeaderValue(AppendFrames.MediaType);

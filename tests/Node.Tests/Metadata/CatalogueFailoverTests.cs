@@ -61,7 +61,6 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
         await scene.LoseAsync(scene.Leader.Id);
         scene.Plane.Change(s => s with
         {
-            Version = s.Version + 1,
             Channels = new Dictionary<string, ChannelState>(s.Channels, StringComparer.Ordinal) { [MetadataChannel.Name] = s.Channels[MetadataChannel.Name] with { Leader = null } },
         });
         await Eventually.HoldsAsync(async () => (await CatalogueScene.StatusAsync(follower)) is { Role: "follower", Leader: null }, "the node knows that nobody leads");

@@ -9,23 +9,23 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
 
-/// <summary>A cluster of whole nodes in this process, with a storage account of its own and a control plane that decides by the real rules.</summary>
+/// <summary>A cluster of whole nodes in this process, with a storage account of its own and a control plane that places leaders.</summary>
 internal sealed class CatalogueScene : IAsyncDisposable
 {
     private readonly NodeFixture _fixture;
     private readonly Dictionary<string, TestNode> _nodes = new(StringComparer.Ordinal);
 
-    private CatalogueScene(NodeFixture fixture, CataloguePlane plane) => (_fixture, Plane, Account) = (fixture, plane, fixture.NewAccount());
+    private CatalogueScene(NodeFixture fixture, TestControlPlane plane) => (_fixture, Plane) = (fixture, plane);
 
-    public CataloguePlane Plane { get; }
+    public TestControlPlane Plane { get; }
 
-    public string Account { get; }
+    public string Account => Plane.Account;
 
     public IReadOnlyCollection<TestNode> Nodes => _nodes.Values;
 
     public static async Task<CatalogueScene> StartAsync(NodeFixture fixture, int nodes = 3, params (string Key, string Value)[] settings)
     {
-        var scene = new CatalogueScene(fixture, await CataloguePlane.StartAsync());
+        var scene = new CatalogueScene(fixture, await TestControlPlane.StartPlacingAsync(fixture, settings));
         for (var i = 1; i <= nodes; i++)
         {
             await scene.AddAsync($"n{i}", settings);
@@ -46,20 +46,11 @@ internal sealed class CatalogueScene : IAsyncDisposable
         string id, Action<WebApplicationBuilder>? configure, params (string Key, string Value)[] settings)
     {
         // Small batches of replicas' sessions have nothing to do with the catalogue.
-        var node = await TestNode.StartAsync(
-            _fixture,
-            Plane.Address,
-            id,
-            configure,
-            [("Storage:ConnectionString", Account), ("Follow:RetryDelayMs", "20"), .. settings]);
+        var node = await TestNode.StartAsync(_fixture, Plane, id, configure, [("Follow:RetryDelayMs", "20"), .. settings]);
         _nodes[id] = node;
-        if (node.Services.GetRequiredService<Baton.Node.Cluster.ICluster>() is ScriptedCluster cluster)
-        {
-            cluster.Stored = () => Plane.Mirroring is null ? null : Plane.State;
-        }
 
         // A node joins after it has started, and the first to join leads the metadata.
-        await Eventually.HoldsAsync(() => Plane.State.Nodes.ContainsKey(id), $"{id} has joined");
+        await node.JoinedAsync();
         return node;
     }
 
@@ -75,8 +66,8 @@ internal sealed class CatalogueScene : IAsyncDisposable
     public async Task LoseAsync(string id, bool noticed = true)
     {
         // The node still runs, and joins again if it hears that it has failed. Stopped during that join, it would stay live for good.
-        Plane.RejectJoinsOf(id);
-        Plane.TakesLeavings = noticed;
+        Plane.RejectJoinsOf(_nodes[id]);
+        Plane.Leaves.IsDown = !noticed;
         if (noticed)
         {
             Plane.Fail(id);
@@ -135,6 +126,7 @@ internal sealed class CatalogueScene : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        Plane.SkipHandovers();
         foreach (var node in _nodes.Values)
         {
             await node.DisposeAsync();

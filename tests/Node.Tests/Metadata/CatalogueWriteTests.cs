@@ -2,7 +2,7 @@ using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Node.Cluster;
+using Baton.Core.Replication;
 using Baton.Node.Replication;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
@@ -111,7 +111,6 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
         scene.Plane.Change(s => s with
         {
-            Version = s.Version + 1,
             Channels = new Dictionary<string, ChannelState>(s.Channels, StringComparer.Ordinal) { ["taken-1"] = new(null, 0, 1, [], s.Channels.Count) },
         });
         var before = (await CatalogueScene.StatusAsync(scene.Leader)).Lsn;
@@ -123,7 +122,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         }
 
         Assert.Equal(before, (await CatalogueScene.StatusAsync(scene.Leader)).Lsn);
-        Assert.Equal(0, scene.Plane.TopicRequests);
+        Assert.Equal(0, scene.Plane.TopicCreations.Requests);
         await CatalogueScene.WriteAsync(scene.Follower, new CreateTopic("taken", 1));
     }
 
@@ -133,7 +132,6 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
         scene.Plane.Change(s => s with
         {
-            Version = s.Version + 1,
             Channels = s.Channels
                 .Concat(Enumerable.Range(0, PartitionInitializer.MaxChannels - s.Channels.Count - 1)
                     .Select(i => KeyValuePair.Create($"c{i}", new ChannelState(null, 0, 1, [], i))))
@@ -145,7 +143,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
             CatalogueScene.SendAsync(scene.Leader, new CreateTopic("two", 2)), ApiErrorCode.Conflict);
 
         Assert.Contains("Delete topics first", problem.Detail, StringComparison.Ordinal);
-        Assert.Equal((before, 0), ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicRequests));
+        Assert.Equal((before, 0), ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicCreations.Requests));
         await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("one", 1));
     }
 
@@ -156,13 +154,12 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("grown", 1, 7));
         scene.Plane.Change(s => s with
         {
-            Version = s.Version + 1,
             Channels = s.Channels
                 .Concat(Enumerable.Range(0, 6_000).Select(i => KeyValuePair.Create($"c{i}", new ChannelState(null, 0, 7, [], i + 1))))
                 .ToDictionary(StringComparer.Ordinal),
         });
-        ((ScriptedCluster)scene.Leader.Services.GetRequiredService<ICluster>()).Known = scene.Plane.State;
-        var before = ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicRequests);
+        await scene.Leader.ReadsStateAsync();
+        var before = ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicCreations.Requests);
 
         foreach (var command in new MetadataCommand[] { new CreateTopic("large", 100, 7), new GrowTopic("grown", 100) })
         {
@@ -170,7 +167,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
             Assert.Contains("bytes of the cluster state", problem.Detail, StringComparison.Ordinal);
         }
 
-        Assert.Equal(before, ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicRequests));
+        Assert.Equal(before, ((await CatalogueScene.StatusAsync(scene.Leader)).Lsn, scene.Plane.TopicCreations.Requests));
         await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("small", 1, 7));
     }
 
@@ -235,13 +232,13 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task While_the_control_plane_is_away_a_topic_is_created_and_gets_its_leaders_when_it_is_back()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, 1, ("Metadata:ForwardTimeoutMs", "300"));
-        scene.Plane.TakesTopics = false;
+        scene.Plane.TopicCreations.IsDown = true;
 
         var problem = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, new CreateTopic("early", 2)), ApiErrorCode.Unavailable);
 
         Assert.Contains("topic early was created", problem.Detail, StringComparison.Ordinal);
         Assert.All((await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions, p => Assert.Null(p.Leader));
-        scene.Plane.TakesTopics = true;
+        scene.Plane.TopicCreations.IsDown = false;
         await Eventually.HoldsAsync(async () => (await CatalogueScene.ReadAsync(scene.Leader, "topics/early")).Topic!.Partitions.All(p => p.Leader == "n1"), "its partitions have a leader");
     }
 
@@ -249,12 +246,12 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
     public async Task Topics_created_at_once_get_their_leaders_by_a_few_calls_together()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
-        var before = scene.Plane.TopicRequests;
+        var before = scene.Plane.TopicCreations.Requests;
 
         var answers = await Task.WhenAll(Enumerable.Range(0, 60).Select(i => CatalogueScene.WriteAsync(scene.Nodes.ElementAt(i % 2), new CreateTopic($"many-{i}"))));
 
         Assert.All(answers, a => Assert.NotNull(a.Topics!.Single().Partitions.Single().Leader));
-        Assert.InRange(scene.Plane.TopicRequests - before, 1, 40);
+        Assert.InRange(scene.Plane.TopicCreations.Requests - before, 1, 40);
     }
 
     [Theory]
@@ -283,7 +280,7 @@ public sealed class CatalogueWriteTests(NodeFixture fixture) : IClassFixture<Nod
         var deleted = await TestNode.ProblemAsync(AppendAsync(node, "gone-0"), ApiErrorCode.NotFound);
         Assert.Contains("was deleted", deleted.Detail, StringComparison.Ordinal);
 
-        scene.Plane.Replicates = true;
+        scene.Plane.Replication = new ReplicateStanding(0, Replicates: true);
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<HeardStanding>().Now is { Replicates: true }, "the node has heard that clusters replicate");
         var replicated = await TestNode.ProblemAsync(AppendAsync(node, "fresh-0"), ApiErrorCode.NotFound);
         Assert.Contains("while clusters replicate", replicated.Detail, StringComparison.Ordinal);

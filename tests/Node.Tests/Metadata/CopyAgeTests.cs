@@ -48,7 +48,7 @@ public sealed class CopyAgeTests(NodeFixture fixture) : IClassFixture<NodeFixtur
             {
                 [MetadataChannel.Name] = led with { Leader = null, Term = led.Term + 1 },
             };
-            return s with { Version = s.Version + 1, Channels = channels };
+            return s with { Channels = channels };
         });
 
         await Eventually.HoldsAsync(async () => (await StatusAsync(node)).Role == "follower", "it leads no more");

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Edge.Produce;
 using Baton.Node.Tests.Harness;
+using Microsoft.AspNetCore.Http;
 using static Baton.Node.Tests.Metadata.TwoNodeTopic;
 
 namespace Baton.Node.Tests.Metadata;
@@ -73,7 +74,7 @@ public sealed class DeletedChannelsTests(NodeFixture fixture) : IClassFixture<No
     public async Task A_control_plane_that_rejects_terms_removes_the_channels_all_the_same()
     {
         await using var topic = await StartAsync(fixture);
-        topic.Scene.Plane.RejectsTerms = true;
+        topic.Scene.Plane.TopicDeletions.Filter = request => request.Channels.Any(c => c.Term is not null) ? Results.BadRequest() : null;
 
         await topic.WriteAsync(new DeleteTopic("t"), new CreateTopic("t"));
 

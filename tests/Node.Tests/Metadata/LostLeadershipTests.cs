@@ -12,14 +12,14 @@ public sealed class LostLeadershipTests(NodeFixture fixture) : IClassFixture<Nod
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
         var (former, next) = (scene.Leader, scene.Follower);
-        scene.Plane.TakesTopics = false;
+        scene.Plane.TopicCreations.IsDown = true;
         var creating = CatalogueScene.WriteAsync(former, new CreateTopic("between", 2));
         await Eventually.HoldsAsync(async () => (await CatalogueScene.ReadAsync(next, "topics?local=true")).Topics!.Count == 1, "the topic is in the log");
 
         scene.Plane.Fail(former.Id);
         await Eventually.HoldsAsync(async () => (await CatalogueScene.StatusAsync(next)).Role == "leader", "another leads");
         Assert.False(creating.IsCompleted);
-        scene.Plane.TakesTopics = true;
+        scene.Plane.TopicCreations.IsDown = false;
 
         var created = await creating;
         var topic = Assert.Single(created.Topics!);
@@ -42,7 +42,6 @@ public sealed class LostLeadershipTests(NodeFixture fixture) : IClassFixture<Nod
 
         scene.Plane.Change(s => s with
         {
-            Version = s.Version + 1,
             Channels = new Dictionary<string, ChannelState>(s.Channels, StringComparer.Ordinal) { ["moved-0"] = s.Channels["moved-0"] with { Leader = next.Id, Term = 2 } },
         });
         await Eventually.HoldsAsync(async () => (await next.Client.GetStringAsync("channels/moved-0/status")).Contains("\"role\":\"leader\"", StringComparison.Ordinal), "another leads");

@@ -48,7 +48,6 @@ public sealed class MetadataTakeoverTests(NodeFixture fixture) : IClassFixture<N
         calls.Done.Clear();
         scene.Plane.Change(s => s with
         {
-            Version = s.Version + 1,
             Channels = new Dictionary<string, ChannelState>(s.Channels, StringComparer.Ordinal)
             {
                 [led.Name] = s.Channels[led.Name] with { Leader = successor, Term = led.Term + 1 },

@@ -10,7 +10,7 @@ namespace Baton.Node.Tests.Metadata;
 /// <summary>Two clusters of one node. The test sets the roles that their control planes would.</summary>
 public sealed class MirroredUsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     [Fact]
     public async Task Users_follow_the_primary_through_an_attach_a_promotion_a_failback_and_a_switchover()
@@ -50,7 +50,7 @@ public sealed class MirroredUsersTests(NodeFixture fixture) : IClassFixture<Node
     }
 
     private static void Tell(CatalogueScene cluster, long version, MirrorStanding standing) =>
-        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
+        cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
 
     // Commands are rejected until the node has heard its new role.
     private static Task WriteAsync(CatalogueScene cluster, params MetadataCommand[] commands) => Eventually.HoldsAsync(

@@ -18,7 +18,7 @@ public sealed class SecondaryTopicTests(NodeFixture fixture) : IClassFixture<Nod
         var created = await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("orders", 1), new CreateTopic("local", 1));
         var leader = scene.Node(created.Topics!.Single(t => t.Name == "orders").Partitions[0].Leader!);
         await leader.AppendAsync("orders-0", "stays");
-        scene.Plane.Configuration = Replicating("other", TestNode.ClusterId);
+        scene.Plane.Configure(Replicating("other", TestNode.ClusterId));
 
         foreach (var node in scene.Nodes)
         {
@@ -31,7 +31,7 @@ public sealed class SecondaryTopicTests(NodeFixture fixture) : IClassFixture<Nod
         Assert.Single(await leader.TextsAsync("orders-0"));
         await CatalogueScene.WriteAsync(scene.Follower, new DeleteTopic("local"));
 
-        scene.Plane.Configuration = Replicating(TestNode.ClusterId, "other");
+        scene.Plane.Configure(Replicating(TestNode.ClusterId, "other"));
         await TestNode.OkAsync<DeletedMessages>(DeleteRecordsAsync());
         await CatalogueScene.WriteAsync(scene.Follower, new DeleteTopic("orders"));
 
@@ -63,9 +63,8 @@ public sealed class SecondaryTopicTests(NodeFixture fixture) : IClassFixture<Nod
         var (node, narrower) = (scene.Leader, new TopicFilter(["*"], ["local"]));
         var copied = new MirrorState(Guid.NewGuid(), "a", ["a", TestNode.ClusterId], TopicFilter.All) { Source = "a", Version = 1 };
         await SetAsync(copied);
-        await using var primary = await ScriptedControlPlane.StartAsync();
-        var mirror = new MirrorStanding(narrower, "a", [new MirrorPeer("a", primary.Address.ToString(), "token", null)]);
-        scene.Plane.Mirroring = new ReplicateStanding(2, Replicates: true) { Mirror = mirror };
+        var mirror = new MirrorStanding(narrower, "a", [new MirrorPeer("a", $"{ClosedPort.Address}", "token", null)]);
+        scene.Plane.Replication = new ReplicateStanding(2, Replicates: true) { Mirror = mirror };
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<MirrorRole>().Mirror is not null, "the node has the filter");
 
         await TestNode.ProblemAsync(CatalogueScene.SendAsync(node, new CreateTopic("local", 1)), ApiErrorCode.Unavailable);

@@ -42,7 +42,8 @@ public sealed class TopicGuardTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         await using var topic = await StartAsync(fixture);
         await topic.StallMetadataAsync();
-        ClusterOf(topic.Other).Known = topic.Scene.Plane.State;
+        await topic.Other.ReadsStateAsync();
+        topic.Other.Tables.IsDown = true;
 
         var newId = await RestoreAsync(topic, "renamed");
 
@@ -57,7 +58,8 @@ public sealed class TopicGuardTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task After_a_plain_failover_the_leader_needs_no_newer_state()
     {
         await using var topic = await StartAsync(fixture);
-        ClusterOf(topic.Coordinator).Known = topic.Scene.Plane.State;
+        await topic.Coordinator.ReadsStateAsync();
+        topic.Coordinator.Tables.IsDown = true;
 
         await topic.MoveAsync(Channel, topic.Coordinator);
 

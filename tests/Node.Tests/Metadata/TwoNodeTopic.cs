@@ -1,11 +1,9 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
@@ -37,11 +35,6 @@ internal sealed class TwoNodeTopic(CatalogueScene scene, TwoNodeTopic.Silence si
         await scene.AddAsync("n1", settings);
         await scene.AddConfiguredAsync("n2", builder => builder.Services.AddSingleton<IStartupFilter>(silence));
         await scene.KnownByAllAsync();
-        foreach (var node in scene.Nodes)
-        {
-            ClusterOf(node).Stored = () => scene.Plane.State;
-        }
-
         var topic = new TwoNodeTopic(scene, silence);
 
         // With a short Metadata:ForwardTimeoutMs the response may come before the placement.
@@ -53,8 +46,6 @@ internal sealed class TwoNodeTopic(CatalogueScene scene, TwoNodeTopic.Silence si
         await topic.Other.AppendAsync(Channel, "old");
         return topic;
     }
-
-    public static ScriptedCluster ClusterOf(TestNode node) => (ScriptedCluster)node.Services.GetRequiredService<ICluster>();
 
     public static async Task<BatchResponse> ProduceAsync(TestNode node, BatchHeader header, string value = "new")
     {
@@ -73,15 +64,13 @@ internal sealed class TwoNodeTopic(CatalogueScene scene, TwoNodeTopic.Silence si
 
     public async Task MoveAsync(string channel, TestNode to)
     {
-        scene.Plane.Change(state => state with
+        var term = scene.Plane.State.Channels[channel].Term + 1;
+        scene.Plane.Assign(to.Id, term, channel);
+        if (to.Tables.IsDown)
         {
-            Version = state.Version + 1,
-            Channels = new Dictionary<string, ChannelState>(state.Channels, StringComparer.Ordinal)
-            {
-                [channel] = state.Channels[channel] with { Leader = to.Id, Term = state.Channels[channel].Term + 1 },
-            },
-        });
-        var term = scene.Plane.State.Channels[channel].Term;
+            await TestNode.OkAsync<ChannelStatus>(to.PostAsync($"channels/{channel}/open", new OpenChannelRequest(term), to.Control));
+        }
+
         await Eventually.HoldsAsync(() => to.Services.GetRequiredService<ChannelTable>().TermSeen(channel) >= term, "it has opened");
     }
 

@@ -1,5 +1,4 @@
 using Baton.Node.Channels;
-using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Microsoft.AspNetCore.Hosting;
@@ -18,7 +17,6 @@ public sealed class UpgradeGateTests(NodeFixture fixture) : IClassFixture<NodeFi
         var store = services.GetRequiredService<WalStore>();
         await scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new EarlierVersion()));
         await scene.KnownByAllAsync();
-        ((ScriptedCluster)services.GetRequiredService<ICluster>()).Stored = () => scene.Plane.State;
         await WaitsBecauseAsync("Node old runs a version without low-latency mode");
 
         await scene.LoseAsync("old");
@@ -38,7 +36,6 @@ public sealed class UpgradeGateTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
         var services = scene.Leader.Services;
         var store = services.GetRequiredService<WalStore>();
-        ((ScriptedCluster)services.GetRequiredService<ICluster>()).Stored = () => scene.Plane.State;
         Assert.True(store.MayHaveOlderNodes);
 
         Assert.Single(await store.Spill!.WriteAsync([[new WalRawBatch(1, 1, 1, new byte[100])]]));

@@ -1,4 +1,3 @@
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Node.Tests.Harness;
@@ -11,8 +10,7 @@ public sealed class ClusterContentsTests(NodeFixture fixture) : IClassFixture<No
     [Fact]
     public async Task A_cluster_that_never_mirrored_names_the_topics_that_have_records_on_any_node()
     {
-        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
-        scene.Plane.Policy = LeaderPolicy.Spread;
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2, ("Placement:LeaderPolicy", "Spread"));
         await CatalogueScene.WriteAsync(scene.Leader, new CreateTopic("t", 2), new CreateTopic("u", 2));
         await Eventually.HoldsAsync(async () => (await ReadAsync())?.CheckedCount == 4, "every partition has a leader");
         Assert.True((await ReadAsync())!.IsEmpty());

@@ -11,7 +11,7 @@ namespace Baton.Node.Tests.Mirror;
 /// <summary>Clusters a and b, of which a begins as the primary. It sets the roles that their control planes would.</summary>
 internal sealed class PairScene(CatalogueScene a, CatalogueScene b) : IAsyncDisposable
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     public CatalogueScene A => a;
 
@@ -35,8 +35,8 @@ internal sealed class PairScene(CatalogueScene a, CatalogueScene b) : IAsyncDisp
     /// <summary>Gives a cluster its next configuration, and waits until all its nodes have heard it.</summary>
     public static Task TellAsync(CatalogueScene cluster, Func<MirrorStanding, MirrorStanding> change)
     {
-        var (version, before) = (NextVersion(cluster), cluster.Plane.Mirroring?.Mirror ?? new(TopicFilter.All, null, []));
-        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false) { Mirror = change(before) };
+        var (version, before) = (NextVersion(cluster), cluster.Plane.Replication?.Mirror ?? new(TopicFilter.All, null, []));
+        cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = change(before) };
         return Eventually.HoldsAsync(
             async () => (await Task.WhenAll(cluster.Nodes.Select(n => RoleOf(n).HeardAsync(version, default))))
                 .All(s => s.Version == version),
@@ -69,7 +69,7 @@ internal sealed class PairScene(CatalogueScene a, CatalogueScene b) : IAsyncDisp
         await a.DisposeAsync();
     }
 
-    private static long NextVersion(CatalogueScene cluster) => (cluster.Plane.Mirroring?.Version ?? 0) + 1;
+    private static long NextVersion(CatalogueScene cluster) => (cluster.Plane.Replication?.Version ?? 0) + 1;
 
     private MirrorPeer PeerOf(CatalogueScene cluster) =>
         new(cluster == a ? "b" : "a", $"{(cluster == a ? b : a).Plane.Address}", Token, "127.0.0.1:1");

@@ -1,3 +1,4 @@
+using Azure.Storage.Blobs;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -178,7 +179,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     [Fact]
     public async Task An_empty_partition_of_a_promoted_cluster_starts_where_its_first_record_will_be()
     {
-        _scene.Plane.Mirroring = new ReplicateStanding(1, Replicates: false)
+        _scene.Plane.Replication = new ReplicateStanding(1, Replicates: false)
         {
             Mirror = new(TopicFilter.All, null, []) { PrimarySince = 1 },
         };
@@ -216,7 +217,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await SetAsync(0, SyncPhase.On);
         await SetAsync(null, SyncPhase.Unconfirmed);
 
-        _scene.Plane.Mirroring = new ReplicateStanding(++_version, Replicates: false) { Mirror = new(TopicFilter.All, null, []) };
+        _scene.Plane.Replication = new ReplicateStanding(++_version, Replicates: false) { Mirror = new(TopicFilter.All, null, []) };
         await Eventually.HoldsAsync(() => Role.Standing?.Version == _version, "the secondary is detached");
         await FailOverAsync();
 
@@ -234,18 +235,22 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     public async Task A_node_of_a_primary_that_is_alone_accepts_no_first_write_while_the_witness_names_the_other_cluster()
     {
         await SetAsync(null, SyncPhase.Off);
-        var witness = new WitnessStanding("http://127.0.0.1/w/b", null, 10_000, "pair") { Phase = WitnessPhase.Alone };
-        var alone = _scene.Plane.Mirroring!.Mirror! with { Witness = witness };
-        _scene.Plane.Mirroring = new ReplicateStanding(++_version, Replicates: false) { Mirror = alone };
-        _scene.Plane.Witness = new WitnessRecord("pair", 2, Secondary, 1);
+        var container = new BlobContainerClient(_scene.Account, "witness");
+        await container.CreateAsync();
+        var (blob, record) = (container.GetBlobClient("pair"), new WitnessRecord("pair", 2, Secondary, 1));
+        await blob.UploadAsync(BinaryData.FromObjectAsJson(record, BatonJson.Options));
+        var witness = new WitnessStanding($"{blob.Uri}", "sig=unchecked", 10_000, "pair") { Phase = WitnessPhase.Alone };
+        var alone = _scene.Plane.Replication!.Mirror! with { Witness = witness };
+        _scene.Plane.Replication = new ReplicateStanding(++_version, Replicates: false) { Mirror = alone };
+        var reads = _scene.Plane.Tap("MirrorRead");
 
         var started = (await _scene.AddAsync("n2", _time)).Services.GetRequiredService<MirrorRole>();
-        await Eventually.HoldsAsync(() => Volatile.Read(ref _scene.Plane.WitnessReads) >= 2, "the node has checked twice");
+        await Eventually.HoldsAsync(() => reads.Requests >= 2, "the node has checked twice");
         await Eventually.HoldsAsync(() => started.Metadata.Mirror is not null, "it has the metadata");
         Assert.Equal(MirrorAccess.Changing, started.CheckGroups());
         Assert.True(started.View().IsAttaching);
 
-        _scene.Plane.Witness = _scene.Plane.Witness.TakenBy(Role.ClusterId, _version);
+        await blob.UploadAsync(BinaryData.FromObjectAsJson(record.TakenBy(Role.ClusterId, _version), BatonJson.Options), overwrite: true);
         await Eventually.HoldsAsync(() => started.CheckGroups() is null, "the node accepts writes");
         Assert.False(started.View().IsAttaching);
     }
@@ -279,7 +284,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     private Task SetAsync(long? maxLagMs, SyncPhase phase)
     {
         MirrorPeer[] peers = [new(Secondary, $"{_scene.Plane.Address}", "token", null)];
-        _scene.Plane.Mirroring = new ReplicateStanding(++_version, Replicates: false)
+        _scene.Plane.Replication = new ReplicateStanding(++_version, Replicates: false)
         {
             Mirror = new(TopicFilter.All, null, peers) { MaxLagMs = maxLagMs },
         };

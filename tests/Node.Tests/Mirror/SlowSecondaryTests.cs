@@ -21,12 +21,12 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
     private CatalogueScene _scene = null!;
     private TestPartition _log = null!;
 
-    private long Version => _scene.Plane.Mirroring!.Version;
+    private long Version => _scene.Plane.Replication!.Version;
 
     public async Task InitializeAsync()
     {
-        _scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
-        await _scene.AddAsync("n1", _time, ("Cluster:Id", "a"));
+        _scene = await CatalogueScene.StartAsync(fixture, nodes: 0, ("Cluster:Id", "a"));
+        await _scene.AddAsync("n1", _time);
         await _scene.KnownByAllAsync();
         _log = (await TestProducer.CreateTopicAsync(_scene, partitions: 1))[0];
     }

@@ -18,7 +18,7 @@ namespace Baton.Node.Tests.Mirror;
 /// <summary>Cluster b mirrors one record of a. The tests set the roles that their control planes would.</summary>
 public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     private static readonly MirrorStanding Detached = new(TopicFilter.All, null, []) { PrimarySince = 2, DetachedFrom = "a" };
 
@@ -115,7 +115,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Fact]
     public async Task A_superseded_primary_serves_no_offsets_and_no_named_user_and_a_secondary_no_stable_offsets()
     {
-        await TellAsync(_a, 2, _a.Plane.Mirroring!.Mirror!, new Supersession("b", 1, DateTimeOffset.UnixEpoch, RefusesWrites: true));
+        await TellAsync(_a, 2, _a.Plane.Replication!.Mirror!, new Supersession("b", 1, DateTimeOffset.UnixEpoch, RefusesWrites: true));
 
         await RedirectsAsync(_a.Leader.Anonymous.SendAsAsync(TestUsers.Basic("ann"), "GET", "channels/t-0/messages", null), "b");
         await RedirectsAsync(FetchOffsetsAsync(_a, requireStable: false), "b");
@@ -149,7 +149,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private static Task TellAsync(CatalogueScene cluster, long version, MirrorStanding standing, Supersession? superseded = null)
     {
-        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false, superseded) { Mirror = standing };
+        cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false, superseded) { Mirror = standing };
         return Eventually.HoldsAsync(() => RoleOf(cluster).Standing?.Version == version, "the node has heard its role");
     }
 

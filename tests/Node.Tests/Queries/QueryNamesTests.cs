@@ -43,7 +43,7 @@ public sealed class QueryNamesTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task Every_order_to_a_node_is_checked_before_anything_else_and_reads_go_on()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var orders = 0;
         foreach (var endpoint in node.Services.GetServices<EndpointDataSource>().SelectMany(s => s.Endpoints).OfType<RouteEndpoint>())

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Repair;
-using Baton.Core.Replication;
 using Baton.Core.Status;
 using Baton.Core.Topics;
 using Baton.Edge.Status;
@@ -19,7 +18,7 @@ internal sealed class RepairScene : IAsyncDisposable
 {
     private readonly Dictionary<string, long> _terms = new(StringComparer.Ordinal);
     private readonly ShiftedTime _time = new();
-    private ScriptedControlPlane _plane = null!;
+    private TestControlPlane _plane = null!;
 
     public IWalStorage Storage { get; private set; } = null!;
 
@@ -37,16 +36,16 @@ internal sealed class RepairScene : IAsyncDisposable
 
     public static async Task<RepairScene> StartAsync(NodeFixture fixture)
     {
-        // The model storage is chosen by the connection string.
-        var account = $"{fixture.ConnectionString.TrimEnd(';')};EndpointSuffix={Guid.NewGuid():N}.invalid";
-        var scene = new RepairScene { _plane = await ScriptedControlPlane.StartAsync(), Storage = fixture.Logs(account) };
+        var plane = await TestControlPlane.StartAsync(fixture, ("Storage:ConnectionString", fixture.NewAccount()));
+        var scene = new RepairScene { _plane = plane, Storage = fixture.Logs(plane.Account) };
         (string, string)[] settings =
         [
-            ("Storage:ConnectionString", account), ("Node:MaxRecentBytes", "0"), ("Node:HeartbeatIntervalMs", "20"),
+            ("Node:MaxRecentBytes", "0"), ("Node:HeartbeatIntervalMs", "20"),
             ("Follow:RetryDelayMs", "10"), ("Follow:RetryMaxDelayMs", "50"),
         ];
         scene.Leader = await TestNode.StartAsync(fixture, scene._plane, "leader", fault: null, scene._time, settings);
         scene.Other = await TestNode.StartAsync(fixture, scene._plane, "other", settings);
+        await Task.WhenAll(scene.Leader.JoinedAsync(), scene.Other.JoinedAsync());
         return scene;
     }
 
@@ -143,15 +142,12 @@ internal sealed class RepairScene : IAsyncDisposable
 
     private void Assign()
     {
-        _plane.Topology = new TopologyView(
-            TestNode.ClusterId,
-            1,
-            ClusterRole.Standalone,
-            [.. new[] { Leader, Other }.Select(n => new NodeView(n.Id, n.Client.BaseAddress!, 1, false, null, 1, null))],
-            [.. _terms.Select(t => new ChannelView(t.Key, Leader.Id, t.Value, [], ChannelAvailability.Online))]);
-        _plane.Assign(Leader.Id, [.. _terms.Select(t => new Assignment(t.Key, Assignments.Leader, t.Value, null))]);
-        _plane.Assign(
-            Other.Id,
-            [.. Replicated.Select(c => new Assignment(c, Assignments.Replica, _terms[c], Leader.Client.BaseAddress, ReplicaMode.Sync))]);
+        foreach (var channels in _terms.GroupBy(t => t.Value, t => t.Key))
+        {
+            _plane.Assign(Leader.Id, channels.Key, [.. channels]);
+        }
+
+        _plane.Unassign(Other.Id, keep: [.. Replicated]);
+        _plane.AssignReplicas(Other.Id, ReplicaMode.Sync, [.. Replicated]);
     }
 }

@@ -131,15 +131,14 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task A_node_that_stops_saves_the_records_of_its_damaged_journal()
     {
         var account = fixture.NewAccount();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using (var node = await TestNode.LeadingAsync(
-            fixture, plane, Channel, settings: [("Storage:ConnectionString", account), ("Node:DrainTimeoutMs", "120000")]))
+        await using var plane = await TestControlPlane.StartAsync(fixture, ("Storage:ConnectionString", account));
+        await using (var node = await TestNode.LeadingAsync(fixture, plane, Channel, settings: ("Node:DrainTimeoutMs", "120000")))
         {
             await node.AppendAsync(Channel, "in memory");
             await fixture.Logs(account).Segments.DeleteAsync(JournalFormat.Segment(1).BlobName(JournalFormat.NameOf(1)), default);
         }
 
-        await using var next = await TestNode.LeadingAsync(fixture, plane, Channel, 2, "node-2", ("Storage:ConnectionString", account));
+        await using var next = await TestNode.LeadingAsync(fixture, plane, Channel, 2, "node-2");
 
         Assert.Equal(["in memory"], await next.TextsAsync(Channel));
     }

@@ -18,9 +18,8 @@ public sealed class DiskBudgetTests(NodeFixture fixture) : IClassFixture<NodeFix
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
         string[] channels = [scene.Channel, .. Enumerable.Range(0, 7).Select(_ => NodeFixture.NewChannel())];
-        scene.Plane.Assign(leader.Id, [.. channels.Select(c => new Assignment(c, Assignments.Leader, 1, null))]);
-        scene.Plane.Assign(
-            ReplicaScene.Follower, [.. channels.Select(c => new Assignment(c, Assignments.Replica, 1, ReplicaScene.AddressOf(leader)))]);
+        scene.Plane.Assign(leader.Id, term: 1, channels);
+        scene.Plane.AssignReplicas(ReplicaScene.Follower, ReplicaMode.Sync, channels);
         await using var follower = await scene.StartFollowerAsync(SmallBudget);
         string[] messages = [.. Enumerable.Range(0, 12).Select(i => new string((char)('a' + i), 30_000))];
 
@@ -58,8 +57,7 @@ public sealed class DiskBudgetTests(NodeFixture fixture) : IClassFixture<NodeFix
         var local = follower.Client.GetAsync($"channels/{scene.Channel}/messages?local=true&from=1");
         await TestNode.ProblemAsync(local, ApiErrorCode.RangeNotSatisfiable);
 
-        scene.Plane.Assign(leader.Id);
-        scene.Plane.Assign(follower.Id, [.. channels.Select(c => new Assignment(c, Assignments.Leader, 2, null))]);
+        scene.Plane.Assign(follower.Id, term: 2, channels);
         foreach (var channel in channels)
         {
             await follower.LeadsAsync(channel, 2);
@@ -72,7 +70,7 @@ public sealed class DiskBudgetTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync(SmallBudget);
         var stored = (await leader.AppendAsync(scene.Channel, "small")).LastLsn;
         await scene.FollowsAsync(follower, stored);

@@ -87,7 +87,7 @@ public sealed class FeedTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using (var leader = await scene.LeadAsync(settings: ("Follow:FeedQueueBytes", "1024")))
         {
-            scene.AssignFollower(leader);
+            scene.AssignFollower();
             await using var follower = await scene.StartFollowerAsync();
             await scene.FollowsAsync(follower, 0);
             AppendResponse[] answers = [];

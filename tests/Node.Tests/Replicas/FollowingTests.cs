@@ -17,13 +17,13 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     public async Task A_replica_that_follows_under_load_ends_with_the_log_record_for_record(ReplicaMode mode, bool usesJournal)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        scene.Plane.UsesJournal = usesJournal;
+        scene.Plane.IsUpgraded = usesJournal;
         long last;
         await using (var leader = await scene.LeadAsync())
         {
             // Some before it comes, some while it catches up, some pushed.
             last = (await AppendManyAsync(leader, scene.Channel, 100)).Max();
-            scene.AssignFollower(leader, mode: mode);
+            scene.AssignFollower(mode);
             await using var follower = await scene.StartFollowerAsync();
             for (var round = 0; round < 5; round++)
             {
@@ -52,7 +52,7 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         var first = (await leader.AppendAsync(scene.Channel, "a", "b")).LastLsn;
         await using (var follower = await scene.StartFollowerAsync())
         {
@@ -78,10 +78,11 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await using (var leader = await scene.LeadAsync(1, "node-1", fault, FewAttempts))
         {
             await leader.SaveStateAsync(scene.Channel);
-            scene.AssignFollower(leader);
+            scene.AssignFollower();
             await using var follower = await scene.StartFollowerAsync();
             var kept = (await leader.AppendAsync(scene.Channel, "kept")).LastLsn;
             await scene.FollowsAsync(follower, kept);
+            scene.Plane.RejectJoinsOf(leader);
             fault.Broken = true;
             await TestNode.ProblemAsync(leader.PostRawAsync($"channels/{scene.Channel}/messages", """{"messages":[{"payload":"YQ=="}]}"""), ApiErrorCode.Unavailable);
             await scene.IsAsync(follower, FollowState.Disconnected);
@@ -90,7 +91,6 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
             // The next leader writes something else at the LSN that was pushed.
             fault.Broken = false;
             await using var next = await scene.LeadAsync(2, "node-2");
-            scene.AssignFollower(next, 2);
             var other = (await next.AppendAsync(scene.Channel, "other")).LastLsn;
             Assert.Equal(kept + 1, other);
             await scene.FollowsAsync(follower, other);
@@ -104,24 +104,22 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var old = await scene.LeadAsync();
-        scene.AssignFollower(old);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         await scene.FollowsAsync(follower, (await old.AppendAsync(scene.Channel, "of term 1")).LastLsn);
 
         // The old leader does not know yet.
+        old.Tables.IsDown = true;
         await using var next = await scene.LeadAsync(2, "node-2");
-        scene.AssignFollower(next, 2);
         var last = (await next.AppendAsync(scene.Channel, "of term 2")).LastLsn;
         await scene.FollowsAsync(follower, last);
         Assert.Equal(2, (await follower.StatusAsync(scene.Channel)).Term);
         await Eventually.HoldsAsync(async () => (await next.StatusAsync(scene.Channel)).Replicas is [{ NodeId: ReplicaScene.Follower }], "it follows the new one");
 
-        // An answer that was late on its way.
-        scene.AssignFollower(old, 1);
-        var beats = scene.Plane.Heartbeats[ReplicaScene.Follower];
-        await Eventually.HoldsAsync(() => !ReferenceEquals(beats, scene.Plane.Heartbeats[ReplicaScene.Follower]), "it has heard the old assignment");
-        beats = scene.Plane.Heartbeats[ReplicaScene.Follower];
-        await Eventually.HoldsAsync(() => !ReferenceEquals(beats, scene.Plane.Heartbeats[ReplicaScene.Follower]), "and gone on");
+        // The follower reads an earlier state.
+        next.Tables.IsDown = true;
+        scene.Plane.Assign(old.Id, term: 1, scene.Channel);
+        await follower.HeartbeatsAsync(3);
         last = (await next.AppendAsync(scene.Channel, "more")).LastLsn;
         await scene.FollowsAsync(follower, last);
         Assert.Equal([ReplicaScene.Follower], (await next.StatusAsync(scene.Channel)).Replicas!.Select(r => r.NodeId));
@@ -134,18 +132,19 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await using var old = await scene.LeadAsync();
         await old.AppendAsync(scene.Channel, "of term 1");
         await using var leader = await scene.LeadAsync(5, "node-2");
-        scene.AssignFollower(leader, 5);
+        scene.AssignFollower();
         await using (var follower = await scene.StartFollowerAsync())
         {
             await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "of term 5")).LastLsn);
         }
 
-        scene.AssignFollower(leader, 4);
+        leader.Tables.IsDown = true;
+        scene.Plane.Assign(leader.Id, term: 4, scene.Channel);
         await using (var again = await scene.StartFollowerAsync())
         {
             await Eventually.HoldsAsync(async () => (await again.StatusAsync(scene.Channel)).Term == 5, "it knows term 5 from its disk");
             await scene.IsAsync(again, FollowState.Disconnected);
-            scene.AssignFollower(leader, 5);
+            scene.Plane.Assign(leader.Id, term: 5, scene.Channel);
             await scene.FollowsAsync(again, 2);
         }
     }
@@ -155,17 +154,17 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await scene.FollowsAsync(follower, last);
-        scene.Plane.Assign(ReplicaScene.Follower);
+        scene.Plane.Unassign(ReplicaScene.Follower);
         await Eventually.HoldsAsync(async () => (await follower.StatusAsync(scene.Channel)).Role == "none", "it follows no more");
         await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [], "the leader has noticed");
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
 
         // Files that are closed can be had again.
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "b")).LastLsn);
     }
 
@@ -174,11 +173,11 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using (var follower = await scene.StartFollowerAsync())
         {
             await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "a")).LastLsn);
-            scene.Plane.Assign(ReplicaScene.Follower, new Assignment(scene.Channel, "leader", 2, null));
+            scene.Plane.Assign(ReplicaScene.Follower, term: 2, scene.Channel);
             await follower.LeadsAsync(scene.Channel, 2);
             await follower.AppendAsync(scene.Channel, "b");
             Assert.Equal(["a", "b"], await follower.TextsAsync(scene.Channel));
@@ -194,7 +193,7 @@ public sealed class FollowingTests(NodeFixture fixture) : IClassFixture<NodeFixt
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
 
         // Somebody else has the folder.
         var held = await ReplicaFiles.OpenAsync(scene.Folder);

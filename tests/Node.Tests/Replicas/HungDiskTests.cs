@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
 using Baton.Testing;
@@ -27,11 +26,12 @@ public sealed class HungDiskTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         var lsn = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await leader.FlushAsync();
         await leader.CheckpointAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await scene.FollowsAsync(next, lsn);
 
         disk.Gate = back.Task;
-        scene.Plane.Assign(next.Id, new Assignment(scene.Channel, Assignments.Leader, 2, null));
+        leader.Tables.IsDown = true;
+        scene.Plane.Assign(next.Id, term: 2, scene.Channel);
         await next.LeadsAsync(scene.Channel, 2);
 
         Assert.Equal(["a"], await next.TextsAsync(scene.Channel));
@@ -48,7 +48,7 @@ public sealed class HungDiskTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         var back = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         var follower = await scene.StartFollowerWithAsync<IReplicaDisk>(disk);
         await scene.FollowsAsync(follower, 0);
 

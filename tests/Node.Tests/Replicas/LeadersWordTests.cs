@@ -13,7 +13,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address);
+        Follow(scene, leader);
         await using (var follower = await scene.StartFollowerAsync())
         {
             var stream = await leader.NextAsync();
@@ -40,7 +40,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address);
+        Follow(scene, leader);
         await using var follower = await scene.StartFollowerAsync(("Follow:SilenceMs", "400"));
         var first = await leader.NextAsync();
         await Eventually.HoldsAsync(() => first.Gone, "it has hung up");
@@ -52,7 +52,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address);
+        Follow(scene, leader);
         await using (var follower = await scene.StartFollowerAsync())
         {
             var stream = await leader.NextAsync();
@@ -72,7 +72,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address);
+        Follow(scene, leader);
         await using var follower = await scene.StartFollowerAsync();
         var stream = await leader.NextAsync();
         await stream.DurableAsync(7);
@@ -89,7 +89,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address);
+        Follow(scene, leader);
         await using var follower = await scene.StartFollowerAsync();
         var stream = await leader.NextAsync();
         await stream.SendAsync([kind, .. BitConverter.GetBytes(length), .. new byte[Math.Min(length, 64)]]);
@@ -102,7 +102,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address);
+        Follow(scene, leader);
         await using (var follower = await scene.StartFollowerAsync())
         {
             var stream = await leader.NextAsync();
@@ -123,7 +123,7 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await FakeLeader.StartAsync();
-        scene.AssignFollower(leader.Address, term: 2);
+        Follow(scene, leader, term: 2);
         await using var follower = await scene.StartFollowerAsync();
         var stream = await leader.NextAsync();
         await Eventually.HoldsAsync(() => stream.Gone, "it has hung up");
@@ -133,6 +133,13 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
         leader.Refuses = null;
         leader.Term = 2;
         await scene.FollowsAsync(follower, 0);
+    }
+
+    private static void Follow(ReplicaScene scene, FakeLeader leader, long term = 1)
+    {
+        scene.Plane.AddNode("old", leader.Address);
+        scene.Plane.Assign("old", term, scene.Channel);
+        scene.AssignFollower();
     }
 
     private static async Task WriteAsync(ReplicaScene scene, params string[] texts)

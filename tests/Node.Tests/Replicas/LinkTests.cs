@@ -30,11 +30,13 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var next = await StartAsync(scene, "node-2", new ChannelCalls());
         await using var toFirst = new TcpRelay(ReplicaScene.AddressOf(first));
         await using var toNext = new TcpRelay(ReplicaScene.AddressOf(next));
+        await scene.Plane.AdvertiseAsync(first, toFirst.Address);
+        await scene.Plane.AdvertiseAsync(next, toNext.Address);
         await LeadAsync(scene, first, channels, 1);
         await AppendAsync(first, channels, "fetched");
         await using (var follower = await StartAsync(scene, ReplicaScene.Follower, calls, ("Replicas:Folder", scene.Folder)))
         {
-            Follow(scene, channels, toFirst.Address, 1);
+            Follow(scene, channels);
             await AllAsync(follower, channels, FollowState.Following, 1);
             await AppendAsync(first, channels, "pushed");
             await AllAsync(follower, channels, FollowState.Following, 2);
@@ -45,8 +47,10 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
             await AllAsync(follower, channels, FollowState.Disconnected, 2);
 
             // The follower hears of the next leader before that node does.
-            Follow(scene, channels, toNext.Address, 2);
+            (first.Tables.IsDown, next.Tables.IsDown) = (true, true);
+            scene.Plane.Assign(next.Id, term: 2, channels);
             await Eventually.HoldsAsync(() => toNext.Connections > 0, "the follower has connected");
+            next.Tables.IsDown = false;
             await LeadAsync(scene, next, channels, 2);
             await AppendAsync(next, channels, "at term 2");
             await AllAsync(follower, channels, FollowState.Following, 4);
@@ -74,6 +78,8 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await AppendAsync(first, channels, "a");
         await scene.FollowsAsync(follower, 1);
 
+        scene.Plane.Unassign(ReplicaScene.Follower);
+        first.Tables.IsDown = true;
         await LeadAsync(scene, next, channels, 2);
         await AssertNoReadAsync(nextCalls, next, term: 2, lsn: 1);
         await AppendAsync(next, channels, "b");
@@ -82,11 +88,11 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         async Task AssertNoReadAsync(ChannelCalls calls, TestNode leader, long term, long lsn)
         {
-            scene.Plane.Assign(ReplicaScene.Follower);
+            scene.Plane.Unassign(ReplicaScene.Follower);
             await Eventually.HoldsAsync(() => scene.Inside(follower) is null, "it follows no more");
             await leader.FlushAsync();
             var before = calls.Reads;
-            scene.AssignFollower(leader, term);
+            scene.AssignFollower();
             await Eventually.HoldsAsync(() => scene.Inside(follower)?.KnownTerm == term, "it has the assignment");
             await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [_], "it has subscribed");
             await scene.FollowsAsync(follower, lsn);
@@ -106,7 +112,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
             await leader.AppendAsync(scene.Channel, new string('x', 900_000));
         }
 
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using (var follower = await StartAsync(scene, ReplicaScene.Follower, calls, ("Replicas:Folder", scene.Folder)))
         {
             await scene.FollowsAsync(follower, 7);
@@ -127,7 +133,8 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var leader = await scene.LeadAsync();
         await using var proxy = new TcpRelay(ReplicaScene.AddressOf(leader));
         var calls = new ChannelCalls();
-        scene.AssignFollower(proxy.Address);
+        await scene.Plane.AdvertiseAsync(leader, proxy.Address);
+        scene.AssignFollower();
         await using var follower = await StartAsync(
             scene, ReplicaScene.Follower, calls, ("Follow:SilenceMs", "500"), ("Follow:FeedIdleMs", "100"));
         await scene.FollowsAsync(follower, 0);
@@ -152,7 +159,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var leader = await StartAsync(scene, "node-1", calls, ("Follow:FeedIdleMs", "60000"));
         await using var follower = await StartAsync(scene, ReplicaScene.Follower, new ChannelCalls(), ("Replicas:Fsync", "Always"));
         await LeadAsync(scene, leader, channels, 1);
-        Follow(scene, channels, ReplicaScene.AddressOf(leader), 1);
+        Follow(scene, channels);
         await AllAsync(follower, channels, FollowState.Following, 0);
 
         // Two blocks: one that is held, and one with all that has queued up behind it. The last few appends may miss that.
@@ -178,7 +185,8 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var first = await scene.LeadAsync();
         await using var relay = new TcpRelay(ReplicaScene.AddressOf(first));
         await using var next = await StartAsync(scene, ReplicaScene.Follower, calls);
-        scene.AssignFollower(relay.Address);
+        await scene.Plane.AdvertiseAsync(first, relay.Address);
+        scene.AssignFollower();
         await first.AppendAsync(scene.Channel, "a");
         await scene.FollowsAsync(next, (await first.AppendAsync(scene.Channel, "b")).LastLsn);
         await first.FlushAsync();
@@ -191,6 +199,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         }
 
         var expected = await new TestPartition(() => first, scene.Channel).ConsumeAsync();
+        first.Tables.IsDown = true;
         await LeadAsync(scene, next, [scene.Channel], 2);
         var before = calls.Reads;
 
@@ -208,10 +217,11 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await first.FlushAsync();
         await first.CheckpointAsync(rolls: true);
         await scene.ForgeAsync(1, "foreign");
-        scene.AssignFollower(first);
+        scene.AssignFollower();
         await using var next = await scene.StartFollowerAsync();
         await scene.IsAsync(next, FollowState.Diverged);
 
+        first.Tables.IsDown = true;
         await LeadAsync(scene, next, [scene.Channel], 2);
 
         Assert.Equal(["a", "b"], await next.TextsAsync(scene.Channel));
@@ -228,7 +238,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await AppendAsync(leader, [hanging, scene.Channel], "a");
         await leader.FlushAsync();
         calls.HeldChannel = hanging;
-        Follow(scene, [hanging, scene.Channel], ReplicaScene.AddressOf(leader), 1);
+        Follow(scene, [hanging, scene.Channel]);
         await using var follower = await StartAsync(scene, ReplicaScene.Follower, new ChannelCalls());
         await calls.Holding.Task.WaitAsync(TimeSpan.FromSeconds(120));
 
@@ -244,7 +254,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         for (var start = 0; start < 2; start++)
         {
             var fetched = await leader.AppendAsync(scene.Channel, "fetched");
@@ -310,15 +320,15 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
     private static async Task LeadAsync(ReplicaScene scene, TestNode node, string[] channels, long term)
     {
-        scene.Plane.Assign(node.Id, [.. channels.Select(c => new Assignment(c, Assignments.Leader, term, null))]);
+        scene.Plane.Assign(node.Id, term, channels);
         foreach (var channel in channels)
         {
             await node.LeadsAsync(channel, term);
         }
     }
 
-    private static void Follow(ReplicaScene scene, string[] channels, Uri leader, long term) =>
-        scene.Plane.Assign(ReplicaScene.Follower, [.. channels.Select(c => new Assignment(c, Assignments.Replica, term, leader))]);
+    private static void Follow(ReplicaScene scene, string[] channels) =>
+        scene.Plane.AssignReplicas(ReplicaScene.Follower, ReplicaMode.Sync, channels);
 
     private static Task<AppendResponse[]> AppendAsync(TestNode leader, string[] channels, string text) =>
         Task.WhenAll(channels.Select(c => leader.AppendAsync(c, text)));

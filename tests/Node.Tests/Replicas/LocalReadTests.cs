@@ -14,7 +14,7 @@ public sealed class LocalReadTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         var committed = await BeginAsync(leader, scene.Channel);
         var open = await BeginAsync(leader, scene.Channel);
@@ -40,7 +40,7 @@ public sealed class LocalReadTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         await scene.FollowsAsync(follower, 0);
         var poll = TestNode.OkAsync<ReadResponse>(follower.Client.GetAsync($"channels/{scene.Channel}/messages?local=true&waitMs=30000"));
@@ -62,7 +62,7 @@ public sealed class LocalReadTests(NodeFixture fixture) : IClassFixture<NodeFixt
         TestNode follower;
         await using (var leader = await scene.LeadAsync())
         {
-            scene.AssignFollower(leader);
+            scene.AssignFollower();
             follower = await scene.StartFollowerAsync();
             await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "kept")).LastLsn);
         }
@@ -83,7 +83,7 @@ public sealed class LocalReadTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         await scene.FollowsAsync(follower, 0);
         await TestNode.ProblemAsync(follower.Client.GetAsync($"channels/{scene.Channel}/messages"), ApiErrorCode.NotLeader);

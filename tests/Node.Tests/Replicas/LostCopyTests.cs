@@ -26,7 +26,7 @@ public sealed class LostCopyTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using (var follower = await scene.StartFollowerAsync(what is "first file" or "last file" ? ManyFiles : []))
         {
             var last = 0L;
@@ -58,7 +58,7 @@ public sealed class LostCopyTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         using var disk = new ModelReplicaDisk();
         await using var follower = await scene.StartFollowerWithAsync<IReplicaDisk>(disk);
         var held = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;

@@ -17,7 +17,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         await using var leader = await scene.LeadAsync();
         var last = (await leader.AppendAsync(scene.Channel, "a", "b")).LastLsn;
         await scene.ForgeAsync(1, "foreign");
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using (var follower = await scene.StartFollowerAsync())
         {
             await scene.IsAsync(follower, FollowState.Diverged);
@@ -50,7 +50,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         var last = (await leader.AppendAsync(scene.Channel, "a", "b", "c")).LastLsn;
         await using (var follower = await scene.StartFollowerAsync())
         {
@@ -84,7 +84,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         var first = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await scene.FollowsAsync(follower, first);
@@ -111,7 +111,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         var last = (await leader.AppendAsync(scene.Channel, "a", "b", "c")).LastLsn;
         using var disk = new ModelReplicaDisk();
         await using var follower = await scene.StartFollowerWithAsync<IReplicaDisk>(disk);
@@ -136,7 +136,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync(settings: Trimming);
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using (var follower = await scene.StartFollowerAsync())
         {
             // The leader remembers the position of the last record that it has pushed.
@@ -175,7 +175,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync(settings: Trimming);
         var last = await TrimAsync(scene, leader);
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using (var follower = await scene.StartFollowerAsync())
         {
             await scene.FollowsAsync(follower, last);
@@ -194,7 +194,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         long held;
         await using (var former = await scene.LeadAsync())
         {
-            scene.AssignFollower(former);
+            scene.AssignFollower();
             await using var away = await scene.StartFollowerAsync();
             held = (await former.AppendAsync(scene.Channel, "a", "b")).LastLsn;
             await scene.FollowsAsync(away, held);
@@ -205,7 +205,6 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         await scene.OpenStore().PinAsync(scene.Channel, "test", held + 1, TimeSpan.FromHours(1), CancellationToken.None);
         var last = await TrimAsync(scene, leader);
         Assert.Equal(held + 1, (await scene.OpenStore().ReadManifestAsync(scene.Channel, CancellationToken.None))!.FirstLsn);
-        scene.AssignFollower(leader, 2);
         await using (var follower = await scene.StartFollowerAsync())
         {
             await scene.FollowsAsync(follower, last);
@@ -223,7 +222,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync(settings: ("Node:SnapshotEveryRecords", "100"));
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         var last = (await leader.AppendAsync(scene.Channel, [.. Enumerable.Repeat("a", 100)])).LastLsn;
         await scene.FollowsAsync(follower, last);
@@ -247,7 +246,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await scene.FollowsAsync(follower, last);
@@ -262,7 +261,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync(3);
-        scene.AssignFollower(leader, 3);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await scene.FollowsAsync(follower, last);
@@ -299,7 +298,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync(("Follow:SessionIdleMs", "300"));
         await scene.FollowsAsync(follower, 0);
         var steps = new Steps(follower, scene.Channel);
@@ -313,14 +312,21 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var old = await scene.LeadAsync();
-        scene.AssignFollower(old);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         await scene.FollowsAsync(follower, (await old.AppendAsync(scene.Channel, "a")).LastLsn);
+        (old.Tables.IsDown, follower.Tables.IsDown) = (true, true);
         await using var leader = await scene.LeadAsync(2, "node-2");
+
+        // The follower reads only a state of term 1.
+        leader.Tables.IsDown = true;
+        scene.Plane.Assign(old.Id, term: 1, scene.Channel);
+        follower.Tables.IsDown = false;
         var last = (await leader.AppendAsync(scene.Channel, "b")).LastLsn;
         var steps = new Steps(follower, scene.Channel);
         Assert.Equal(2, (await steps.ConnectAsync(1, 2, ReplicaScene.AddressOf(leader))).Term);
         Assert.True((await steps.CatchUpAsync(1, last, 30_000)).Done);
+        await follower.HeartbeatsAsync(2);
         await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "c")).LastLsn);
         Assert.Equal(2, (await follower.StatusAsync(scene.Channel)).Term);
     }
@@ -346,7 +352,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_step_that_makes_no_sense_is_refused(string step, string body)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        scene.AssignFollower((Uri?)null);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         await Eventually.HoldsAsync(async () => (await follower.StatusAsync(scene.Channel)).Role == "replica", "it is a replica");
         await TestNode.ProblemAsync(follower.PostRawAsync($"replicas/{scene.Channel}/{step}", body, follower.Control), ApiErrorCode.InvalidArgument);
@@ -373,7 +379,7 @@ public sealed class RecoveryOrderTests(NodeFixture fixture) : IClassFixture<Node
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
         var last = (await leader.AppendAsync(scene.Channel, "a", "b")).LastLsn;
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await using var follower = await scene.StartFollowerAsync();
         await scene.FollowsAsync(follower, last);
 

@@ -17,22 +17,22 @@ internal sealed class ReplicaScene : IAsyncDisposable
     private readonly NodeFixture _fixture;
     private readonly TempFolder _folder = new();
 
-    private ReplicaScene(NodeFixture fixture, ScriptedControlPlane plane) => (_fixture, Plane) = (fixture, plane);
+    private ReplicaScene(NodeFixture fixture, TestControlPlane plane) => (_fixture, Plane) = (fixture, plane);
 
-    public ScriptedControlPlane Plane { get; }
+    public TestControlPlane Plane { get; }
 
     public string Channel { get; } = NodeFixture.NewChannel();
 
     public string Folder => _folder.Path;
 
-    public static async Task<ReplicaScene> StartAsync(NodeFixture fixture) => new(fixture, await ScriptedControlPlane.StartAsync());
+    public static async Task<ReplicaScene> StartAsync(NodeFixture fixture) => new(fixture, await TestControlPlane.StartAsync(fixture));
 
     /// <summary>A node that leads the channel.</summary>
     public Task<TestNode> LeadAsync(long term = 1, string id = "node-1", StorageFault? fault = null, params (string, string)[] settings) => LeadAsync(Channel, term, id, fault, settings);
 
     public async Task<TestNode> LeadAsync(string channel, long term, string id, StorageFault? fault, params (string, string)[] settings)
     {
-        Plane.Assign(id, new Assignment(channel, "leader", term, null));
+        Plane.Assign(id, term, channel);
         var node = fault is null
             ? await TestNode.StartAsync(_fixture, Plane, id, [.. Quick, .. settings])
             : await TestNode.StartAsync(_fixture, Plane, id, fault, [.. Quick, .. settings]);
@@ -40,11 +40,8 @@ internal sealed class ReplicaScene : IAsyncDisposable
         return node;
     }
 
-    /// <summary>Has the follower's next assignments say whom to follow.</summary>
-    public void AssignFollower(TestNode leader, long term = 1, ReplicaMode mode = ReplicaMode.Sync) => AssignFollower(AddressOf(leader), term, mode);
-
-    public void AssignFollower(Uri? leader, long term = 1, ReplicaMode mode = ReplicaMode.Sync) =>
-        Plane.Assign(Follower, new Assignment(Channel, Assignments.Replica, term, leader, mode));
+    /// <summary>Gives the follower a replica of the channel.</summary>
+    public void AssignFollower(ReplicaMode mode = ReplicaMode.Sync) => Plane.AssignReplicas(Follower, mode, Channel);
 
     /// <summary>The node that follows, on this scene's folder.</summary>
     public Task<TestNode> StartFollowerAsync(params (string, string)[] settings) =>

@@ -12,8 +12,6 @@ public sealed class UnwantedCopiesTests(NodeFixture fixture) : IClassFixture<Nod
 {
     private const string Self = ReplicaScene.Follower;
 
-    private const string Offline = "offline";
-
     private static readonly (string, string)[] Soon = [("Replicas:KeepUnwantedMs", "200")];
 
     [Theory]
@@ -26,7 +24,7 @@ public sealed class UnwantedCopiesTests(NodeFixture fixture) : IClassFixture<Nod
     [InlineData("other<-node-f", true)]
     [InlineData("other<-third,node-f", true)]
     public void A_copy_is_wanted_where_the_state_gives_it_to_the_node_or_nobody_leads_the_channel(string? channel, bool wanted) =>
-        Assert.Equal(wanted, UnwantedCopies.IsWanted(Topology(1, channel is null ? [] : [("ch", channel)]), Self, "ch"));
+        Assert.Equal(wanted, UnwantedCopies.IsWanted(Topology(channel is null ? [] : [("ch", channel)]), Self, "ch"));
 
     [Theory]
     [InlineData(true)]
@@ -43,82 +41,93 @@ public sealed class UnwantedCopiesTests(NodeFixture fixture) : IClassFixture<Nod
             await follower.DisposeAsync();
         }
 
-        scene.Plane.Assign(Self);
+        scene.Plane.Unassign(Self);
         follower = wasDown ? await scene.StartFollowerAsync(Soon) : follower;
-        var incarnation = wasDown ? 2 : 1;
-        await Eventually.HoldsAsync(() => scene.Plane.Joins.Count(j => j.NodeId == Self) == incarnation, "it has joined");
-        scene.Plane.Topology = Topology(incarnation, [(scene.Channel, "node-1<-third")]);
 
         await Eventually.HoldsAsync(async () => !await ReplicaFiles.HoldAsync(scene.Folder, scene.Channel, 1, 1), "the copy is gone");
         Assert.True(File.Exists(Path.Combine(foreign, "notes")));
 
         // Given to it again, it begins anew.
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "b")).LastLsn);
         await follower.DisposeAsync();
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
     }
 
-    /// <summary>Assignments say nothing of it in any of these cases.</summary>
     [Theory]
     [InlineData("the channel is offline")]
     [InlineData("the copy is still this node's")]
-    [InlineData("the control plane cannot be read")]
+    [InlineData("the state cannot be read")]
     [InlineData("the node counts as failed")]
-    [InlineData("the answer is of an earlier life")]
-    [InlineData("the answer is another cluster's")]
+    [InlineData("the state is of an earlier incarnation")]
+    [InlineData("the state is another cluster's")]
     [InlineData("the state was put back")]
     public async Task It_stays_where(string why)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
         await using var follower = await FollowingAsync(scene, leader);
-        var gone = Topology(1, []);
-        if (why == "the state was put back")
-        {
-            // It has seen the later one, for a copy that was wanted then.
-            await PassAsync(scene, gone with { Version = 8, Channels = Topology(1, [(scene.Channel, "node-1<-node-f")]).Channels });
-        }
-
-        scene.Plane.Assign(Self);
+        var wanted = scene.Plane.State;
+        scene.Plane.Change(state => With(state, scene.Channel, new ChannelState(Leader: null, Term: 1, ReplicationFactor: 2, [], 0)));
         await Eventually.HoldsAsync(async () => (await follower.StatusAsync(scene.Channel)).Role == "none", "it follows no more");
-        await PassAsync(scene, why switch
-        {
-            "the channel is offline" => Topology(1, [(scene.Channel, "<-third")]),
-            "the copy is still this node's" => Topology(1, [(scene.Channel, "node-1<-node-f")]),
-            "the control plane cannot be read" => null,
-            "the node counts as failed" => gone with { Nodes = [gone.Nodes[0] with { Failed = true }] },
-            "the answer is of an earlier life" => Topology(0, []),
-            "the answer is another cluster's" => gone with { ClusterId = "another" },
-            _ => gone,
-        });
 
-        Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
+        // A heartbeat would make it follow or join again.
+        var (held, resumed) = (new TaskCompletionSource(), new TaskCompletionSource());
+        follower.Tables.BeforeHeartbeat = () =>
+        {
+            held.TrySetResult();
+            return resumed.Task;
+        };
+        try
+        {
+            await Eventually.HoldsAsync(() => held.Task.IsCompleted, "its heartbeat hangs");
+            await LooksAsync(follower, "ok", count: 2);
+            var (offline, self) = (scene.Plane.State, wanted.Nodes[Self]);
+            var gone = offline with { Version = offline.Version + 1, Channels = ClusterState.Empty(offline.ClusterId).Channels };
+            follower.Tables.IsDown = why == "the state cannot be read";
+            scene.Plane.Restore(why switch
+            {
+                "the channel is offline" => offline,
+                "the copy is still this node's" => wanted with { Version = gone.Version },
+                "the node counts as failed" => With(gone, self with { Failed = true }),
+                "the state is of an earlier incarnation" => With(gone, self with { Incarnation = 0 }),
+                "the state is another cluster's" => gone with { ClusterId = "another" },
+                "the state was put back" => gone with { Version = wanted.Version },
+                _ => gone,
+            });
+            await LooksAsync(follower, follower.Tables.IsDown ? "failed" : "ok", count: 6);
+
+            Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
+        }
+        finally
+        {
+            resumed.SetResult();
+        }
     }
 
     private static async Task<TestNode> FollowingAsync(ReplicaScene scene, TestNode leader)
     {
-        await scene.ForgeAsync(1, "a", Offline);
-        scene.AssignFollower(leader);
+        scene.AssignFollower();
         var follower = await scene.StartFollowerAsync(Soon);
         await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "a")).LastLsn);
         return follower;
     }
 
-    // The copy of the channel that nobody leads has it ask every time.
-    private static async Task PassAsync(ReplicaScene scene, TopologyView? topology)
-    {
-        scene.Plane.Topology = topology;
-        var asked = scene.Plane.TopologiesAsked;
-        await Eventually.HoldsAsync(() => scene.Plane.TopologiesAsked >= asked + 6, "the node has looked six times");
-    }
+    private static async Task LooksAsync(TestNode node, string outcome, int count) =>
+        await node.CalledAsync("topology", await node.CountCallsAsync("topology", outcome) + count, outcome);
 
-    private static TopologyView Topology(long incarnation, (string Name, string Copies)[] channels) => new(
+    private static ClusterState With(ClusterState state, string name, ChannelState channel) =>
+        state with { Channels = new Dictionary<string, ChannelState>(state.Channels, StringComparer.Ordinal) { [name] = channel } };
+
+    private static ClusterState With(ClusterState state, NodeState self) =>
+        state with { Nodes = new Dictionary<string, NodeState>(state.Nodes, StringComparer.Ordinal) { [Self] = self } };
+
+    private static TopologyView Topology((string Name, string Copies)[] channels) => new(
         TestNode.ClusterId,
         7,
         ClusterRole.Standalone,
-        [new NodeView(Self, new Uri("http://127.0.0.1:1"), incarnation, Failed: false, Zone: null, Capacity: 1, LastHeartbeat: null)],
-        [.. channels.Append((Name: Offline, Copies: "<-")).Select(c => (c.Name, Sides: c.Copies.Split("<-"))).Select(c => new ChannelView(
+        [],
+        [.. channels.Select(c => (c.Name, Sides: c.Copies.Split("<-"))).Select(c => new ChannelView(
             c.Name,
             c.Sides[0].Length == 0 ? null : c.Sides[0],
             1,

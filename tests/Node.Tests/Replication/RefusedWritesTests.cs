@@ -19,7 +19,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.OkAsync<ControlResponse>(pair.ChangeAsync(node, 1, pair.Replicated));
         await node.AppendAsync(channel, "before");
@@ -48,7 +48,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.Replication = Superseded;
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
@@ -66,7 +66,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.Replication = new ReplicateStanding(1, Replicates: true);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
 
@@ -87,9 +87,9 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_transaction_of_a_superseded_cluster_still_expires()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         var clock = ShiftedTime.Frozen();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault: null, clock);
         await node.LeadsAsync(channel, 1);
         await TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(200)));
@@ -123,7 +123,7 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
         return await node.Client.PostAsync(new Uri(path, UriKind.Relative), content);
     }
 
-    private static async Task HearsAsync(ScriptedControlPlane plane, TestNode node, ReplicateStanding standing)
+    private static async Task HearsAsync(TestControlPlane plane, TestNode node, ReplicateStanding standing)
     {
         plane.Replication = standing;
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<HeardStanding>().Now == standing, "the node hears how its cluster replicates");

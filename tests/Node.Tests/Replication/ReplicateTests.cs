@@ -14,7 +14,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         Assert.Equal(ClusterRole.Standalone, (await node.StatusAsync(channel)).ReplicateRole);
         await node.AppendAsync(channel, "local");
@@ -27,7 +27,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.OkAsync<ControlResponse>(pair.ChangeAsync(node, 1, pair.Replicated));
         await PrimaryAsync("as primary");
@@ -52,7 +52,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/messages", Local), ApiErrorCode.ReplicateViolation);
@@ -86,7 +86,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         ReadMessage[] batch = [Pair.Plain(5, 50, "p"), Pair.Begin(6, 60, 7), Pair.Body(7, 70, 7, "b"), Pair.Commit(8, 80, 7), Pair.Plain(9, 90, "q")];
@@ -102,7 +102,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         var at = new ReplicateCheckpoint(Pair.Source, pair.SourceChannel, 3, 30);
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
@@ -126,7 +126,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         await CountsAsync(pair.ReplicateAsync(node, Pair.Begin(1, 10, 7)), 1, 0);
@@ -139,7 +139,7 @@ public sealed class ReplicateTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await pair.FollowAsync(node);
         await CountsAsync(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)), 1, 0);

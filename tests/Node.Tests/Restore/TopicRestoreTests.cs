@@ -101,7 +101,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
     {
         await DeleteAsync();
         await SweepAsync();
-        _scene.Plane.TakesTopics = false;
+        _scene.Plane.TopicCreations.IsDown = true;
         Task restoring = Task.CompletedTask;
 
         var erased = await SweepAsync(() =>
@@ -111,7 +111,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         });
         await _scene.AddAsync("n2");
         await _scene.LoseAsync("n1");
-        _scene.Plane.TakesTopics = true;
+        _scene.Plane.TopicCreations.IsDown = false;
         await restoring.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
 
         Assert.Empty(erased);

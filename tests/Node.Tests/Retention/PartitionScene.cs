@@ -3,24 +3,31 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Topics;
 using Baton.Node.Channels;
+using Baton.Node.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Tests.Retention;
 
-/// <summary>Two nodes that lead one log in turn. The test holds the clock and the policy, and says when the log is cleaned.</summary>
+/// <summary>
+/// Two nodes that lead one log in turn, by command: they neither read the cluster state nor send heartbeats. The test holds the clock and
+/// the policy, and says when the log is cleaned.
+/// </summary>
 internal sealed class PartitionScene : IAsyncDisposable
 {
-    private readonly ScriptedControlPlane _plane;
+    private readonly TestControlPlane _plane;
     private readonly IWalStorage _storage;
     private readonly List<(TestNode Node, StorageCalls Calls)> _nodes = [];
     private long _term;
 
-    private PartitionScene(ScriptedControlPlane plane, IWalStorage storage) => (_plane, _storage) = (plane, storage);
+    private PartitionScene(TestControlPlane plane, IWalStorage storage) => (_plane, _storage) = (plane, storage);
 
     public ShiftedTime Time { get; } = new();
 
@@ -37,19 +44,26 @@ internal sealed class PartitionScene : IAsyncDisposable
 
     public static async Task<PartitionScene> StartAsync(NodeFixture fixture, params (string Key, string Value)[] settings)
     {
-        var scene = new PartitionScene(await ScriptedControlPlane.StartAsync(), fixture.Logs());
+        var scene = new PartitionScene(await TestControlPlane.StartAsync(fixture), fixture.Logs());
         for (var i = 0; i < 2; i++)
         {
             var calls = new StorageCalls();
+
+            // A heartbeat interval of an hour is above what settings allow.
             var node = await TestNode.StartAsync(
                 fixture,
                 scene._plane,
                 $"node-{i}",
-                builder => builder.Services.AddSingleton<TimeProvider>(scene.Time).AddSingleton<ILogInterceptor>(calls),
-                [("Node:MaxRecentBytes", "0"), ("Wal:MaxAttempts", "2"), .. settings]);
+                builder => builder.Services
+                    .AddSingleton<TimeProvider>(scene.Time)
+                    .AddSingleton<ILogInterceptor>(calls)
+                    .AddSingleton(new TableTap { IsDown = true })
+                    .RemoveAll<IValidateOptions<NodeSettings>>(),
+                [("Node:MaxRecentBytes", "0"), ("Wal:MaxAttempts", "2"), ("Node:HeartbeatIntervalMs", "3600000"), .. settings]);
             scene._nodes.Add((node, calls));
         }
 
+        await Task.WhenAll(scene._nodes.Select(n => n.Node.JoinedAsync()));
         await scene.NewLogAsync();
         return scene;
     }
@@ -69,9 +83,18 @@ internal sealed class PartitionScene : IAsyncDisposable
     {
         _term++;
         Calls.Reset();
-        _plane.Assign(Leader.Id, new Assignment(Channel, "leader", _term, null));
-        await Leader.LeadsAsync(Channel, _term);
+        var channels = Leader.Services.GetRequiredService<ChannelTable>();
+        await Task.WhenAll(channels.Held().Where(led => led.Name != Channel).Select(led => channels.CloseAsync(led.Name, led.Term)));
+        await TestNode.OkAsync<ChannelStatus>(Leader.PostAsync($"channels/{Channel}/open", new OpenChannelRequest(_term), Leader.Control));
         await Eventually.HoldsAsync(() => Led.Cleanup.IsReady, "the leader's segment is listed");
+    }
+
+    /// <summary>Starts a third node, with a replica of the log.</summary>
+    public Task<TestNode> StartFollowerAsync(NodeFixture fixture)
+    {
+        _plane.Assign(Leader.Id, _term, Channel);
+        _plane.AssignReplicas("node-f", ReplicaMode.Sync, Channel);
+        return TestNode.StartAsync(fixture, _plane, "node-f");
     }
 
     /// <summary>The leader closes the log, and flushes it. Its successor finds no state in the journal, and opens the own log.</summary>

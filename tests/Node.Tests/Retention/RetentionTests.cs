@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Retention;
@@ -38,9 +37,7 @@ public sealed class RetentionTests(AzureNodeFixture fixture) : IClassFixture<Azu
         await _scene.NewLogAsync(suffix: "-0");
         _scene.Configure("retention.ms=3600000");
         await _scene.AppendAsync(null, "secret");
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-f", new Assignment(_scene.Channel, Assignments.Replica, _scene.Led.Term, _scene.Leader.Client.BaseAddress));
-        await using var follower = await TestNode.StartAsync(fixture, plane, "node-f");
+        await using var follower = await _scene.StartFollowerAsync(fixture);
         await Eventually.HoldsAsync(
             async () => await follower.StatusAsync(_scene.Channel) is { Following: FollowState.Following, LastLsn: 1 }, "it follows");
 

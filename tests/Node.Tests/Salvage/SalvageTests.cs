@@ -20,7 +20,7 @@ namespace Baton.Node.Tests.Salvage;
 /// <summary>Cluster b is promoted, while a goes on for a moment. The test sets the roles, and says when a log is cleaned.</summary>
 public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     private readonly ShiftedTime _time = new();
     private CatalogueScene _a = null!;
@@ -145,7 +145,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
     private static Task TellAsync(CatalogueScene cluster, long version, MirrorStanding standing, Supersession? superseded = null)
     {
-        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false, superseded) { Mirror = standing };
+        cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false, superseded) { Mirror = standing };
         return Eventually.HoldsAsync(async () => (await Role(cluster).HeardAsync(version, default)).Version == version, "it has heard");
     }
 
@@ -217,9 +217,8 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
     private async Task<CatalogueScene> StartAsync(string clusterId)
     {
-        var scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
-        await scene.AddAsync(
-            "n1", _time, ("Cluster:Id", clusterId), ("Cluster:ReplicationSecret", Token), ("Node:CleanupIntervalMs", "3600000"));
+        var scene = await CatalogueScene.StartAsync(fixture, nodes: 0, ("Cluster:Id", clusterId));
+        await scene.AddAsync("n1", _time, ("Cluster:ReplicationSecret", Token), ("Node:CleanupIntervalMs", "3600000"));
         await scene.KnownByAllAsync();
         return scene;
     }

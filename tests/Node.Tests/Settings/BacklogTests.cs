@@ -11,7 +11,7 @@ public sealed class BacklogTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [Fact]
     public async Task Thousands_of_connections_may_wait_to_be_taken()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         Assert.Equal(4_096, node.Services.GetRequiredService<IOptions<SocketTransportOptions>>().Value.Backlog);
     }

@@ -13,9 +13,10 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
     public async Task As_json_every_line_is_an_object_and_a_forced_configuration_carries_forceUpdate_as_a_property()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", ("Node:LogFormat", "json"));
-        await process.OpenAsync(channel, 1);
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
+        await using var process = await NodeProcess.StartAsync(plane, "node-1", ("Node:LogFormat", "json"));
+        await process.LeadsAsync(channel);
         var pair = Pair.Of(channel);
         await ChangeAsync(process, channel, 1, pair.Replicating, forced: false);
         await ChangeAsync(process, channel, 2, pair.Alone, forced: true);
@@ -31,8 +32,8 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [Fact]
     public async Task As_text_it_is_a_line_each()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1");
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        await using var process = await NodeProcess.StartAsync(plane, "node-1");
         Assert.Contains(process.Lines, l => l.Contains("Z info: Baton.Node.Leadership.Membership[", StringComparison.Ordinal) && l.Contains("Baton node listening on http://127.0.0.1:", StringComparison.Ordinal));
     }
 
@@ -41,8 +42,8 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [InlineData("Logging:LogLevel:Microsoft.AspNetCore", "Information", true)]
     public async Task Requests_are_logged_only_when_asked_for(string setting, string value, bool logged)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        await using var process = await NodeProcess.StartAsync(fixture, plane, "node-1", (setting, value));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        await using var process = await NodeProcess.StartAsync(plane, "node-1", (setting, value));
         using var answer = await process.SendAsync(HttpMethod.Get, "health", null);
         Assert.Equal(200, (int)answer.StatusCode);
         await Eventually.HoldsAsync(() => process.Lines.Any(l => l.Contains("joined as incarnation", StringComparison.Ordinal)), "what a node says of itself is logged");

@@ -11,7 +11,7 @@ public sealed class NodeTlsTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     {
         using var folder = new TempFolder();
         LocalCertificates.Create(folder.Path);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         (string, string)[] settings =
             [("Tls:CertificateFile", Path.Combine(folder.Path, "node.pem")), ("Node:Endpoint", "http://127.0.0.1:1")];
 

@@ -17,8 +17,8 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     public async Task Only_the_records_behind_the_snapshot_are_read_and_the_state_is_whole(bool journal)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         var write = new AppendRequest([new MessageBody("once"u8.ToArray())], new ProducerStamp("p", 7));
         AppendResponse first;
         long txnId;
@@ -47,8 +47,8 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     public async Task A_direct_log_that_changes_hands_often_and_is_written_to_seldom_is_not_read_from_all_its_segments()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = false;
         for (var term = 1; term <= 4; term++)
         {
             await using var node = await TestNode.LeadingAsync(fixture, plane, channel, term: term, id: $"node-{term}");
@@ -72,8 +72,8 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     public async Task A_transactions_size_goes_on_counting(bool journal)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         var large = new AppendRequest([.. Enumerable.Repeat(new MessageBody(new byte[1 << 20]), 5)]);
         long txnId;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
@@ -101,14 +101,14 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
         {
             await pair.FollowAsync(node);
             await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(1, 10, 77)));
             await Eventually.HoldsAsync(async () => !plane.Acks.IsEmpty && await MetricAsync(node, Pending(channel)) == 0, "the first ack is taken");
-            plane.TakesAcks = false;
+            plane.Acks.IsDown = true;
             await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, pair.Broadcast(2, 11, 78)));
             await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, [.. Enumerable.Range(3, 100).Select(i => Pair.Plain(i, 10 + i, "m"))]));
             await SnapshotsAsync(node, 1);
@@ -116,10 +116,10 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
         }
 
         plane.Acks.Clear();
-        plane.TakesAcks = true;
+        plane.Acks.IsDown = false;
         await using var next = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2", settings: Every100);
         await Eventually.HoldsAsync(async () => await MetricAsync(next, Pending(channel)) == 0, "nothing is owed any more");
-        Assert.Equal([78L], plane.Acks.Select(a => a.BroadcastId));
+        Assert.Equal([78L], plane.Acks.Select(a => a.Id));
         Assert.Equal(0, await MetricAsync(next, $"baton_wal_replayed_records_total{{channel=\"{channel}\"}}"));
         var again = await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(next, pair.Broadcast(1, 10, 77), Pair.Plain(102, 112, "m")));
         Assert.Equal((0, 2), (again.Appended, again.Ignored));
@@ -132,8 +132,8 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     public async Task An_opening_that_read_much_leaves_a_snapshot_for_the_next(bool journal)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
             await GrowAsync(node, channel, 150);
@@ -155,7 +155,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     public async Task A_snapshot_that_cannot_be_taken_costs_only_the_reading_of_the_log()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: ("Node:UseJournal", "false")))
         {
             await GrowAsync(node, channel, 20);
@@ -178,9 +178,9 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.UsesJournal = journal;
-        plane.TakesAcks = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.IsUpgraded = journal;
+        plane.Acks.IsDown = true;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Every100))
         {
             await pair.FollowAsync(node);
@@ -195,11 +195,11 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
             await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, Pair.Plain(125, 135, "m")));
         }
 
-        plane.TakesAcks = true;
+        plane.Acks.IsDown = false;
         await using var next = await TestNode.LeadingAsync(fixture, plane, channel, term: 2, id: "node-2");
         Assert.Equal(126, await MetricAsync(next, $"baton_wal_replayed_records_total{{channel=\"{channel}\"}}"));
         await Eventually.HoldsAsync(async () => await MetricAsync(next, Pending(channel)) == 0, "nothing is owed any more");
-        Assert.Equal(Enumerable.Range(101, 24), plane.Acks.Select(a => (int)a.BroadcastId).Distinct().Order());
+        Assert.Equal(Enumerable.Range(101, 24), plane.Acks.Select(a => (int)a.Id).Distinct().Order());
     }
 
     /// <summary>Two records a segment: 1 begin of T, 2 | 3 begin of U, 4 body of T | 5 commit of T, 6 | the rest. U stays open, so that only the first goes.</summary>
@@ -207,7 +207,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     public async Task A_read_below_the_retained_history_is_told_where_to_go_on()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         (string, string)[] settings = [Every100, ("Wal:MaxSegmentBlocks", "2"), ("Wal:RetainBytes", "0"), ("Wal:SnapshotsKept", "1")];
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: settings);
         var t = await BeginAsync(node, channel);
@@ -233,7 +233,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         (string, string)[] settings = [Every100, ("Wal:MaxSegmentBlocks", "2"), ("Wal:RetainBytes", "0"), ("Wal:SnapshotsKept", "1")];
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: settings);
         await TestNode.OkAsync<ControlResponse>(pair.ChangeAsync(node, 1, pair.Replicated));
@@ -252,7 +252,7 @@ public sealed class OpeningFromSnapshotTests(NodeFixture fixture) : IClassFixtur
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
 
         // No tasks: what it had to send has been sent.
         plane.Replication = new ReplicateStanding(1, Replicates: true);

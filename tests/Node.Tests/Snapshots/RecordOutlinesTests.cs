@@ -16,7 +16,7 @@ public sealed class RecordOutlinesTests(NodeFixture fixture) : IClassFixture<Nod
     [Fact]
     public async Task Outlines_give_the_same_state_as_their_records_and_hold_no_message()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, _channel);
         await FillAsync(node);
         var records = new List<WalRecord>();
@@ -56,12 +56,13 @@ public sealed class RecordOutlinesTests(NodeFixture fixture) : IClassFixture<Nod
     [Fact]
     public async Task A_successor_serves_records_that_it_has_replayed_as_outlines()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var first = await TestNode.LeadingAsync(fixture, plane, _channel);
         await FillAsync(first);
         var consumed = await new TestPartition(() => first, _channel).ConsumeAsync();
         await first.Services.GetRequiredService<NodeJournal>().Current!.Checkpoints.Published;
 
+        first.Tables.IsDown = true;
         await using var second = await TestNode.LeadingAsync(fixture, plane, _channel, term: 2, id: "node-2");
 
         Assert.Equal(consumed, await new TestPartition(() => second, _channel).ConsumeAsync());

@@ -14,7 +14,7 @@ public sealed class ChannelStatusTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_status_request_that_races_with_the_end_of_leadership_gets_a_status_and_no_error()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var (channels, replicas) = (node.Services.GetRequiredService<ChannelTable>(), node.Services.GetRequiredService<ReplicaTable>());
         var led = channels.Led(channel);

@@ -14,7 +14,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     public async Task A_node_prints_what_it_did()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await node.AppendAsync(channel, "one", "two");
         await node.AppendAsync(channel, "three");
@@ -51,14 +51,14 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     public async Task The_end_of_leading_is_counted_by_its_reason()
     {
         var (fenced, closed) = (NodeFixture.NewChannel(), NodeFixture.NewChannel());
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(fenced, "leader", 1, null), new Assignment(closed, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, fenced, closed);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await node.LeadsAsync(fenced, 1);
         await node.LeadsAsync(closed, 1);
         await fixture.FenceAsync(fenced, 2);
         await TestNode.ProblemAsync(node.PostAsync($"channels/{fenced}/messages", new AppendRequest([new MessageBody([1])])), ApiErrorCode.NotLeader);
-        plane.Assign("node-1", new Assignment(fenced, "leader", 1, null));
+        plane.Unassign("node-1", keep: fenced);
         await Eventually.HoldsAsync(async () => await ValueAsync(node, "baton_channel_leadership_ends_total", ("reason", "closed")) == 1, "the close is counted");
 
         var families = await ReadAsync(node);
@@ -69,14 +69,12 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     [Fact]
     public async Task Heartbeats_that_fail_are_counted_and_the_age_of_the_last_one_grows()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        var cluster = await StoredCluster.CreateAsync(fixture, "node-1");
-        await using var node = await TestNode.StartAsync(
-            fixture, plane, "node-1", StoredCluster.Configure, ("Storage:ConnectionString", cluster.ConnectionString));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        await using var node = await TestNode.StartAsync(fixture, plane);
         await Eventually.HoldsAsync(
             async () => await ValueAsync(node, "baton_node_control_plane_calls_total", ("call", "heartbeat"), ("outcome", "ok")) > 0,
             "a heartbeat is counted");
-        await cluster.Nodes.DeleteAsync();
+        await plane.NodeTable.DeleteAsync();
         await Eventually.HoldsAsync(async () => await ValueAsync(node, "baton_node_control_plane_calls_total", ("call", "heartbeat"), ("outcome", "failed")) > 0, "a failure is counted");
         var age = await ValueAsync(node, "baton_node_last_heartbeat_age_seconds");
         Assert.True(await ValueAsync(node, "baton_node_last_heartbeat_age_seconds") > age);
@@ -86,7 +84,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     public async Task An_answer_of_429_is_counted_for_its_channel()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await Task.WhenAll(Enumerable.Range(0, 256).Select(_ => BeginAsync(node, channel)));
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(600_000)), ApiErrorCode.Overloaded);
@@ -98,7 +96,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     [Fact]
     public async Task Every_family_is_in_the_page_and_the_page_names_no_other()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         var page = await DocsPage.ReadAsync(DocsPage.Metrics);
         var described = Row().Matches(page).Select(m => $"{m.Groups["name"].Value} {m.Groups["type"].Value}").ToArray();
@@ -112,7 +110,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     public async Task A_new_leader_has_its_series_at_zero_and_the_released_bucket_bounds()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         using var response = await node.Client.GetAsync("metrics");
         var lines = (await response.Content.ReadAsStringAsync()).Split('\n');
@@ -152,11 +150,10 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     [Fact]
     public async Task A_primary_shows_the_lag_and_the_stopped_channels_of_a_secondary_that_does_not_fetch()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        var mirror = new MirrorStanding(TopicFilter.All, Source: null, [new MirrorPeer("c", plane.Address.ToString(), null, null)]);
+        await using var plane = await TestControlPlane.StartAsync(fixture, ("Storage:ConnectionString", fixture.NewAccount()));
+        var mirror = new MirrorStanding(TopicFilter.All, Source: null, [new MirrorPeer("c", $"{ClosedPort.Address}", null, null)]);
         plane.Replication = new ReplicateStanding(1, Replicates: true) { Mirror = mirror };
-        await using var node = await TestNode.LeadingAsync(
-            fixture, plane, MetadataChannel.Name, settings: ("Storage:ConnectionString", fixture.NewAccount()));
+        await using var node = await TestNode.LeadingAsync(fixture, plane, MetadataChannel.Name);
 
         var families = await ReadAsync(node);
         Assert.Equal(1, families.Value("baton_mirror_stopped_channels", ("peer", "c")));

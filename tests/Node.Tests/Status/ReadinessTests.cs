@@ -10,18 +10,18 @@ public sealed class ReadinessTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [Fact]
     public async Task A_node_is_ready_only_after_its_join_and_its_first_heartbeat()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.TakesJoins = false;
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Joins.IsDown = true;
         await using var node = await TestNode.StartAsync(fixture, plane);
         await IsHealthyButNotReadyAsync(node);
 
-        plane.BeforeResponse = () => plane.TakesHeartbeats = false;
-        plane.TakesJoins = true;
+        node.Tables.IsDown = true;
+        plane.Joins.IsDown = false;
         await Eventually.HoldsAsync(() => !plane.Joins.IsEmpty, "it has joined");
-        await TwoMoreCallsFailAsync(plane);
+        await node.CalledAsync("heartbeat", 2, "failed");
         await IsHealthyButNotReadyAsync(node);
 
-        (plane.BeforeResponse, plane.TakesHeartbeats) = (null, true);
+        node.Tables.IsDown = false;
         await BecomesAsync(node, HttpStatusCode.OK);
         Assert.Equal(HttpStatusCode.OK, await ProbeAsync(node, HttpMethod.Head, "ready"));
     }
@@ -29,12 +29,12 @@ public sealed class ReadinessTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [Fact]
     public async Task A_member_stays_ready_while_its_heartbeats_fail()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await BecomesAsync(node, HttpStatusCode.OK);
 
-        plane.TakesHeartbeats = false;
-        await TwoMoreCallsFailAsync(plane);
+        node.Tables.IsDown = true;
+        await node.CalledAsync("heartbeat", 2, "failed");
 
         Assert.Equal(HttpStatusCode.OK, await ProbeAsync(node, HttpMethod.Get, "ready"));
     }
@@ -42,15 +42,15 @@ public sealed class ReadinessTests(NodeFixture fixture) : IClassFixture<NodeFixt
     [Fact]
     public async Task A_node_that_the_cluster_has_dropped_is_not_ready_until_it_has_rejoined()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
         await BecomesAsync(node, HttpStatusCode.OK);
 
-        plane.TakesJoins = false;
-        plane.Forget(node.Id);
+        plane.Joins.IsDown = true;
+        plane.Fail(node.Id);
         await BecomesAsync(node, HttpStatusCode.ServiceUnavailable);
 
-        plane.TakesJoins = true;
+        plane.Joins.IsDown = false;
         await BecomesAsync(node, HttpStatusCode.OK);
     }
 
@@ -58,24 +58,18 @@ public sealed class ReadinessTests(NodeFixture fixture) : IClassFixture<NodeFixt
     public async Task A_leaving_node_is_not_ready_although_it_still_serves()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: ("Node:DrainTimeoutMs", "60000"));
         await BecomesAsync(node, HttpStatusCode.OK);
-        plane.TakenOver = [channel];
+        plane.Leaves.IsDown = true;
 
         var stopping = node.StopAsync();
-        await Eventually.HoldsAsync(() => !plane.Leavings.IsEmpty, "it is leaving");
+        await Eventually.HoldsAsync(() => plane.Leaves.Requests > 0, "it is leaving");
 
         await IsHealthyButNotReadyAsync(node);
         await node.AppendAsync(channel, "a");
-        plane.TakenOver = [];
+        plane.SkipHandovers();
         await stopping;
-    }
-
-    private static Task TwoMoreCallsFailAsync(ScriptedControlPlane plane)
-    {
-        var before = Volatile.Read(ref plane.Refused);
-        return Eventually.HoldsAsync(() => Volatile.Read(ref plane.Refused) >= before + 2, "two more calls have failed");
     }
 
     private static async Task IsHealthyButNotReadyAsync(TestNode node)

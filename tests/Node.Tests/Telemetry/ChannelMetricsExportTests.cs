@@ -17,15 +17,16 @@ public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClass
         const string Name = "baton_wal_replayed_records_total";
         await using var insights = await InsightsReceiver.StartAsync();
         await using var collector = await OtlpReceiver.StartAsync();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         (string, string)[] settings =
         [
             .. insights.Settings, (TelemetryExport.Endpoint, collector.Address), (TelemetryExport.PerChannel, setting),
             ("OTEL_METRIC_EXPORT_INTERVAL", "3600000"), ("Node:DrainTimeoutMs", "100"),
         ];
-        await using var node = await NodeProcess.StartAsync(fixture, plane, "node-1", settings);
-        await node.OpenAsync(NodeFixture.NewChannel(), 1);
-        await node.OpenAsync(NodeFixture.NewChannel(), 1);
+        string[] channels = [NodeFixture.NewChannel(), NodeFixture.NewChannel()];
+        plane.Assign("node-1", term: 1, channels);
+        await using var node = await NodeProcess.StartAsync(plane, "node-1", settings);
+        await Task.WhenAll(channels.Select(node.LeadsAsync));
 
         await node.TerminateAsync();
         await node.ExitCodeAsync();

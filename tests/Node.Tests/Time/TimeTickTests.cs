@@ -19,7 +19,7 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     public async Task They_rise_through_steps_of_the_clock_a_restart_and_a_takeover_by_a_node_that_is_an_hour_behind()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         var clock = ShiftedTime.Frozen();
         await using (var node = await LeadingAsync(plane, channel, 1, "node-1", clock))
         {
@@ -50,7 +50,7 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     public async Task They_follow_a_date_that_jumps_forward_and_stand_while_it_is_back()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         var clock = ShiftedTime.Frozen();
         await using var node = await LeadingAsync(plane, channel, 1, "node-1", clock);
         clock.DateMs += HourMs;
@@ -67,7 +67,7 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     public async Task A_transaction_lives_until_the_instant_that_its_begin_was_answered_with_and_no_longer(long step)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         var clock = ShiftedTime.Frozen();
         await using var node = await LeadingAsync(plane, channel, 1, "node-1", clock);
         await node.AppendAsync(channel, "before the step");
@@ -89,8 +89,8 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     {
         var (channel, wrong) = (NodeFixture.NewChannel(), new ShiftedTime());
         wrong.Set(TimeSpan.FromDays(days));
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(
             fixture, plane, "node-1", builder => builder.Services.AddSingleton(new AgreedTime(wrong)));
         await node.LeadsAsync(channel, 1);
@@ -110,9 +110,9 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     private static Task<BeginTransactionResponse> BeginAsync(TestNode node, string channel) =>
         TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(1_000)));
 
-    private async Task<TestNode> LeadingAsync(ScriptedControlPlane plane, string channel, long term, string id, ShiftedTime clock)
+    private async Task<TestNode> LeadingAsync(TestControlPlane plane, string channel, long term, string id, ShiftedTime clock)
     {
-        plane.Assign(id, new Assignment(channel, "leader", term, null));
+        plane.Assign(id, term, channel);
         var node = await TestNode.StartAsync(fixture, plane, id, builder => builder.Services.AddSingleton<TimeProvider>(clock));
         await node.LeadsAsync(channel, term);
         return node;

@@ -12,7 +12,7 @@ namespace Baton.Node.Tests.Transactions;
 /// <summary>Cluster b mirrors a, and has two nodes, so that one partition can stall while the other and the metadata go on.</summary>
 public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     private CatalogueScene _a = null!;
     private CatalogueScene _b = null!;
@@ -122,7 +122,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
     private static MirrorPeer[] Only(string id, CatalogueScene cluster) => [new(id, $"{cluster.Plane.Address}", Token, null)];
 
     private static void Tell(CatalogueScene cluster, long version, MirrorStanding standing) =>
-        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
+        cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
 
     private async Task CommitAsync(int n)
     {

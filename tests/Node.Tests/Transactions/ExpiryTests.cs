@@ -15,8 +15,8 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     {
         var channel = NodeFixture.NewChannel();
         var time = new ShiftedTime();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", null, time);
         await node.LeadsAsync(channel, 1);
         var txnId = await BeginAsync(node, channel, 600_000);
@@ -36,7 +36,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task The_next_leader_ends_what_it_finds_open()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
             await BeginAsync(node, channel, 1_000);
@@ -54,8 +54,8 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     {
         var channel = NodeFixture.NewChannel();
         var time = new ShiftedTime();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", null, time);
         await node.LeadsAsync(channel, 1);
         var txnId = await BeginAsync(node, channel, 600_000);
@@ -75,8 +75,8 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
         var time = new ShiftedTime();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", null, time);
         await node.LeadsAsync(channel, 1);
         await pair.FollowAsync(node);
@@ -96,8 +96,8 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     {
         var channel = NodeFixture.NewChannel();
         var fault = new StorageFault();
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-1", new Assignment(channel, "leader", 1, null));
+        await using var plane = await TestControlPlane.StartAsync(fixture);
+        plane.Assign("node-1", term: 1, channel);
         (string, string)[] patient = [("Wal:MaxQueuedBytes", "1"), ("Wal:QueueWaitMs", "60000"), ("Wal:MaxAttempts", "1000"), ("Wal:GiveUpMs", "600000"), ("Wal:RetryMaxDelayMs", "50")];
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault, patient);
         await node.LeadsAsync(channel, 1);

@@ -1,6 +1,5 @@
 using System.Net.Http.Headers;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal.Journals;
@@ -70,9 +69,7 @@ public sealed class KafkaReaderTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Fact]
     public async Task A_replica_shows_what_its_leader_shows_and_a_commit_wakes_every_waiting_reader()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
-        plane.Assign("node-f", new Assignment(_log.Channel, Assignments.Replica, _scene.Led.Term, _scene.Leader.Client.BaseAddress));
-        await using var replica = await TestNode.StartAsync(fixture, plane, "node-f");
+        await using var replica = await _scene.StartFollowerAsync(fixture);
         await _log.RunAsync(1, "a=1 a=2", commit: true);
         await _log.RunAsync(2, "a=x", commit: false);
         await _log.WriteAsync(Txn.Of(3), "a=3");

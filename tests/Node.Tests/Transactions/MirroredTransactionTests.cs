@@ -17,7 +17,7 @@ namespace Baton.Node.Tests.Transactions;
 /// <summary>Two clusters of one node, of which b mirrors a. The test sets the roles that their control planes would.</summary>
 public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private const string Token = "replication-secret-of-the-test";
+    private const string Token = TestNode.ReplicationSecret;
 
     private readonly ShiftedTime _time = new();
     private CatalogueScene _a = null!;
@@ -215,12 +215,12 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
     private static MirrorPeer[] Only(string id, CatalogueScene cluster) => [new(id, $"{cluster.Plane.Address}", Token, null)];
 
     private static void Tell(CatalogueScene cluster, long version, MirrorStanding standing) =>
-        cluster.Plane.Mirroring = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
+        cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
 
     private async Task<CatalogueScene> StartAsync(string clusterId)
     {
-        var scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
-        await scene.AddAsync("n1", _time, ("Cluster:Id", clusterId), ("Cluster:ReplicationSecret", Token));
+        var scene = await CatalogueScene.StartAsync(fixture, nodes: 0, ("Cluster:Id", clusterId));
+        await scene.AddAsync("n1", _time, ("Cluster:ReplicationSecret", Token));
         await scene.KnownByAllAsync();
         return scene;
     }

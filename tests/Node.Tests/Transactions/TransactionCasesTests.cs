@@ -13,13 +13,13 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
 {
     private readonly string _channel = NodeFixture.NewChannel();
     private readonly ShiftedTime _clock = ShiftedTime.Frozen();
-    private ScriptedControlPlane _plane = null!;
+    private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
     public async Task InitializeAsync()
     {
-        _plane = await ScriptedControlPlane.StartAsync();
-        _plane.Assign("node-1", new Assignment(_channel, "leader", 1, null));
+        _plane = await TestControlPlane.StartAsync(fixture);
+        _plane.Assign("node-1", term: 1, _channel);
         _node = await TestNode.StartAsync(fixture, _plane, "node-1", builder => builder.Services.AddSingleton<TimeProvider>(_clock));
         await _node.LeadsAsync(_channel, 1);
     }

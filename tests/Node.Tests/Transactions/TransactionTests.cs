@@ -11,7 +11,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task T70_a_committed_reader_sees_nothing_until_the_commit_and_then_both()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel);
         await BodyAsync(node, channel, begun.TxnId, "one");
@@ -30,7 +30,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task T70_a_reader_of_all_sees_every_record_as_it_stands()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel);
         await BodyAsync(node, channel, begun.TxnId, "one", "two");
@@ -45,7 +45,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task T70_a_rollback_shows_none()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel);
         await BodyAsync(node, channel, begun.TxnId, "one", "two");
@@ -58,7 +58,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_reader_that_starts_inside_a_transaction_gets_all_of_it_at_its_commit()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel);
         await BodyAsync(node, channel, begun.TxnId, "one", "two");
@@ -74,7 +74,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task What_has_ended_takes_nothing_more_and_says_why(string end)
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel);
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync(Path(channel, begun.TxnId, end), ""));
@@ -89,7 +89,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_transaction_expires_when_its_keepalive_runs_out()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel, keepaliveMs: 1);
         await Eventually.HoldsAsync(() => DateTimeOffset.UtcNow > begun.ExpiresAt.AddMilliseconds(1), "the keepalive is over");
@@ -101,7 +101,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task T69_a_negative_keepalive_is_refused()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(-1)), ApiErrorCode.InvalidArgument);
     }
@@ -110,7 +110,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task Open_transactions_survive_a_change_of_leader()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         BeginTransactionResponse begun;
         await using (var node = await TestNode.LeadingAsync(fixture, plane, channel))
         {
@@ -129,7 +129,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_channel_holds_a_bounded_number_of_open_transactions()
     {
         var channel = NodeFixture.NewChannel();
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await Task.WhenAll(Enumerable.Range(0, 256).Select(_ => BeginAsync(node, channel, keepaliveMs: 600_000)));
         await TestNode.ProblemAsync(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(600_000)), ApiErrorCode.Overloaded);

@@ -34,7 +34,7 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
     [InlineData(false)]
     public async Task A_node_warms_up_if_it_is_set_to_and_shows_no_other_sign_of_it(bool isSet)
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(
             fixture, plane, "node-1", builder => builder.Logging.AddProvider(_log), ("Node:RehearseOpening", $"{isSet}"),
             ("Logging:LogLevel:Baton", "Information"));
@@ -44,22 +44,23 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(isSet ? ["Warmed up"] : [], _log.Of<LeaderWarmUp>().Select(line => line[.."Warmed up".Length]));
         Assert.DoesNotContain("scratch", await node.Control.GetStringAsync("metrics"), StringComparison.Ordinal);
         Assert.False(node.Services.GetRequiredService<ChannelTable>().HasLed);
+        await node.JoinedAsync();
         Assert.Single(plane.Joins);
-        Assert.Empty(plane.Failures);
+        Assert.Empty(plane.Queue.Reports);
     }
 
     [Fact]
     public async Task A_leader_warms_up_only_when_it_no_longer_leads()
     {
-        await using var plane = await ScriptedControlPlane.StartAsync();
+        await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(
             fixture, plane, NodeFixture.NewChannel(), settings: [("Node:RehearseOpening", "true"), ("Node:HeartbeatIntervalMs", "500")]);
         var warmUp = node.Services.GetRequiredService<RunningJobs>()["warm-up"].Completion;
 
-        await Eventually.HoldsAsync(() => plane.Beats.Count >= 10, "the node has led for longer than a warm-up takes");
+        await Eventually.HoldsAsync(() => node.Tables.Heartbeats >= 10, "the node has led for longer than a warm-up takes");
         Assert.False(warmUp.IsCompleted);
 
-        plane.Assign(node.Id);
+        plane.Unassign(node.Id);
         await warmUp.WaitAsync(TimeSpan.FromMinutes(2));
     }
 }
