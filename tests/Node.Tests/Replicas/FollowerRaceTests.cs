@@ -24,11 +24,11 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var node = await scene.StartFollowerAsync();
-        await using var leader = await FakeLeader.StartAsync();
+        await using var leader = await scene.LeadAsync(term: 5);
         using var held = new HeldLog(" was Disconnected and is ");
         using var loops = LoopsOf(node, held);
         using var follower = new Follower(scene.Channel, loops);
-        var first = new Assignment(scene.Channel, Assignments.Replica, 5, leader.Address);
+        var first = new Assignment(scene.Channel, Assignments.Replica, 5, ReplicaScene.AddressOf(leader));
         follower.Assign(first);
         await held.Reached.WaitAsync(TimeSpan.FromSeconds(120));
 
@@ -55,18 +55,19 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
     public async Task An_order_that_ends_while_another_step_runs_has_ended()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await scene.LeadAsync(settings: [("Node:SnapshotEveryRecords", "100"), ("Wal:MaxSegmentBlocks", "3"), ("Wal:RetainMs", "0"), ("Wal:SnapshotsKept", "1")]);
+
+        // A leader without links has the replica read storage.
+        await using var leader = await scene.LeadAsReleasedAsync(
+            new HttpFeedTap { Rejects = true },
+            term: 1,
+            [("Node:SnapshotEveryRecords", "100"), ("Wal:MaxSegmentBlocks", "3"), ("Wal:RetainMs", "0"), ("Wal:SnapshotsKept", "1")]);
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await using var node = await scene.StartFollowerAsync();
         using var held = new HeldLog(" must be rebuilt");
         var store = node.Services.GetRequiredService<WalStore>();
         using var loops = LoopsOf(node, held);
         using var follower = new Follower(scene.Channel, loops);
-
-        // A leader without links has the replica read storage.
-        await using var old = await FakeLeader.StartAsync();
-        old.Refuses = 409;
-        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, old.Address));
+        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, ReplicaScene.AddressOf(leader)));
         await Eventually.HoldsAsync(() => follower.Status().LastLsn >= last, "it has what there is");
         await follower.ConnectAsync(new ReplicaConnectRequest(1, 1, null), CancellationToken.None);
         await Eventually.HoldsAsync(
@@ -97,8 +98,8 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
     public async Task A_step_stops_waiting_for_a_dead_leader_when_the_assignment_changes()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        await using var dead = new TcpRelay(leader.Address);
+        await using var leader = await scene.LeadAsync(term: 3);
+        await using var dead = new TcpRelay(ReplicaScene.AddressOf(leader));
         dead.Cut();
         await using var node = await scene.StartFollowerAsync();
         using var loops = LoopsOf(node, NullLogger<Follower>.Instance, new ObservedTime());
@@ -108,11 +109,11 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         var connecting = follower.ConnectAsync(new ReplicaConnectRequest(1, 2, dead.Address), CancellationToken.None);
         await Eventually.HoldsAsync(() => dead.Connections > 0, "the step tries the leader");
 
-        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 3, leader.Address));
+        follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 3, ReplicaScene.AddressOf(leader)));
 
         var failure = await Assert.ThrowsAsync<ApiException>(() => connecting.WaitAsync(TimeSpan.FromSeconds(120)));
         Assert.Equal(ApiErrorCode.Unavailable, failure.Error.Code);
-        await leader.NextAsync();
+        await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [_], "it follows the next leader");
         await follower.CloseAsync();
     }
 

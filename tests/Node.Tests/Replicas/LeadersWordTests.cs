@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Core.Wal;
+using Baton.Node.Compat;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 
@@ -8,28 +8,29 @@ namespace Baton.Node.Tests.Replicas;
 /// <summary>What a replica makes of what a leader of the first releases says, and of what it does not say.</summary>
 public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
+    private readonly HttpFeedTap _tap = new();
+
     [Fact]
     public async Task A_batch_is_on_the_disk_when_it_is_called_durable_and_not_before()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader);
+        await using var leader = await LeadAsync(scene);
+        var inFlight = FeedFrame.WithPayload(FeedFrameKind.Batch, ReplicaScene.Batch(2, "b"));
+        _tap.Rewrite = (kind, frame) => kind == FeedFrameKind.Durable ? [.. frame, .. inFlight] : frame;
         await using (var follower = await scene.StartFollowerAsync())
         {
-            var stream = await leader.NextAsync();
-            Assert.Equal($"?term=1&replica={ReplicaScene.Follower}&mode=sync", stream.Query);
-            await WriteAsync(scene, "a");
-            await stream.PushAsync(await StoredBatchAsync(scene, 1));
-            await stream.DurableAsync(1);
-            await stream.PushAsync(ReplicaScene.Batch(2, "b"));
+            var feed = await _tap.NextAsync();
+            Assert.Equal($"?term=1&replica={ReplicaScene.Follower}&mode=sync", feed.Query);
+            await leader.AppendAsync(scene.Channel, "a");
             await scene.FollowsAsync(follower, 1);
-            await Eventually.HoldsAsync(() => leader.Reports.Any(r => r == new ReplicaProgressRequest(1, 1)), "it has told its leader");
+            await Eventually.HoldsAsync(
+                async () => (await leader.StatusAsync(scene.Channel)).Replicas is [{ FlushedLsn: 1 }], "it has told its leader");
             Assert.Equal(1, (await follower.StatusAsync(scene.Channel)).LastLsn);
 
-            // The leader dies with the second under way.
-            stream.End();
-            await leader.NextAsync();
-            Assert.DoesNotContain(leader.Reports, r => r.FlushedLsn > 1);
+            // The feed breaks with the second in flight.
+            feed.Abort();
+            await _tap.NextAsync();
+            Assert.Equal(1, (await follower.StatusAsync(scene.Channel)).LastLsn);
         }
 
         Assert.Equal(await scene.StoredAsync(), await scene.OnDiskAsync());
@@ -39,28 +40,32 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_leader_that_falls_silent_is_given_up_and_asked_again()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader);
+        await using var leader = await LeadAsync(scene);
+        _tap.Rewrite = (kind, frame) => kind == FeedFrameKind.Start ? frame : [];
         await using var follower = await scene.StartFollowerAsync(("Follow:SilenceMs", "400"));
-        var first = await leader.NextAsync();
-        await Eventually.HoldsAsync(() => first.Gone, "it has hung up");
-        Assert.NotSame(first, await leader.NextAsync());
+
+        await (await _tap.NextAsync()).ClosedAsync();
+
+        await _tap.NextAsync();
     }
 
     [Fact]
     public async Task What_was_not_pushed_is_fetched_from_the_storage_when_it_is_durable()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader);
+        await using var leader = await LeadAsync(scene);
+
+        // It hears of the third batch alone, and then that all are durable.
+        var frames = 0;
+        _tap.Rewrite = (kind, frame) => kind is FeedFrameKind.Batch or FeedFrameKind.Durable && ++frames <= 4 ? [] : frame;
         await using (var follower = await scene.StartFollowerAsync())
         {
-            var stream = await leader.NextAsync();
-            await WriteAsync(scene, "a", "b", "c");
+            await _tap.NextAsync();
+            foreach (var text in new[] { "a", "b", "c" })
+            {
+                await leader.AppendAsync(scene.Channel, text);
+            }
 
-            // It hears of the third alone, and then that all are durable.
-            await stream.PushAsync(await StoredBatchAsync(scene, 3));
-            await stream.DurableAsync(3);
             await scene.FollowsAsync(follower, 3);
         }
 
@@ -71,12 +76,12 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_leader_that_calls_durable_what_the_storage_does_not_have_is_left()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader);
+        await using var leader = await LeadAsync(scene);
+        _tap.Rewrite = (kind, frame) => kind == FeedFrameKind.Idle ? FeedFrame.Of(FeedFrameKind.Durable, 7) : frame;
         await using var follower = await scene.StartFollowerAsync();
-        var stream = await leader.NextAsync();
-        await stream.DurableAsync(7);
-        await Eventually.HoldsAsync(() => stream.Gone, "it has hung up");
+
+        await (await _tap.NextAsync()).ClosedAsync();
+
         Assert.Equal(0, (await follower.StatusAsync(scene.Channel)).LastLsn);
     }
 
@@ -88,30 +93,27 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_stream_that_is_none_is_left(byte kind, int length)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader);
+        await using var leader = await LeadAsync(scene);
+        byte[] invalid = [kind, .. BitConverter.GetBytes(length), .. new byte[Math.Min(length, 64)]];
+        _tap.Rewrite = (sent, frame) => sent == FeedFrameKind.Start ? [.. frame, .. invalid] : frame;
         await using var follower = await scene.StartFollowerAsync();
-        var stream = await leader.NextAsync();
-        await stream.SendAsync([kind, .. BitConverter.GetBytes(length), .. new byte[Math.Min(length, 64)]]);
-        await Eventually.HoldsAsync(() => stream.Gone, "it has hung up");
-        await leader.NextAsync();
+
+        await (await _tap.NextAsync()).ClosedAsync();
+
+        await _tap.NextAsync();
     }
 
     [Fact]
     public async Task A_batch_that_is_damaged_on_its_way_is_fetched_from_the_storage()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader);
+        await using var leader = await LeadAsync(scene);
+        _tap.Rewrite = (kind, frame) => kind == FeedFrameKind.Batch ? [.. frame[..^1], (byte)(frame[^1] ^ 1)] : frame;
         await using (var follower = await scene.StartFollowerAsync())
         {
-            var stream = await leader.NextAsync();
-            await WriteAsync(scene, "a");
-            var batch = await StoredBatchAsync(scene, 1);
-            batch[^1] ^= 1;
-            await stream.PushAsync(batch);
-            await stream.DurableAsync(1);
-            await Eventually.HoldsAsync(() => stream.Gone, "it has hung up");
+            var feed = await _tap.NextAsync();
+            await leader.AppendAsync(scene.Channel, "a");
+            await feed.ClosedAsync();
             await scene.FollowsAsync(follower, 1);
         }
 
@@ -122,42 +124,23 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_leader_of_another_term_is_not_listened_to()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
-        await using var leader = await FakeLeader.StartAsync();
-        Follow(scene, leader, term: 2);
+        await using var leader = await LeadAsync(scene, term: 2);
+        _tap.Rewrite = (kind, frame) => kind == FeedFrameKind.Start ? FeedFrame.Of(FeedFrameKind.Start, 1, 1, 0) : frame;
         await using var follower = await scene.StartFollowerAsync();
-        var stream = await leader.NextAsync();
-        await Eventually.HoldsAsync(() => stream.Gone, "it has hung up");
+        await (await _tap.NextAsync()).ClosedAsync();
         await scene.IsAsync(follower, FollowState.Disconnected);
-        leader.Refuses = 409;
-        await Eventually.HoldsAsync(() => leader.Refused >= 3, "it asks again, a leader may be about to open");
-        leader.Refuses = null;
-        leader.Term = 2;
+
+        _tap.Rejects = true;
+        await Eventually.HoldsAsync(() => _tap.Rejected >= 3, "it asks again, a leader may be about to open");
+
+        (_tap.Rewrite, _tap.Rejects) = ((_, frame) => frame, false);
         await scene.FollowsAsync(follower, 0);
     }
 
-    private static void Follow(ReplicaScene scene, FakeLeader leader, long term = 1)
+    private async Task<TestNode> LeadAsync(ReplicaScene scene, long term = 1)
     {
-        scene.Plane.AddNode("old", leader.Address);
-        scene.Plane.Assign("old", term, scene.Channel);
+        var leader = await scene.LeadAsReleasedAsync(_tap, term);
         scene.AssignFollower();
-    }
-
-    private static async Task WriteAsync(ReplicaScene scene, params string[] texts)
-    {
-        await using var writer = await scene.OpenStore().OpenAsync(scene.Channel, 1, "test", null, CancellationToken.None);
-        for (var i = 0; i < texts.Length; i++)
-        {
-            await writer.Append([new WalRecord { Type = WalRecordType.Message, TimeTick = i + 1, Payload = System.Text.Encoding.UTF8.GetBytes(texts[i]) }]).Durable;
-        }
-    }
-
-    private static async Task<byte[]> StoredBatchAsync(ReplicaScene scene, long lsn)
-    {
-        await foreach (var entry in scene.OpenStore().ReadAsync(scene.Channel, lsn, lsn, CancellationToken.None))
-        {
-            return WalBatchCodec.Encode(lsn, [entry.Record]);
-        }
-
-        throw new InvalidOperationException($"LSN {lsn} is not there");
+        return leader;
     }
 }
