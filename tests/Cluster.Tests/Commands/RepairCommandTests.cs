@@ -1,12 +1,8 @@
-using Azure.Storage.Blobs;
-using Azure.Storage.Blobs.Specialized;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
-using Baton.Storage.Wal;
 
 namespace Baton.Cluster.Tests.Commands;
 
@@ -15,9 +11,7 @@ public sealed class RepairCommandTests
 {
     private const string Channel = "t-0";
 
-    /// <summary>Each append is a block of its channel's own segment, and no node keeps it in memory.</summary>
-    private static readonly ClusterPlan Plan =
-        new() { Nodes = 1, Gateways = 1, Settings = ["Node:UseJournal=false", "Node:MaxRecentBytes=0"] };
+    private static readonly ClusterPlan Plan = new() { Nodes = 1, Gateways = 1, Settings = LogDamage.Settings };
 
     [Fact]
     public Task A_repair_that_loses_records_shows_their_offsets_and_needs_confirmation() => TestCluster.RunAsync(Plan, async cluster =>
@@ -74,16 +68,7 @@ public sealed class RepairCommandTests
         await a.AppendAsync(Channel, "second", "third");
         await a.AppendAsync(Channel, "fourth");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
-
-        var options = new BlobClientOptions();
-        StorageService.Connect(options, cluster.Test, cluster.Accounts);
-        var blob = new AppendBlobClient(cluster.A.Storage.ConnectionString, "wal", new WalSegment(1, 1).BlobName(Channel), options);
-        var bytes = (await blob.DownloadContentAsync()).Value.Content.ToArray();
-        bytes[bytes.AsSpan().IndexOf("second"u8)] ^= 1;
-        await blob.DeleteAsync();
-        await blob.CreateAsync();
-        using var damaged = new MemoryStream(bytes);
-        await blob.AppendBlockAsync(damaged);
+        await cluster.DamageMessageAsync(Channel, "second");
         return a;
     }
 }

@@ -70,7 +70,7 @@ public sealed class StorageAwayTests(ModelAccounts storage, ITestOutputHelper ou
 
         var after = await plane.StateAsync();
         Assert.Equal(before.Version + 1, after.Version);
-        Assert.Equal([new ChannelAtTerm(MetadataChannel.Name, 2), new ChannelAtTerm("ch1", after.Channels["ch1"].Term)], plane.Network.SingleOpenHintTo("n2"));
+        Assert.Equal([new(MetadataChannel.Name, 2), new("ch1", after.Channels["ch1"].Term)], plane.Network.SingleOpenHintTo("n2"));
         Assert.NotNull(UrgentQueue.Json<ReconcileRequest>(outputs.Reconcile!).Failover);
     }
 

@@ -162,7 +162,7 @@ public sealed class UrgentFailoverTests(ModelAccounts storage) : IClassFixture<M
             if (call == "PUT ClusterState" && !raced)
             {
                 raced = true;
-                await plane.States.UpdateAsync(s => ClusterMembership.Join(s, "n4", NodeNetwork.EndpointOf("n4"), null, null).State, default);
+                await plane.JoinNodesAsync("n4");
             }
         };
 

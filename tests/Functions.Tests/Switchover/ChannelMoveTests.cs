@@ -230,7 +230,8 @@ public sealed class ChannelMoveTests(ModelAccounts storage) : IClassFixture<Mode
     }
 
     // The nodes go on beating.
-    private static Task ConfirmAsync(ControlPlane plane, string activity) => activity == nameof(ConfirmMoved) ? plane.SendHeartbeatsAsync() : Task.CompletedTask;
+    private static Task ConfirmAsync(ControlPlane plane, string activity) =>
+        activity == nameof(ConfirmMoved) ? plane.SendHeartbeatsAsync() : Task.CompletedTask;
 
     private static Task<Answer> AskAsync(ControlPlane plane, string channel, string? to) =>
         plane.CallAsync<ChannelMove>((f, r) => f.RunAsync(r, plane.Engine, default), new MoveChannelRequest(to), ("name", channel));
