@@ -43,7 +43,7 @@ public sealed class TokenLoginTests
         Assert.Empty(await ProduceAsync(s, issuer.Token("app")));
         Assert.Empty(await ProduceAsync(s, issuer.Token("other", 60, "unused", "writer")));
         Assert.Empty(await ProduceAsync(s, issuer.AdminToken()));
-        foreach (var oid in new[] { "named", "superuser", "*", "writer", "role:writer" })
+        foreach (var oid in (string[])["named", "superuser", "*", "writer", "role:writer"])
         {
             Assert.Equal([Denied], await ProduceAsync(s, issuer.Token(oid)));
         }

@@ -3,7 +3,6 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Core.Queues;
 using Baton.Functions.Timeline;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

@@ -6,7 +6,6 @@ using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
-using Baton.Core.Queues;
 using Baton.Core.Witness;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Baton.Cli.Clusters;
-using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;

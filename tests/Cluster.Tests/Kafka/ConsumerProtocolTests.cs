@@ -37,7 +37,8 @@ public sealed class ConsumerProtocolTests
             await RestartNodeAsync(s);
             await s.Gateway.RestartAsync();
             using var client = await s.ConnectAsync();
-            Tap[] known = [.. new[] { "commit", "offsets", "list" }.Select(call => Tap.Watch(s.Node, $"POST /groups/{call}"))];
+            string[] calls = ["commit", "offsets", "list"];
+            Tap[] known = [.. calls.Select(call => Tap.Watch(s.Node, $"POST /groups/{call}"))];
 
             Assert.Equal("8:8 9:8", await AdvertisedAsync(client));
             Assert.Empty(await client.ErrorsAsync(Commit));

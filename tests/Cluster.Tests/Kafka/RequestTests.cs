@@ -88,7 +88,7 @@ public sealed class RequestTests
     {
         await s.CreateTopicAsync("t", partitions: 2);
         var batch = Batch(new string('v', 1_000));
-        foreach (var partition in new[] { 0, 1, 1 })
+        foreach (var partition in (int[])[0, 1, 1])
         {
             Assert.Empty(await s.Client.ErrorsAsync(Produce(partition, batch)));
         }

@@ -39,7 +39,7 @@ public sealed class TopicAdminTests
             (Placed("gap", new(0, [1]), new(2, [1])), KafkaError.InvalidReplicaAssignment),
         ];
 
-        foreach (var validateOnly in new[] { true, false })
+        foreach (var validateOnly in (bool[])[true, false])
         {
             var response = await s.Client.CallAsync<CreateTopicsResponse>(
                 new CreateTopicsRequest([.. cases.Select(c => c.Topic), Topic("twice")], Long, validateOnly));

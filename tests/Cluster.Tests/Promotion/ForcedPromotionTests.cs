@@ -38,7 +38,7 @@ public sealed class ForcedPromotionTests
         Assert.Null(report.EstimatedLossWindowMs);
         Assert.Equal(Promoted.Steps, report.Steps.Select(step => step.Name));
         await Promoted.AssertAsync(b, id, "ch1_vcontrol ch2 ch3");
-        foreach (var channel in new[] { "ch1", "ch2", "ch3" })
+        foreach (var channel in (string[])["ch1", "ch2", "ch3"])
         {
             await b.Client.AppendAsync(channel, "after");
             Assert.Equal("after", await b.Client.TextsAsync(channel));

@@ -46,7 +46,7 @@ public sealed class SupplementTests
     public Task B50_A_channel_whose_append_fails_is_retried_and_shown_gets_nothing_later_first_and_holds_no_other_up() =>
         TwoChannels.SecondaryAsync(async a =>
         {
-            foreach (var id in new[] { 10, 11, 12, 13 })
+            foreach (var id in (int[])[10, 11, 12, 13])
             {
                 await a.AddIncompleteAsync(id, Drop, Control);
             }

@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
-using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Functions.ReplicateConfiguration;

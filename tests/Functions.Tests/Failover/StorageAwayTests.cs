@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Functions.Failover;

@@ -140,7 +140,8 @@ public sealed class RecoveryHttpTests(ModelAccounts storage) : IClassFixture<Mod
     {
         await using var plane = await storage.StartInSyncAsync();
 
-        Assert.Equal((200, """{"ended":false}"""), await CancelAsync(plane, "ch1", "n2") is var known ? (known.Status, known.Body) : default);
+        var known = await CancelAsync(plane, "ch1", "n2");
+        Assert.Equal((200, """{"ended":false}"""), (known.Status, known.Body));
         Assert.Equal(404, (await CancelAsync(plane, "ch1", "n9")).Problem.Status);
         Assert.Equal(404, (await CancelAsync(plane, "ch9", "n2")).Problem.Status);
         Assert.DoesNotContain(await plane.EventsAsync(), e => e.Event == RecoveryEvents.SessionInvalidated);

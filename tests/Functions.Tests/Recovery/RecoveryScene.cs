@@ -74,7 +74,8 @@ internal static class RecoveryScene
             var led = state.Channels.Where(c => c.Value.Leader == nodeId)
                 .Select(c => new HeartbeatChannel(c.Key, c.Value.Term, Assignments.Leader, leaders, leaders));
             var followed = state.Channels.Where(c => c.Value.Replicas.Any(r => r.NodeId == nodeId))
-                .Select(c => new HeartbeatChannel(c.Key, c.Value.Term, Assignments.Replica, replicas, replicas, State: FollowState.Following));
+                .Select(c => new HeartbeatChannel(
+                    c.Key, c.Value.Term, Assignments.Replica, replicas, replicas, State: FollowState.Following));
             await plane.Get<HeartbeatStore>().WriteAsync(nodeId, [.. led, .. followed], default);
         }
     }

@@ -38,7 +38,10 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task A_session_gets_the_budget_of_the_settings()
     {
         await using var plane = await storage.StartRecoveriesAsync(
-            ("Recovery:MaxDurationMs", "30000"), ("Recovery:MaxEntries", "20"), ("Recovery:MaxBytes", "200"), ("Recovery:MaxStallMs", "1000"));
+            ("Recovery:MaxDurationMs", "30000"),
+            ("Recovery:MaxEntries", "20"),
+            ("Recovery:MaxBytes", "200"),
+            ("Recovery:MaxStallMs", "1000"));
 
         await plane.SweepRecoveriesAsync();
 
@@ -260,15 +263,16 @@ public sealed class RecoverySweepTests(ModelAccounts storage) : IClassFixture<Mo
         Assert.Equal(1, plane.Engine.Runs(nameof(RepairReplicas)));
     }
 
-    private static Task KeepOnlyAsync(ControlPlane plane, string channel) => plane.States.UpdateAsync(
+    private static Task<ClusterState> KeepOnlyAsync(ControlPlane plane, string channel) => plane.States.UpdateAsync(
         s => s with { Version = s.Version + 1, Channels = s.Channels.Where(c => c.Key == channel).ToDictionary(StringComparer.Ordinal) },
         default);
 
-    private static Task ChangeNodeAsync(ControlPlane plane, string nodeId, Func<NodeState, NodeState> change) => plane.States.UpdateAsync(
-        s => s with
-        {
-            Version = s.Version + 1,
-            Nodes = s.Nodes.ToDictionary(n => n.Key, n => n.Key == nodeId ? change(n.Value) : n.Value, StringComparer.Ordinal),
-        },
-        default);
+    private static Task<ClusterState> ChangeNodeAsync(ControlPlane plane, string nodeId, Func<NodeState, NodeState> change) =>
+        plane.States.UpdateAsync(
+            s => s with
+            {
+                Version = s.Version + 1,
+                Nodes = s.Nodes.ToDictionary(n => n.Key, n => n.Key == nodeId ? change(n.Value) : n.Value, StringComparer.Ordinal),
+            },
+            default);
 }

@@ -2,7 +2,6 @@ using Azure;
 using Baton.Core.Operations;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
-using Baton.Functions.Tests.Doubles;
 using Baton.Storage.Wal;
 using Baton.Testing;
 

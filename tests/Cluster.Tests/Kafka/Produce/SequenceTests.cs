@@ -79,7 +79,7 @@ public sealed class SequenceTests
                 await WriteAndForgetAsync(s, client, partition);
                 await client.WriteAsync(Damaged(1), partition);
 
-                foreach (var sequence in new[] { 2, 3 })
+                foreach (var sequence in (int[])[2, 3])
                 {
                     await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
                     Assert.Equal([error], await InTurnAsync(client, partition, [sequence]));

@@ -127,7 +127,7 @@ public sealed class CoordinatorRequestTests
         await InitAsync(s.Client, "secret");
         using var ann = await s.LogInAsync("ann");
 
-        foreach (var (client, others) in new[] { (s.Client, new[] { "secret" }), (ann, []) })
+        foreach (var (client, others) in new[] { (s.Client, (string[])["secret"]), (ann, []) })
         {
             var listed = await client.CallAsync<ListTransactionsResponse>(new ListTransactionsRequest([], []));
             var described = await client.CallAsync<DescribeTransactionsResponse>(new DescribeTransactionsRequest(["app"]));
