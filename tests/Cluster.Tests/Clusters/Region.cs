@@ -2,7 +2,6 @@ using System.Globalization;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Mirror;
-using Baton.Functions.Tests.Doubles;
 using Baton.Gateway;
 using Baton.Node;
 using Baton.Node.Channels;

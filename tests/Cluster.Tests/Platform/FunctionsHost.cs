@@ -3,7 +3,7 @@ using System.Reflection;
 using Azure.Messaging.ServiceBus;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Functions;
-using Baton.Functions.Tests.Doubles;
+using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Azure.Functions.Worker;

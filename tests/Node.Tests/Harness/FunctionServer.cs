@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Baton.Cluster.Tests.Platform;
+using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

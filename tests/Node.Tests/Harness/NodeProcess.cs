@@ -1,9 +1,9 @@
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Baton.Cluster.Tests.Platform;
 using Baton.Core.Api;
 using Baton.DevHost.Processes;
+using Baton.Testing;
 
 namespace Baton.Node.Tests.Harness;
 

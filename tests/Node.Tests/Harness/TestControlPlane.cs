@@ -1,12 +1,10 @@
 using System.Collections.Concurrent;
 using Azure.Data.Tables;
-using Baton.Cluster.Tests.Platform;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
 using Baton.Functions;
 using Baton.Functions.Tables;
-using Baton.Functions.Tests.Doubles;
 using Baton.Storage;
 using Baton.Testing;
 using Microsoft.AspNetCore.Http;

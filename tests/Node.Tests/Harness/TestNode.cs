@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using Azure.Core;
 using Azure.Data.Tables;
-using Baton.Cluster.Tests.Platform;
 using Baton.Core.Api;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Baton.Functions.Tests.Doubles;
+namespace Baton.Testing;
 
 /// <summary>Where <see cref="InProcessEngine"/> runs orchestrators and activities.</summary>
 internal interface IEngineWorker

@@ -1,7 +1,6 @@
 using Baton.Functions;
 using Baton.Functions.Hosting;
 using Baton.Functions.Requests;
-using Baton.Functions.Tests.Doubles;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -11,7 +10,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Baton.Cluster.Tests.Platform;
+namespace Baton.Testing;
 
 /// <summary>The function app's HTTP triggers on a plain web server: its routes, the host's keys, and its error responses.</summary>
 internal static class HttpFunctions

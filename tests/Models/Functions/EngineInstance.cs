@@ -2,7 +2,7 @@ using System.Threading.Channels;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Protobuf;
 
-namespace Baton.Functions.Tests.Doubles;
+namespace Baton.Testing;
 
 /// <summary>An orchestration in <see cref="InProcessEngine"/>, over all its executions.</summary>
 internal sealed class EngineInstance(string id, string name, string? input)

@@ -3,7 +3,7 @@ using Microsoft.Azure.Functions.Worker;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Baton.Functions.Tests.Doubles;
+namespace Baton.Testing;
 
 /// <summary>A function of the app, found and called by its attributes as the worker does.</summary>
 internal sealed class AppFunction(string name, MethodInfo method, ParameterInfo trigger)

@@ -4,13 +4,13 @@ using Microsoft.DurableTask;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Baton.Functions.Tests.Doubles;
+namespace Baton.Testing;
 
 /// <summary>
 /// An orchestrator function for the official runner. The worker gives the function a context of its own too: only there is it known what
 /// an input is to be read as.
 /// </summary>
-internal sealed class OrchestratorDouble(AppFunction function, IServiceProvider services) : ITaskOrchestrator
+internal sealed class OrchestratorAdapter(AppFunction function, IServiceProvider services) : ITaskOrchestrator
 {
     public Type InputType => typeof(object);
 

@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Text.Json;
 using System.Threading.Channels;
 using Baton.Core.Api;
-using Baton.Testing;
 using DurableTask.Core.Exceptions;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -18,7 +17,7 @@ using Microsoft.DurableTask.Worker.Shims;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Baton.Functions.Tests.Doubles;
+namespace Baton.Testing;
 
 /// <summary>Where a test lets an instance be lost: before or after the nth run of an activity.</summary>
 internal sealed record Loss(string Activity, bool After, int Nth = 1);
@@ -266,7 +265,7 @@ internal sealed class InProcessEngine(IEngineWorker worker, Assembly app) : Dura
 
             var request = new OrchestratorRequest { InstanceId = instance.Id, PastEvents = { past }, NewEvents = { arrived } };
             var answer = await worker.RunAsync(services => Task.FromResult(GrpcOrchestrationRunner.LoadAndRun(
-                Convert.ToBase64String(request.ToByteArray()), new OrchestratorDouble(_orchestrators[instance.Name], services), Worker)));
+                Convert.ToBase64String(request.ToByteArray()), new OrchestratorAdapter(_orchestrators[instance.Name], services), Worker)));
             instance.LastTurnAt = time.GetUtcNow();
             var actions = OrchestratorResponse.Parser.ParseFrom(Convert.FromBase64String(answer)).Actions;
             past.AddRange(arrived);
