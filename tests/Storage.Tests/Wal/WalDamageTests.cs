@@ -103,6 +103,7 @@ public sealed class WalDamageTests(StorageFixture fixture) : IClassFixture<Stora
         var store = await fixture.NewWalAsync();
         var offsets = new List<int>();
         await using var writer = await store.OpenAsync(_channel, 1);
+        await writer.Listed;
         var segment = (await store.ReadManifestAsync(_channel, CancellationToken.None))!.Tail!;
         foreach (var text in new[] { "a", "b", "c", "d" })
         {

@@ -80,6 +80,7 @@ public sealed class WalHistoryFaultTests(StorageFixture fixture) : IClassFixture
         var store = Store(storage);
         await using var next = await store.OpenAsync(channel, 9, "test", state.Replay, CancellationToken.None);
         Assert.Equal("abcd", string.Concat(state.Texts));
+        await next.Listed;
         await store.SweepAsync(channel, CancellationToken.None);
         var manifest = (await store.ReadManifestAsync(channel, CancellationToken.None))!;
         await CheckAsync(storage, channel, manifest, "abcd"[(int)(manifest.FirstLsn - 1)..]);
