@@ -31,12 +31,19 @@ public sealed class JournalSurveyTests : IAsyncLifetime
         using var slots = new SemaphoreSlim(2);
         var open = await LogRemains.OfAsync(_reader, LongJournal.Channels, slots, default);
         _storage.Reset();
+        var (allStarted, toStart) = (HoldJournal(), LongJournal.Channels.Length);
 
         await Task.WhenAll(LongJournal.Channels.Select(async channel =>
         {
             await slots.WaitAsync();
             var remains = (await open(channel))!;
-            Assert.Equal(AllLsns.Where(lsn => lsn != lostSegment), await LsnsAsync(remains));
+            var reading = LsnsAsync(remains);
+            if (Interlocked.Decrement(ref toStart) == 0)
+            {
+                allStarted.SetResult();
+            }
+
+            Assert.Equal(AllLsns.Where(lsn => lsn != lostSegment), await reading);
             Assert.Equal(lostSegment is not null, remains.Parts[^1].IsDamaged);
             slots.Release();
         })).WaitAsync(TimeSpan.FromMinutes(1));
@@ -51,8 +58,11 @@ public sealed class JournalSurveyTests : IAsyncLifetime
         var verifier = new WalVerifier(_storage, LongJournal.SmallMemory, TimeProvider.System);
         var manifests = await verifier.ReadJournalsAsync(await _storage.ReadManifestsAsync(LongJournal.Channels, default), default);
         _storage.Reset();
+        var allStarted = HoldJournal();
 
-        var found = await Task.WhenAll(manifests.Select(m => verifier.VerifyAsync(m, null, default)));
+        var verifying = Task.WhenAll(manifests.Select(m => verifier.VerifyAsync(m, null, default)));
+        allStarted.SetResult();
+        var found = await verifying;
 
         Assert.All(found, log => Assert.Equal((true, (long)LongJournal.Batches), (log.Clean, log.Records)));
         AssertReadAgainOnce();
@@ -110,6 +120,14 @@ public sealed class JournalSurveyTests : IAsyncLifetime
 
     private Task DeleteSegmentAsync(long number) =>
         _storage.DeleteAsync(JournalFormat.Segment(number).BlobName(JournalFormat.NameOf(1)), default);
+
+    // Otherwise the first channel may read the whole journal before the next has started.
+    private TaskCompletionSource HoldJournal()
+    {
+        var hold = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _storage.JournalHold = hold.Task;
+        return hold;
+    }
 
     // Channels that join late read the first segment again.
     private void AssertReadAgainOnce() => Assert.InRange(_storage.ReadBytes, 0.9 * LongJournal.Bytes, 1.75 * LongJournal.Bytes);

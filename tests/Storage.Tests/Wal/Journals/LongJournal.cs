@@ -41,6 +41,9 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
     /// <summary>Reads of the directory wait for it.</summary>
     public Task DirectoryHold { get; set; } = Task.CompletedTask;
 
+    /// <summary>Reads of the journal wait for it.</summary>
+    public Task JournalHold { get; set; } = Task.CompletedTask;
+
     /// <summary>Reads of journals and of their checkpoints' rows.</summary>
     public int Reads => Volatile.Read(ref _reads);
 
@@ -119,6 +122,7 @@ internal sealed class LongJournal : InterceptedStorage, ICheckpointRows
         var read = await base.ReadAsync(blob, offset, target, cancellationToken);
         if (IsJournal(blob))
         {
+            await JournalHold;
             Interlocked.Increment(ref _reads);
             Interlocked.Add(ref _readBytes, IsThrottled ? throw new WalStorageUncertainException("read") : read);
         }
