@@ -136,6 +136,14 @@ internal sealed class TestCluster
         }
     }
 
+    /// <summary>The test's client of the container in <see cref="WitnessUrl"/>.</summary>
+    public BlobContainerClient WitnessContainer()
+    {
+        var options = new BlobClientOptions();
+        StorageService.Connect(options, Test, _accounts);
+        return new BlobContainerClient(_accounts[^1].ConnectionString, "witness", options);
+    }
+
     /// <summary>The other region of a pair.</summary>
     public Region PeerOf(Region region) => region == A ? B : A;
 
@@ -154,9 +162,7 @@ internal sealed class TestCluster
         if (Plan.Regions > 1)
         {
             _accounts.Add(new StorageService(Network, Random, "w"));
-            var options = new BlobClientOptions();
-            StorageService.Connect(options, Test, _accounts);
-            await new BlobContainerClient(_accounts[^1].ConnectionString, "witness", options).CreateAsync();
+            await WitnessContainer().CreateAsync();
         }
 
         await Task.WhenAll(_regions.Select(region => region.StartAsync()));

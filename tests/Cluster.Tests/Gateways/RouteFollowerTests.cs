@@ -257,7 +257,7 @@ public sealed class RouteFollowerTests
     private async Task UntilMetricAsync(string text)
     {
         var deadline = _cluster.Now + Outage;
-        while (!(await Gateway.GetAsync<object>("metrics")).Text.Contains(text, StringComparison.Ordinal))
+        while (!(await Gateway.ScrapeAsync()).Contains(text, StringComparison.Ordinal))
         {
             Assert.True(_cluster.Now < deadline, $"The metrics lack {text}");
         }

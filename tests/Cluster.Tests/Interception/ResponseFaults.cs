@@ -51,7 +51,8 @@ internal static class ResponseFaults
         return http.Response.WriteAsJsonAsync(problem, BatonJson.Options, Problem.MediaType);
     }
 
-    private static async Task<byte[]> CaptureAsync(HttpContext http, RequestDelegate next)
+    /// <summary>The program serves the request. Returns the body of its response, which is not sent.</summary>
+    public static async Task<byte[]> CaptureAsync(HttpContext http, RequestDelegate next)
     {
         using var buffer = new MemoryStream();
         var body = http.Response.Body;

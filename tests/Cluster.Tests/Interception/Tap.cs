@@ -52,19 +52,15 @@ internal sealed class Tap
     /// <summary>Changes the program's successful responses.</summary>
     public static Tap Rewrite<T>(Server server, string route, Func<HttpRequest, T, T> change) => new(server, route, async (http, next) =>
     {
-        using var buffer = new MemoryStream();
-        var body = http.Response.Body;
-        http.Response.Body = buffer;
-        await next(http);
-        var bytes = buffer.ToArray();
+        var bytes = await ResponseFaults.CaptureAsync(http, next);
         if (http.Response.StatusCode == StatusCodes.Status200OK)
         {
             var changed = change(http.Request, JsonSerializer.Deserialize<T>(bytes, BatonJson.Options)!);
             bytes = JsonSerializer.SerializeToUtf8Bytes(changed, BatonJson.Options);
         }
 
-        (http.Response.Body, http.Response.ContentLength) = (body, bytes.Length);
-        await body.WriteAsync(bytes);
+        http.Response.ContentLength = bytes.Length;
+        await http.Response.Body.WriteAsync(bytes);
     });
 
     public void Remove() => _server.Middleware.Remove(InterceptAsync);

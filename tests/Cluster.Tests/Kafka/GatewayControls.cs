@@ -37,6 +37,4 @@ internal static class GatewayControls
         await release;
         return response;
     });
-
-    public static async Task<string> ScrapeAsync(this Server gateway) => (await gateway.GetAsync<string>("metrics")).Text;
 }

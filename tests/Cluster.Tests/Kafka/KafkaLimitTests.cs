@@ -28,7 +28,7 @@ public sealed class KafkaLimitTests
             Assert.Empty(await s.Client.ErrorsAsync(Validation(MetadataLimits.MaxPartitionsPerTopic)));
             Assert.Equal([KafkaError.InvalidPartitions], await s.Client.ErrorsAsync(Validation(MetadataLimits.MaxPartitionsPerTopic + 1)));
 
-            var metrics = PrometheusText.Parse((await s.Gateway.GetAsync<string>("metrics")).Text);
+            var metrics = PrometheusText.Parse(await s.Gateway.ScrapeAsync());
             Assert.Single(log, line => line.Contains($"limit {limit.Name} of {limit.Max}:", StringComparison.Ordinal));
             Assert.Equal(1, metrics.Value("baton_limit_rejections_total", ("limit", limit.Name)));
             Assert.Equal(0, metrics.Value("baton_limit_usage_ratio", ("limit", limit.Name)));

@@ -11,6 +11,8 @@ internal static class ServerCalls
     public static Task<Response<T>> PostAsync<T>(this Server server, string path, object body) =>
         server.Region.Client.CallAsync<T>(server.Host, path, body);
 
+    public static async Task<string> ScrapeAsync(this Server server) => (await server.GetAsync<string>("metrics")).Text;
+
     public static Task<Response<AppendResponse>> TryAppendAsync(this Server server, string channel, string text = "m") =>
         server.Region.Client.AppendOnceAsync(channel, text, server.Host);
 

@@ -3,7 +3,6 @@ using Azure.Storage.Blobs;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Replication;
@@ -17,12 +16,7 @@ internal sealed class WitnessedPair
 {
     private readonly BlobContainerClient _container;
 
-    private WitnessedPair(TestCluster cluster)
-    {
-        var options = new BlobClientOptions();
-        StorageService.Connect(options, cluster.Test, cluster.Accounts);
-        (Cluster, _container) = (cluster, new BlobContainerClient(cluster.Accounts[^1].ConnectionString, "witness", options));
-    }
+    private WitnessedPair(TestCluster cluster) => (Cluster, _container) = (cluster, cluster.WitnessContainer());
 
     /// <summary>The shortest. A primary waits a third of it before it goes on alone.</summary>
     public static TimeSpan Delay { get; } = TimeSpan.FromMilliseconds(WitnessConfiguration.MinDelayMs);

@@ -68,17 +68,17 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await Scene.StartAsync(fixture, "node-2");
         var store = scene.Node.Services.GetRequiredService<WalStore>();
-        var beat = new NodeBeat(DateTimeOffset.UtcNow, []);
+        var heartbeat = new NodeBeat(DateTimeOffset.UtcNow, []);
         scene.Plane.Assign("node-1", term: 1, MetadataChannel.Name);
         scene.Plane.Assign("node-2", term: 1, NodeFixture.NewChannel());
 
-        await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", beat with { Load = new(0, 2, WritesPerSecond: 2) }, default);
+        await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat with { Load = new(0, 2, WritesPerSecond: 2) }, default);
         await Eventually.HoldsAsync(() => store.OtherWritesPerSecond == 2, "it knows what node-2 writes");
 
-        await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", beat, default);
+        await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat, default);
         await Eventually.HoldsAsync(() => double.IsInfinity(store.OtherWritesPerSecond), "an older node leaves nothing");
 
-        await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", beat with { Load = new(0, 2) }, default);
+        await NodeRow.WriteAsync(scene.Plane.NodeTable, "node-2", heartbeat with { Load = new(0, 2) }, default);
         await Eventually.HoldsAsync(() => store.OtherWritesPerSecond == 0, "node-2 is idle");
 
         scene.Plane.Assign("node-2", term: 2, MetadataChannel.Name);

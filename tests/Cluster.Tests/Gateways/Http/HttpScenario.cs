@@ -95,7 +95,7 @@ internal sealed class HttpScenario
     /// <summary>Where a read of <c>ch</c> must begin in order to wait.</summary>
     public async Task<long> NextLsnAsync() => (await CallAsync<ReadResponse>("channels/ch/messages")).Value.LastLsn + 1;
 
-    public async Task<string> MetricsAsync() => (await CallAsync<string>("metrics")).Text;
+    public Task<string> MetricsAsync() => Gateway.ScrapeAsync();
 
     public async Task AssertRetriedAsync(string reason) =>
         Assert.Contains($"baton_gateway_retries_total{{reason=\"{reason}\"}}", await MetricsAsync(), StringComparison.Ordinal);
