@@ -77,8 +77,11 @@ internal sealed partial class RepairJobs(
             {
                 job.IsApplied = isRunning ? throw ApiError.Conflict("The scan has not ended yet.").ToException() : true;
                 string[] names = [.. job.Plans.Keys.Intersect(apply, StringComparer.Ordinal)];
-                job.Run(names, ct => ForEachAsync(job, names, channel => RepairAsync(job, channel, ct)));
                 isRunning = names.Length > 0;
+                if (isRunning)
+                {
+                    job.Run(names, ct => ForEachAsync(job, names, channel => RepairAsync(job, channel, ct)));
+                }
             }
 
             return new RepairView(

@@ -89,6 +89,22 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
     }
 
     [Fact]
+    public async Task A_scan_may_begin_as_soon_as_a_repair_of_nothing_is_reported_as_ended()
+    {
+        await using var scene = await RepairScene.StartAsync(fixture);
+        var jobs = scene.Leader.Services.GetRequiredService<RepairJobs>();
+        for (var n = 0; n < 20; n++)
+        {
+            var scan = new RepairRequest($"job{n}", Scan: []);
+            await Eventually.HoldsAsync(() => !jobs.Serve(scan).Running, "the scan ends");
+
+            Assert.False(jobs.Serve(new RepairRequest(scan.Id, Apply: [])).Running);
+
+            Assert.Null(Record.Exception(() => jobs.Serve(new RepairRequest($"job{n + 1}", Scan: []))));
+        }
+    }
+
+    [Fact]
     public async Task A_job_that_dies_reports_every_channel_that_it_has_not_scanned_as_failed()
     {
         await using var scene = await RepairScene.StartAsync(fixture);
