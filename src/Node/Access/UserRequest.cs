@@ -2,12 +2,12 @@ using System.Security.Cryptography;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using Baton.Core.Users;
 using Baton.Edge.Access;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
-using Baton.Node.Mirror;
 
 namespace Baton.Node.Access;
 
@@ -71,7 +71,7 @@ internal sealed class UserRequest(
         // A retired partition keeps its leader for the salvage. The ACLs of its name are meant for the topic that has replaced it.
         if (operation == AclOperation.Read && channels.Select(PartitionChannels.Meant).FirstOrDefault(IsRetired) is { } retired)
         {
-            throw MirrorRole.Retired(retired).ToException();
+            throw PartitionRefusals.Retired(retired).ToException();
         }
 
         bool IsRetired(string channel) =>

@@ -3,7 +3,6 @@ using Baton.Core.Channels;
 using Baton.Core.Mirror;
 using Baton.Core.Time;
 using Baton.Core.Wal;
-using Baton.Node.Mirror;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Channels;

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
-using Baton.Node.Mirror;
 
 namespace Baton.Node.Channels;
 

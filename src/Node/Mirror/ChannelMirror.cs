@@ -119,8 +119,8 @@ internal sealed class ChannelMirror(LedChannel led, ChannelMachine machine, IWal
     /// <summary>Null where clients may read the channel as far as mirroring goes. The salvage does not ask.</summary>
     public ApiError? CheckRead() => around.Mirror.PlaceOf(led.Name) switch
     {
-        { Kind: ChannelKind.Retired } => MirrorRole.Retired(led.Name),
-        var place when MayHaveTail(place) => MirrorRole.AwaitsGap(led.Name),
+        { Kind: ChannelKind.Retired } => PartitionRefusals.Retired(led.Name),
+        var place when MayHaveTail(place) => PartitionRefusals.AwaitsGap(led.Name),
         _ => null,
     };
 

@@ -1,4 +1,5 @@
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 using Baton.Core.Witness;
 using Baton.Edge.Metrics;
 using Baton.Node.Channels;

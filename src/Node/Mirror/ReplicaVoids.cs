@@ -24,7 +24,7 @@ internal sealed class ReplicaVoids(MirrorRole role, ChannelTable channels, IClus
         var (mirror, place) = (role.Mirror, role.PlaceOf(replica.Channel));
         if (place.Kind == ChannelKind.Retired)
         {
-            throw MirrorRole.Retired(replica.Channel).ToException();
+            throw PartitionRefusals.Retired(replica.Channel).ToException();
         }
 
         var wasSecondary = mirror is { Source: not null } or { PrimarySince: > 0 };

@@ -1,4 +1,5 @@
 using Baton.Core.Channels;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Status;
 using Baton.Core.Topics;
@@ -6,7 +7,6 @@ using Baton.Core.Wal;
 using Baton.Node.Broadcasts;
 using Baton.Node.Channels;
 using Baton.Node.Compaction;
-using Baton.Node.Mirror;
 using Baton.Node.Salvage;
 using Baton.Storage.Wal;
 

@@ -1,12 +1,12 @@
 using System.Runtime.CompilerServices;
 using Baton.Core.Api;
 using Baton.Core.Channels;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
 using Baton.Node.Kafka;
-using Baton.Node.Mirror;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Transactions;

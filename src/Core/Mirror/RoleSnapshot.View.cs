@@ -1,0 +1,82 @@
+using Baton.Core.Witness;
+
+namespace Baton.Core.Mirror;
+
+// What gateways and other clusters are told.
+public readonly partial record struct RoleSnapshot
+{
+    /// <summary>Where Kafka clients belong.</summary>
+    /// <param name="uptime">The node's uptime.</param>
+    /// <param name="servesConsumerProtocol">See <see cref="MirrorRoleView.ServesConsumerProtocol"/>.</param>
+    /// <param name="isPaced">See <see cref="MirrorRoleView.IsPaced"/>.</param>
+    public MirrorRoleView View(TimeSpan uptime, bool servesConsumerProtocol, bool isPaced)
+    {
+        if (Mirror is not { } mirror)
+        {
+            return new MirrorRoleView(ClusterId, ClusterId, 1, ClusterId, [])
+            {
+                ServesConsumerProtocol = servesConsumerProtocol,
+                IsPaced = isPaced,
+            };
+        }
+
+        var (state, promoted) = (Metadata.Mirror, SupersededBy);
+        var brokers = from peer in AdvertisedPeers(mirror, isSuperseded: promoted is not null)
+                      let id = state?.BrokerIdOf(peer.ClusterId)
+                      let address = KafkaAddress.Parse(peer.Kafka)
+                      where id is not null && address is not null
+                      select new MirrorBroker(peer.ClusterId, id.Value, address);
+        return new MirrorRoleView(
+            ClusterId,
+            state?.KafkaClusterId ?? ClusterId,
+            state?.BrokerIdOf(ClusterId) ?? 1,
+            promoted ?? mirror.Source ?? mirror.ReadOnlyCopyOf?.ClusterId ?? ClusterId,
+            [.. brokers])
+        {
+            Topics = mirror.Topics,
+            IsSuperseded = promoted is not null,
+            IsAttaching = !KnowsPrimary(mirror, promoted, uptime),
+            PromotedFrom = mirror.PromotedFrom,
+            PromotionBroadcastId = mirror.PromotionBroadcastId,
+            Epoch = state?.Epoch ?? 0,
+            Lineage = state?.Lineage,
+            ServesConsumerProtocol = servesConsumerProtocol,
+            IsPaced = isPaced,
+        };
+    }
+
+    private static IReadOnlyList<MirrorPeer> AdvertisedPeers(MirrorStanding mirror, bool isSuperseded)
+    {
+        if (mirror.ReadOnlyCopyOf is { } detachedFrom)
+        {
+            return [detachedFrom];
+        }
+
+        if (isSuperseded && mirror.FormerPrimary is { } former)
+        {
+            return [former];
+        }
+
+        // Clients try every listed broker, and kafkajs spends its retries on one that is gone.
+        if (!isSuperseded && mirror.Witness?.Phase == WitnessPhase.Alone)
+        {
+            return [];
+        }
+
+        return mirror.Peers;
+    }
+
+    /// <summary>Whether this node can tell which broker accepts writes. A returning primary would otherwise name itself.</summary>
+    private bool KnowsPrimary(MirrorStanding mirror, string? promoted, TimeSpan uptime)
+    {
+        var state = Metadata.Mirror;
+        if ((promoted ?? mirror.Source) is { } primary)
+        {
+            return state?.BrokerIdOf(primary) is not null;
+        }
+
+        // Another cluster says that it has replaced this one. Only this cluster's present epoch tells whether that is old news.
+        var isDisputed = ClaimUnder(Standing!) is not null && (state?.Version ?? 0) < mirror.PrimarySince;
+        return Metadata.LastLsn > 0 && IsChecked(uptime) && !isDisputed;
+    }
+}

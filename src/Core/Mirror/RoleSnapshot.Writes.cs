@@ -1,0 +1,97 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Mirror;
+
+// What clients may change. The node's uptime is compared with the expiry of the promotion check, and with nothing else.
+public readonly partial record struct RoleSnapshot
+{
+    /// <summary>Whether clients may change what is mirrored, in metadata that has <paramref name="state"/>.</summary>
+    public WriteDecision CheckWrite(MirrorState? state, TimeSpan uptime)
+    {
+        if (Standing is not { } standing)
+        {
+            return new WriteDecision(MirrorAccess.Changing);
+        }
+
+        var wantsHeartbeat = standing.Superseded is null;
+        if (MirrorAccess.CheckWrite(standing, state) is { } refusal)
+        {
+            return new WriteDecision(refusal, wantsHeartbeat);
+        }
+
+        if (PromotedUnder(standing) is { } promoted)
+        {
+            return new WriteDecision(MirrorAccess.ToPrimary(promoted, "was promoted in place of this one"), wantsHeartbeat);
+        }
+
+        return IsChecked(uptime) ? WriteDecision.Allowed : new WriteDecision(MirrorAccess.Changing, wantsHeartbeat);
+    }
+
+    /// <summary>
+    /// Whether clients may write to the channel at <paramref name="place"/>, whose log is in <paramref name="logEpoch"/>.
+    /// </summary>
+    public WriteDecision CheckWrite(string channel, ChannelPlace place, long logEpoch, TimeSpan uptime) => place.Kind switch
+    {
+        ChannelKind.Mirrored => CheckMirroredWrite(place, logEpoch, uptime),
+        ChannelKind.Retired => new WriteDecision(PartitionRefusals.Retired(channel)),
+        ChannelKind.Unknown => new WriteDecision(MirrorAccess.Changing),
+        _ => WriteDecision.Allowed,
+    };
+
+    /// <summary>Whether clients may write these commands to the metadata <paramref name="head"/>.</summary>
+    public WriteDecision CheckCommands(IReadOnlyList<MetadataCommand> commands, MetadataState head, TimeSpan uptime)
+    {
+        ArgumentNullException.ThrowIfNull(head);
+        if (Mirror is { Topics: { } topics } && ChangesMirrored(commands, head, topics))
+        {
+            return CheckWrite(head.Mirror, uptime);
+        }
+
+        // The metadata's filter binds too. A secondary hears of a narrower filter before its metadata has it, and would take a topic that
+        // was created in between for one that the primary has deleted.
+        var mayStillMirror = IsAhead(head) || (Mirror is not null && head.Mirror is { IsCopy: true });
+        if (mayStillMirror && ChangesMirrored(commands, head, head.Mirror!.Topics))
+        {
+            return new WriteDecision(MirrorAccess.Changing);
+        }
+
+        return WriteDecision.Allowed;
+    }
+
+    /// <summary>Whether consumer groups are coordinated here.</summary>
+    public WriteDecision CheckGroups(TimeSpan uptime)
+    {
+        if (Mirror is null && !IsAhead(Metadata))
+        {
+            return WriteDecision.Allowed;
+        }
+
+        return CheckWrite(Metadata.Mirror, uptime);
+    }
+
+    /// <summary>Null unless this cluster is superseded. Its users and ACLs are then out of date, and cannot be changed.</summary>
+    public ApiError? CheckUsers()
+    {
+        if (Mirror is null || SupersededBy is not { } promoted)
+        {
+            return null;
+        }
+
+        return MirrorAccess.ToPrimary(promoted, "was promoted in place of this one, which now serves only the superuser");
+    }
+
+    private static bool ChangesMirrored(IReadOnlyList<MetadataCommand> commands, MetadataState head, TopicFilter topics) =>
+        commands.Any(c => MirrorAccess.ChangesMirrored(c, head, topics));
+
+    private WriteDecision CheckMirroredWrite(ChannelPlace place, long logEpoch, TimeSpan uptime)
+    {
+        var decision = CheckWrite(place.State, uptime);
+        if (decision.Refusal is null && logEpoch > place.Epoch)
+        {
+            return new WriteDecision(MirrorAccess.Changing);
+        }
+
+        return decision;
+    }
+}
