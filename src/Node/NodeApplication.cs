@@ -1,4 +1,5 @@
 using Azure.Core;
+using Baton.Core.Cluster;
 using Baton.Edge.Access;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
@@ -193,7 +194,6 @@ internal static class NodeApplication
         services.AddJobProblems("node", s => s.GetRequiredService<IOptions<NodeSettings>>().Value.Id);
         services.AddSingleton<IJobHealthSource, StorageWork>();
         services.AddLag();
-        services.AddSingleton<SplitBlockSupport>();
         services.AddSingleton(s => new WalStore(
             s.GetRequiredService<BatonStorage>(),
             s.GetRequiredService<IOptions<WalOptions>>().Value,
@@ -201,7 +201,7 @@ internal static class NodeApplication
             s.GetRequiredService<ILoggerFactory>(),
             s.GetRequiredService<Random>())
         {
-            MaySplitBlocks = () => s.GetRequiredService<SplitBlockSupport>().CheckAsync(),
+            MaySplitBlocks = () => s.GetRequiredService<ClusterFeatures>().Supports(Feature.SplitBlocks),
         });
         services.AddSingleton<NodeSecrets>();
         services.AddSingleton<MetricRegistry>();
@@ -348,7 +348,7 @@ internal static class NodeApplication
         services.AddSingleton<DeletedTopics>();
         services.AddSingleton<DeletedChannels>();
         services.AddSingleton<TopicRestorer>();
-        services.AddSingleton<NodeVersions>();
+        services.AddSingleton<ClusterFeatures>();
         services.AddJobs<UpgradeGate>();
         services.AddSingleton<MetadataWriter>();
         services.AddSingleton<SecondaryTopicGuard>();

@@ -243,8 +243,17 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
     /// <summary>See <see cref="ClusterState.UsesJournal"/>.</summary>
     public bool UsesJournal { get; init; }
 
-    /// <summary>See <see cref="ClusterState.ServesConsumerProtocol"/>.</summary>
+    /// <summary>The cluster has reached the level of <see cref="Feature.ConsumerProtocol"/>.</summary>
     public bool ServesConsumerProtocol { get; init; }
+
+    /// <summary>The cluster has at least this level, by the two flags.</summary>
+    [JsonIgnore]
+    public FeatureLevel FeatureLevel => this switch
+    {
+        { ServesConsumerProtocol: true } => FeatureLevel.Version04,
+        { UsesJournal: true } => FeatureLevel.Version03,
+        _ => FeatureLevel.Initial,
+    };
 }
 
 /// <summary>What a node goes by that looks at the others: settings of the control plane.</summary>

@@ -23,13 +23,17 @@ public sealed record ClusterState(
     [JsonIgnore]
     public IEnumerable<KeyValuePair<string, ChannelState>> PChannels => Channels.Where(c => !MetadataChannel.Is(c.Key));
 
-    /// <summary>Every node knows the journal, failed ones too, which may come back: channels enter it when they are next opened.</summary>
+    /// <summary>The lowest level of a member. Failed nodes count, because they may come back.</summary>
+    [JsonIgnore]
+    public FeatureLevel FeatureLevel =>
+        Nodes.Values.Where(n => n.RemovedAt is null).Select(n => n.FeatureLevel).DefaultIfEmpty(FeatureLevel.Initial).Min();
+
+    /// <summary>
+    /// Every member agrees to the journal, so channels enter it when they are next opened. The level does not tell that: a node of any
+    /// level declines with <c>Node:UseJournal=false</c>.
+    /// </summary>
     [JsonIgnore]
     public bool UsesJournal => Nodes.Count > 0 && Nodes.Values.All(n => n.KnowsJournal || n.RemovedAt is not null);
-
-    /// <summary>Every node, failed ones too, knows Kafka's consumer protocol (KIP-848). Until then no such group is written.</summary>
-    [JsonIgnore]
-    public bool ServesConsumerProtocol => Nodes.Count > 0 && Nodes.Values.All(n => n.KnowsConsumerProtocol || n.RemovedAt is not null);
 
     /// <summary>The nodes that lead a channel of the clients, and so write a journal.</summary>
     public IEnumerable<string> FindLeaders() => PChannels.Select(c => c.Value.Leader).OfType<string>().Distinct(StringComparer.Ordinal);
@@ -81,6 +85,15 @@ public sealed record NodeState(
     /// <summary>As <see cref="KnowsJournal"/>, for Kafka's consumer protocol.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KnowsConsumerProtocol { get; init; }
+
+    /// <summary>Each flag of the join came with one release, and so stands for all features of that release.</summary>
+    [JsonIgnore]
+    public FeatureLevel FeatureLevel => this switch
+    {
+        { KnowsConsumerProtocol: true } => FeatureLevel.Version04,
+        { KnowsJournal: true } => FeatureLevel.Version03,
+        _ => FeatureLevel.Initial,
+    };
 
     /// <summary>Its failover, while a pause holds that back (<see cref="HeldFailovers"/>).</summary>
     public HeldFailover? HeldBack { get; init; }

@@ -101,19 +101,6 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         return [.. found.SelectMany(f => f).OrderBy(c => c.Channel, StringComparer.Ordinal)];
     }
 
-    /// <summary>Null where every live node can mirror topics. An older one could not read the configuration, or log format 3.</summary>
-    public async Task<ApiError?> CheckVersionsAsync(ClusterState state, CancellationToken cancellationToken)
-    {
-        var said = await Task.WhenAll(state.Nodes.Where(n => n.Value.IsLive).Select(
-            async n => (n.Key, Role: await TryAsync<MirrorRoleView>(n.Value.Endpoint, "role", cancellationToken))));
-        return said.Where(n => n.Role is null).Select(n => n.Key).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } older
-            ? ApiError.Conflict(
-                $"topics cannot be mirrored yet: {InWords.Few(older)} did not confirm support for mirroring. "
-                + "Upgrade every node of both clusters first, or list the partitions in pchannels (`baton attach --pchannels`).")
-            : null;
-    }
-
-    // The callers name a node without a response.
     private async Task<T?> TryAsync<T>(Uri endpoint, string path, CancellationToken cancellationToken)
         where T : class
     {

@@ -102,7 +102,7 @@ internal sealed class NodeJoin(
         {
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
-            ServesConsumerProtocol = state.ServesConsumerProtocol,
+            ServesConsumerProtocol = state.FeatureLevel >= Feature.ConsumerProtocol.Level,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
             Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy)
             {

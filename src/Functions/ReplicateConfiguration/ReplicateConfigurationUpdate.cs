@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.ForcedPromotion;
 using Baton.Core.Mirror;
 using Baton.Core.Operations;
@@ -35,7 +36,6 @@ internal sealed class ReplicateConfigurationUpdate(
     TargetStandings targets,
     OrderLog orders,
     ExpectedPromotion expected,
-    MirrorNodes mirror,
     AttachGuard guard,
     WitnessGuard witness,
     ForceUpdateOptions forceUpdate,
@@ -171,10 +171,21 @@ internal sealed class ReplicateConfigurationUpdate(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var before = update.RotateTokens ? ReplicateTokens.Rotated(stored.Meta, configuration) : stored.Meta;
         var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, before, stored.Superseded, cluster.Id, state)
-            ?? (configuration!.Topics is not null && stored.Mirror is null
-                ? await mirror.CheckVersionsAsync(state, cancellationToken)
-                : null);
+            ?? (configuration!.Topics is not null && stored.Mirror is null ? CheckFeatureLevel(state) : null);
         return error is null ? false : throw error.ToException();
+    }
+
+    private static ApiError? CheckFeatureLevel(ClusterState state)
+    {
+        var older = Feature.MirroredTopics.FindOlderNodes(state);
+        if (older.Count == 0)
+        {
+            return null;
+        }
+
+        return ApiError.Conflict(
+            $"topics cannot be mirrored yet: {InWords.Few(older)} did not confirm support for mirroring. Upgrade every node of both "
+            + "clusters first and remove failed ones, or list the partitions in pchannels (`baton attach --pchannels`).");
     }
 
     // Who put in force what this request asks for. While that promotion is still at work, this is a second request for it and gets the same

@@ -1,20 +1,17 @@
-using Baton.Core.Metadata;
+using Baton.Core.Cluster;
 using Baton.Edge.Jobs;
 using Baton.Node.Cluster;
-using Baton.Node.Metadata;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
 
-/// <summary>Clears <see cref="WalStore.MayHaveOlderNodes"/>. It asks the other nodes only in low-latency mode or after a spill.</summary>
+/// <summary>
+/// Clears <see cref="WalStore.MayHaveOlderNodes"/> once the cluster's feature level allows it, and logs which node it waits for. It acts
+/// only in low-latency mode or after a spill: until then the flag also keeps the journal short, which a successor must read.
+/// </summary>
 internal sealed partial class UpgradeGate(
-    WalStore store,
-    ICluster cluster,
-    MetadataCopy copy,
-    NodeVersions versions,
-    IOptions<WalOptions> options,
-    ILogger<UpgradeGate> log) : IJobSource
+    WalStore store, ICluster cluster, ClusterFeatures features, IOptions<WalOptions> options, ILogger<UpgradeGate> log) : IJobSource
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
@@ -23,22 +20,14 @@ internal sealed partial class UpgradeGate(
     /// <summary>Why an earlier version may still take over; null if none can.</summary>
     public async Task<string?> CheckAsync(CancellationToken ct)
     {
-        if (cluster.Known is not { Nodes.Count: > 0 } state)
+        if (cluster.Known is not { Nodes.Count: > 0 } cached)
         {
             return "This node has not joined yet.";
         }
 
-        // NodeVersions asks only the live nodes that the metadata lists. A failed one may come back.
-        var listed = copy.State.Nodes;
-        var unknown = state.Nodes.FirstOrDefault(
-            n => n.Value.RemovedAt is null && listed.GetValueOrDefault(n.Key) is null or { Status: NodeStatus.Failed });
-        if (unknown.Key is { } nodeId)
-        {
-            return $"The version of node {nodeId} is unknown. If it is down, start it or remove it.";
-        }
-
-        return (await versions.CheckVersion04Async("low-latency mode and spilling", ct))?.Detail
-            ?? (ReferenceEquals(listed, copy.State.Nodes) ? null : "The cluster's nodes changed during the check.");
+        // Heartbeats refresh the cached state, so waiting costs no read.
+        var refusal = Feature.LowLatencyAndSpilling.Check(cached) ?? await features.CheckAsync(Feature.LowLatencyAndSpilling, ct);
+        return refusal?.Detail;
     }
 
     public IEnumerable<Job> Jobs() =>

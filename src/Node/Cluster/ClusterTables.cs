@@ -81,6 +81,9 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
         "assignments", async limit => Assignments.Answer(await LookAsync(isNews: true, limit), _nodeId, incarnation).Assignments, ct);
 
     /// <inheritdoc/>
+    public Task<ClusterState> StateAsync(CancellationToken ct) => CountedAsync("topology", LookAsync, ct);
+
+    /// <inheritdoc/>
     public Task<RouteView> RouteAsync(CancellationToken ct) =>
         CountedAsync("route", async limit => Routes.Of(await LookAsync(limit)), ct);
 

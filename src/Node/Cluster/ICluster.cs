@@ -20,6 +20,10 @@ internal interface ICluster
     /// <exception cref="ControlPlaneException">It cannot be read.</exception>
     public Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct);
 
+    /// <summary>The state as it is stored now.</summary>
+    /// <exception cref="ControlPlaneException">It cannot be read.</exception>
+    public Task<ClusterState> StateAsync(CancellationToken ct);
+
     /// <summary>Who leads what, as it is stored now.</summary>
     /// <exception cref="ControlPlaneException">It cannot be read.</exception>
     public Task<RouteView> RouteAsync(CancellationToken ct);

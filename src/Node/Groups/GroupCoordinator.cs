@@ -1,9 +1,11 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Transactions;
 using Baton.Edge.Limits;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
 using Microsoft.Extensions.Options;
@@ -19,7 +21,7 @@ internal sealed partial class GroupCoordinator(
     MetadataWriter writer,
     MetadataCopy copy,
     MirrorRole role,
-    NodeVersions versions,
+    ClusterFeatures features,
     LimitMonitor monitor,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
@@ -110,12 +112,12 @@ internal sealed partial class GroupCoordinator(
     }
 
     /// <summary>Null if every node can read a compressed membership; otherwise which one cannot.</summary>
-    /// <exception cref="ApiException">Unavailable: a node did not respond.</exception>
+    /// <exception cref="ApiException">Unavailable: the cluster state cannot be read.</exception>
     public async Task<ApiError?> CheckCompressionAsync(CancellationToken ct)
     {
         var error = copy.State.Groups.Values.Any(g => g.Membership?.Compressed is not null)
             ? null
-            : await versions.CheckVersion04Async("groups above 1 MiB or 1,000 members", ct);
+            : await features.CheckAsync(Feature.LargeGroups, ct);
         return error?.Code == ApiErrorCode.Unavailable ? throw error.ToException() : error;
     }
 

@@ -35,6 +35,7 @@ namespace Baton.Node.Leadership;
 internal sealed partial class Membership(
     ControlPlaneClient controlPlane,
     ICluster cluster,
+    ClusterFeatures features,
     ChannelTable channels,
     ReplicaTable replicas,
     WalStore store,
@@ -202,7 +203,7 @@ internal sealed partial class Membership(
                 _standing.Heard();
                 LogJoined(log, settings.Value.Id, joined.Incarnation, joined.Assignments.Count);
                 cannotLead.Heard(Incarnation);
-                heard.ServesConsumerProtocol = joined.ServesConsumerProtocol;
+                features.OnJoined(joined);
                 heard.Hear(joined.Replication);
                 metadata.Hear(joined.Metadata);
                 channels.Follow(joined.Assignments);

@@ -24,7 +24,7 @@ internal sealed class MetadataWriter(
     ICluster cluster,
     SecondaryTopicGuard secondary,
     MirrorRole role,
-    NodeVersions versions,
+    ClusterFeatures features,
     IdleEviction eviction,
     DeletedTopics deletedTopics,
     DeletedChannels deletedChannels,
@@ -54,7 +54,7 @@ internal sealed class MetadataWriter(
         }
 
         if (whole.Any(c => c.ChangesUsers) && copy.State.UsersLsn == 0
-            && await versions.CheckAsync("users and ACLs", ct) is { } unsupported)
+            && await features.CheckAsync(Feature.Users, ct) is { } unsupported)
         {
             throw unsupported.ToExceptionWithRetryAfter();
         }

@@ -9,6 +9,7 @@ using Baton.Core.Retries;
 using Baton.Edge.Jobs;
 using Baton.Node.Audit;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Groups;
 using Baton.Node.Metadata;
 using Baton.Node.Restore;
@@ -35,7 +36,7 @@ internal sealed class MetadataMirror(
     TransactionFinisher transactions,
     MirrorSurveyor surveyor,
     SyncKeeper syncKeeper,
-    NodeVersions versions,
+    ClusterFeatures features,
     IOptions<MirrorSettings> settings,
     TimeProvider time,
     ILogger<MetadataMirror> log) : IJobSource
@@ -174,7 +175,7 @@ internal sealed class MetadataMirror(
     private async Task<bool> SupportsCutsAsync(TimeSpan after, CancellationToken ct)
     {
         await Task.Delay(after, time, ct);
-        return copy.State.Mirror?.Sync is not null || await versions.CheckVersion04Async("consistent cuts", ct) is null;
+        return copy.State.Mirror?.Sync is not null || await features.CheckAsync(Feature.ConsistentCuts, ct) is null;
     }
 
     /// <returns><see cref="MetadataSync.Deferred"/>.</returns>

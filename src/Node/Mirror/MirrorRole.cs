@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -22,6 +23,7 @@ internal sealed class MirrorRole(
     HeardStanding heard,
     MetadataCopy copy,
     ICluster cluster,
+    ClusterFeatures features,
     EarlyBeat early,
     WalStore store,
     IOptions<ClusterSettings> settings,
@@ -35,8 +37,8 @@ internal sealed class MirrorRole(
     /// <summary>This cluster.</summary>
     public string ClusterId => settings.Value.Id;
 
-    /// <summary>Whether every node knows Kafka's consumer protocol. The join tells it before the cluster state is first read.</summary>
-    public bool ServesConsumerProtocol => heard.ServesConsumerProtocol || cluster.Known?.ServesConsumerProtocol == true;
+    /// <summary>Whether every node knows Kafka's consumer protocol.</summary>
+    public bool ServesConsumerProtocol => features.Supports(Feature.ConsumerProtocol);
 
     /// <summary>The configuration as last heard.</summary>
     public ReplicateStanding? Standing => heard.Now;

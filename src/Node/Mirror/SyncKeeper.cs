@@ -1,14 +1,16 @@
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>Makes the <see cref="SyncState"/> of a primary follow its configuration. Only <see cref="MetadataMirror"/> calls it.</summary>
 internal sealed class SyncKeeper(
-    MetadataCopy copy, MetadataHandler secondaries, NodeVersions versions, TimeProvider time, ILogger<SyncKeeper> log)
+    MetadataCopy copy, MetadataHandler secondaries, ClusterFeatures features, TimeProvider time, ILogger<SyncKeeper> log)
 {
     /// <summary>Writes wait this much longer after <c>baton rpo off</c>, so that a live secondary costs no producer an error.</summary>
     private static readonly TimeSpan TellWithin = TimeSpan.FromSeconds(2);
@@ -33,7 +35,7 @@ internal sealed class SyncKeeper(
             return null;
         }
 
-        if (mirror.Sync is null && await versions.CheckVersion04Async("consistent cuts", ct) is not null)
+        if (mirror.Sync is null && await features.CheckAsync(Feature.ConsistentCuts, ct) is not null)
         {
             return UpgradePollEvery;
         }

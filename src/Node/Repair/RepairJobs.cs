@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Repair;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Metadata;
 using Baton.Node.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
@@ -29,7 +29,7 @@ internal sealed partial class RepairJobs(
     ScannedDamage scanned,
     ChannelTable channels,
     ICluster cluster,
-    NodeVersions versions,
+    ClusterFeatures features,
     IHostApplicationLifetime lifetime,
     IOptions<NodeSettings> node,
     TimeProvider time,
@@ -128,9 +128,8 @@ internal sealed partial class RepairJobs(
 
     private async Task RepairAsync(Job job, string channel, CancellationToken ct)
     {
-        // A node that cannot be asked does not stand in the way: the list of nodes is metadata, which may be what is damaged.
         ct.ThrowIfCancellationRequested();
-        if (await versions.CheckVersion04Async("repairs", ct) is { Code: ApiErrorCode.Conflict } refusal)
+        if (await features.CheckAsync(Feature.Repairs, ct) is { } refusal)
         {
             throw refusal.ToException();
         }

@@ -14,9 +14,6 @@ internal sealed class HeardStanding
     /// <summary>Whether the control plane has responded to this node at all.</summary>
     public bool HasJoined { get; private set; }
 
-    /// <summary>What the response to this node's join said: see <see cref="Core.Cluster.ClusterState.ServesConsumerProtocol"/>.</summary>
-    public bool ServesConsumerProtocol { get; set; }
-
     /// <summary>Completes when something else is heard than at the call. Take it before reading <see cref="Now"/>.</summary>
     public Task Changed => Volatile.Read(ref _changed).Task;
 

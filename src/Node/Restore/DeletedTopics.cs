@@ -1,6 +1,8 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
+using Baton.Node.Cluster;
 using Baton.Node.Leadership;
 using Baton.Node.Metadata;
 using Baton.Node.Mirror;
@@ -12,18 +14,15 @@ namespace Baton.Node.Restore;
 /// <summary>Keeps deleted topics restorable for as long as the control plane retains their logs.</summary>
 internal sealed partial class DeletedTopics(
     MetadataCopy copy,
-    NodeVersions versions,
+    ClusterFeatures features,
     ControlPlaneClient controlPlane,
     IOptions<ClusterSettings> cluster,
-    IOptions<MetadataSettings> metadata,
     IOptions<MirrorSettings> mirror,
     TimeProvider time,
     ILogger<DeletedTopics> log)
 {
-    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
-
-    /// <summary>The commands with each removal of a topic made restorable, unless a node of an earlier version is running.</summary>
-    /// <exception cref="ApiException">Unavailable: a node neither says its version nor is failed over.</exception>
+    /// <summary>The commands with each removal of a topic made restorable, unless the cluster has a node of an earlier version.</summary>
+    /// <exception cref="ApiException">Unavailable: the cluster state cannot be read.</exception>
     public async ValueTask<IReadOnlyList<MetadataCommand>> MakeRestorableAsync(
         IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
     {
@@ -32,21 +31,15 @@ internal sealed partial class DeletedTopics(
             return commands;
         }
 
-        var limit = new TimeLimit(TimeSpan.FromMilliseconds(metadata.Value.ForwardTimeoutMs), time);
-        while (!copy.State.UsesRestore && await versions.CheckVersion04Async("restorable topics", ct) is { } error)
+        if (!copy.State.UsesRestore && await features.CheckAsync(Feature.RestorableTopics, ct) is { } error)
         {
-            if (error.Code != ApiErrorCode.Unavailable)
-            {
-                LogNotRestorable(log, error.Detail);
-                return commands;
-            }
-
-            if (limit.Left == TimeSpan.Zero)
+            if (error.Code == ApiErrorCode.Unavailable)
             {
                 throw new ApiException(error) { RetryAfterSeconds = 1 };
             }
 
-            await Task.Delay(Backoff, time, ct);
+            LogNotRestorable(log, error.Detail);
+            return commands;
         }
 
         return [.. commands.Select(c => SoftOf(c) ?? c)];

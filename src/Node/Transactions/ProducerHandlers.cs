@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Groups;
 using Baton.Core.Limits;
 using Baton.Core.Metadata;
@@ -7,6 +8,7 @@ using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Groups;
 using Baton.Node.Metadata;
 using BitFaster.Caching.Lru;
@@ -29,7 +31,7 @@ internal sealed class ProducerHandlers(
     GroupOffsets groupOffsets,
     IdleEviction eviction,
     LimitMonitor limits,
-    NodeVersions versions,
+    ClusterFeatures features,
     MetadataCopy copy,
     IOptions<MetadataSettings> settings,
     TimeProvider time)
@@ -78,7 +80,7 @@ internal sealed class ProducerHandlers(
             return TransactionResponses.With(r, invalid);
         }
 
-        if (copy.State.Transactions.LastId == 0 && await versions.CheckAsync("Kafka transactions", call.Aborted) is { } unsupported)
+        if (copy.State.Transactions.LastId == 0 && await features.CheckAsync(Feature.Transactions, call.Aborted) is { } unsupported)
         {
             throw unsupported.ToException();
         }

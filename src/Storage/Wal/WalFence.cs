@@ -58,7 +58,7 @@ namespace Baton.Storage.Wal;
 internal sealed class WalFence(IWalStorage storage, WalRetry retry, TimeProvider time)
 {
     /// <summary>See <see cref="WalStore.MaySplitBlocks"/>.</summary>
-    public Func<Task<bool>>? MaySplitBlocks { get; set; }
+    public Func<bool>? MaySplitBlocks { get; set; }
 
     /// <summary>Steps 1 and 2: makes <paramref name="openId"/> the only one that may change the log.</summary>
     /// <param name="channel">The channel.</param>

@@ -21,7 +21,7 @@ internal sealed class WalSegmentAppender(IWalStorage storage, WalRetry retry, st
     public bool IsFull => _blob.Appends >= MaxAppends;
 
     /// <summary>See <see cref="WalStore.MaySplitBlocks"/>.</summary>
-    public Func<Task<bool>>? MaySplitBlocks { get; init; }
+    public Func<bool>? MaySplitBlocks { get; init; }
 
     /// <summary>Appends the header, whole batches or a journal block; when this returns, it is durable.</summary>
     /// <returns>Whether the only call for it was answered, so that nothing can still be reading from <paramref name="block"/>.</returns>
@@ -30,7 +30,7 @@ internal sealed class WalSegmentAppender(IWalStorage storage, WalRetry retry, st
     public async Task<bool> AppendAsync(ReadOnlyMemory<byte> block, CancellationToken cancellationToken)
     {
         var pieces = block.Length <= AzureAppendBlobs.MaxBlockBytes ? [block]
-            : MaySplitBlocks is null || await MaySplitBlocks().ConfigureAwait(false) ? SplitBlocks.Runs(block).SelectMany(SplitBlocks.Cut)
+            : MaySplitBlocks is null || MaySplitBlocks() ? SplitBlocks.Runs(block).SelectMany(SplitBlocks.Cut)
             : SplitBlocks.Runs(block);
         var (outcome, sentOnce) = await _blob.AppendPiecesAsync(pieces, cancellationToken).ConfigureAwait(false);
         return outcome == AppendOutcome.Appended ? sentOnce : throw new WalFencedException(channel, Segment.Term, outcome switch

@@ -56,7 +56,7 @@ public sealed class WalStore
     /// Asked before a block above 4 MiB is written to an open segment; null means yes. After a no it goes in one append, as in versions
     /// before 0.4.0, which cannot read a segment that ends in a part of one. Set it before the first log is opened.
     /// </summary>
-    public Func<Task<bool>>? MaySplitBlocks
+    public Func<bool>? MaySplitBlocks
     {
         get => _fence.MaySplitBlocks;
         set => _fence.MaySplitBlocks = value;

@@ -1,9 +1,12 @@
 using Baton.Cluster.Tests.Broadcasts;
 using Baton.Cluster.Tests.Interception;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
+using Baton.Functions.Topology;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Configurations;
@@ -67,10 +70,19 @@ public sealed class AttachGuardTests
     });
 
     [Fact]
-    public Task Topics_are_not_mirrored_while_a_live_node_is_of_an_earlier_version() =>
+    public Task Topics_are_not_mirrored_while_a_node_is_of_an_earlier_version() =>
         TwoChannels.StandaloneAsync(TwoChannels.Plan with { Nodes = 2 }, async a =>
         {
-            Tap.Reject(a.Nodes[1], "GET /mirror/role", StatusCodes.Status404NotFound);
+            await a.ControlPlane.Service<ClusterStateStore>().UpdateAsync(
+                state => state with
+                {
+                    Version = state.Version + 1,
+                    Nodes = new Dictionary<string, NodeState>(state.Nodes, StringComparer.Ordinal)
+                    {
+                        ["a-node2"] = state.Nodes["a-node2"] with { KnowsJournal = false, KnowsConsumerProtocol = false },
+                    },
+                },
+                CancellationToken.None);
 
             var response = await a.UpdateAsync(new(TwoChannels.FromA with { Topics = TopicFilter.All }));
 

@@ -85,7 +85,17 @@ internal sealed partial class TestControlPlane
     /// <summary>Adds a member that has no process in the test.</summary>
     public void AddNode(string nodeId, Uri? endpoint = null) => Change(state => state with
     {
-        Nodes = With(state.Nodes, nodeId, new NodeState(endpoint ?? ClosedPort.Address, Incarnation: 1) { KnowsJournal = true }),
+        Nodes = With(
+            state.Nodes,
+            nodeId,
+            new NodeState(endpoint ?? ClosedPort.Address, Incarnation: 1) { KnowsJournal = true, KnowsConsumerProtocol = true }),
+    });
+
+    /// <summary>Records a node as the join of a release with that level would have.</summary>
+    public void SetLevel(string nodeId, FeatureLevel level) => ChangeNode(nodeId, node => node with
+    {
+        KnowsJournal = level >= FeatureLevel.Version03,
+        KnowsConsumerProtocol = level >= FeatureLevel.Version04,
     });
 
     public void ChangeNode(string nodeId, Func<NodeState, NodeState> rule) =>

@@ -1,10 +1,8 @@
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
-using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Metadata;
 
@@ -27,25 +25,16 @@ public sealed class LargeWriteTests(NodeFixture fixture) : IClassFixture<NodeFix
     }
 
     [Fact]
-    public async Task Blocks_are_not_split_until_the_last_older_node_has_failed()
+    public async Task Blocks_are_not_split_while_the_cluster_has_an_older_node()
     {
-        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
-        await scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new EarlierVersion()));
-        await scene.KnownByAllAsync();
-        var support = ActivatorUtilities.CreateInstance<SplitBlockSupport>(scene.Leader.Services, new FakeTimeProvider());
-        await Eventually.HoldsAsync(async () => !await support.CheckAsync(), "the older node has responded");
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 2);
+        var features = scene.Leader.Services.GetRequiredService<ClusterFeatures>();
+        Assert.True(features.Supports(Feature.SplitBlocks));
 
-        await scene.LoseAsync("old", noticed: false);
-        Assert.False(await support.CheckAsync());
+        scene.Plane.SetLevel(scene.Follower.Id, FeatureLevel.Version03);
+        await Eventually.HoldsAsync(() => !features.Supports(Feature.SplitBlocks), "the older node is known");
 
-        scene.Plane.Fail("old");
-        await scene.KnownByAllAsync();
-        Assert.True(await support.CheckAsync());
-    }
-
-    private sealed class EarlierVersion : IStartupFilter
-    {
-        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) =>
-            app => next(app.Map("/status/problems", _ => { }));
+        scene.Plane.SetLevel(scene.Follower.Id, FeatureLevel.Version04);
+        await Eventually.HoldsAsync(() => features.Supports(Feature.SplitBlocks), "its upgrade is known");
     }
 }

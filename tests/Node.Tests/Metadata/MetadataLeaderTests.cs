@@ -46,6 +46,8 @@ public sealed class MetadataLeaderTests
         public Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct) =>
             throw new NotSupportedException();
 
+        public Task<ClusterState> StateAsync(CancellationToken ct) => throw new NotSupportedException();
+
         public Task<TopologyView> TopologyAsync(CancellationToken ct) => throw new NotSupportedException();
 
         public Task<ReplicateConfiguration?> ReplicateConfigurationAsync(CancellationToken ct) => throw new NotSupportedException();

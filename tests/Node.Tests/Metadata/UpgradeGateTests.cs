@@ -1,7 +1,7 @@
+using Baton.Core.Cluster;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
@@ -11,16 +11,16 @@ public sealed class UpgradeGateTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Fact]
     public async Task The_mode_waits_for_a_node_of_an_earlier_version_even_while_that_is_down()
     {
-        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1, ("Wal:LowLatency", "true"));
-        var services = scene.Leader.Services;
+        await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 0);
+        await scene.AddAsync("old");
+        scene.Plane.SetLevel("old", FeatureLevel.Version03);
+        var services = (await scene.AddAsync("new", ("Wal:LowLatency", "true"))).Services;
         var gate = services.GetRequiredService<UpgradeGate>();
         var store = services.GetRequiredService<WalStore>();
-        await scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new EarlierVersion()));
-        await scene.KnownByAllAsync();
         await WaitsBecauseAsync("Node old runs a version without low-latency mode");
 
         await scene.LoseAsync("old");
-        await WaitsBecauseAsync("The version of node old is unknown");
+        await WaitsBecauseAsync("Node old is down");
         Assert.True(store.MayHaveOlderNodes);
 
         await scene.AddAsync("old");

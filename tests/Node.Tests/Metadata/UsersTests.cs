@@ -1,12 +1,9 @@
 using System.Net;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Tests.Harness;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;
 
@@ -39,10 +36,11 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     }
 
     [Fact]
-    public async Task The_first_user_is_rejected_while_a_node_of_an_earlier_version_runs()
+    public async Task The_first_user_is_rejected_until_a_node_of_an_earlier_version_is_removed()
     {
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
-        await scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new WithoutUsersRoute()));
+        await scene.AddAsync("old");
+        scene.Plane.SetLevel("old", FeatureLevel.Initial);
         await scene.KnownByAllAsync();
 
         foreach (var command in new MetadataCommand[] { Put("ann"), new DeleteAcls(Grant("ann").Acls) })
@@ -53,13 +51,12 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         await CatalogueScene.WriteAsync(scene.Leader, new CreateConsumerGroup("unaffected"));
 
-        // A node that is silent may be an old one that comes back in a moment.
-        await scene.LoseAsync("old", noticed: false);
-        await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, Put("ann")), ApiErrorCode.Unavailable);
+        await scene.LoseAsync("old");
+        var whileDown = await TestNode.ProblemAsync(CatalogueScene.SendAsync(scene.Leader, Put("ann")), ApiErrorCode.Conflict);
+        Assert.Contains("Upgrade and start it, or remove it", whileDown.Detail, StringComparison.Ordinal);
         Assert.Equal(0, (await ReadAsync(scene.Leader)).Lsn);
 
-        scene.Plane.Fail("old");
-        await scene.KnownByAllAsync();
+        scene.Plane.ChangeNode("old", node => node with { RemovedAt = DateTimeOffset.UtcNow });
         await CatalogueScene.WriteAsync(scene.Leader, Put("ann"));
     }
 
@@ -69,14 +66,4 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
     internal static Task<UsersView> ReadAsync(TestNode node, string query = "") =>
         TestNode.OkAsync<UsersView>(node.Client.GetAsync($"metadata/users{query}"));
-
-    internal sealed class WithoutUsersRoute : IStartupFilter
-    {
-        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
-        {
-            app.Use((context, inner) =>
-                context.Request.Path == "/metadata/users" ? Results.NotFound().ExecuteAsync(context) : inner(context));
-            next(app);
-        };
-    }
 }

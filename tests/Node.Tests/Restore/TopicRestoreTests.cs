@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Kafka;
@@ -9,7 +10,6 @@ using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
 using Baton.Testing;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Restore;
@@ -184,7 +184,8 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
     [Fact]
     public async Task While_an_earlier_version_runs_a_deletion_stays_readable_for_it()
     {
-        await _scene.AddConfiguredAsync("old", builder => builder.Services.AddSingleton<IStartupFilter>(new EarlierVersion()));
+        await _scene.AddAsync("old");
+        _scene.Plane.SetLevel("old", FeatureLevel.Version03);
         await _scene.KnownByAllAsync();
 
         await WriteAsync(new DeleteTopic("t"));

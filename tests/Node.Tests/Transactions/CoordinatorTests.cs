@@ -11,7 +11,6 @@ using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Transactions;
 using Baton.Testing;
-using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Transactions;
@@ -234,7 +233,8 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task The_first_producer_is_refused_while_a_node_of_an_earlier_version_runs()
     {
         await _scene.AddAsync("n1");
-        await _scene.AddConfiguredAsync("old", b => b.Services.AddSingleton<IStartupFilter>(new UsersTests.WithoutUsersRoute()));
+        await _scene.AddAsync("old");
+        _scene.Plane.SetLevel("old", FeatureLevel.Initial);
         await _scene.KnownByAllAsync();
         var producer = new TestProducer(() => _scene.Leader);
 
@@ -243,8 +243,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         var problem = await TestNode.ProblemAsync(init, ApiErrorCode.Conflict);
         Assert.Contains("Node old runs a version without Kafka transactions", problem.Detail, StringComparison.Ordinal);
         Assert.Equal(0, Table.LastId);
-        await _scene.LoseAsync("old");
-        await _scene.KnownByAllAsync();
+        _scene.Plane.SetLevel("old", FeatureLevel.Version03);
         await producer.InitAsync();
     }
 

@@ -25,8 +25,8 @@ internal sealed class ControlPlane(World world, Region region)
         world.Scheduler.Start(world.HasRealDataPath ? region.Recovery.RunAsync(Actor) : Task.CompletedTask);
     }
 
-    public ClusterState Join(ClusterState state, SimNode node) =>
-        ClusterMembership.Join(state, node.Id, node.Endpoint, null, null, node.Instance, world.Policy, true).State;
+    public ClusterState Join(ClusterState state, SimNode node) => ClusterMembership.Join(
+        state, node.Id, node.Endpoint, null, null, node.Instance, world.Policy, knowsJournal: true, knowsConsumerProtocol: true).State;
 
     public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(
         node.Actor, Actor, async () => (await ChangeAsync("join", node.Id, state => Join(state, node)))?.Nodes[node.Id]);

@@ -16,9 +16,15 @@ internal sealed class ClusterPorts(World world, SimNode node) : ICluster, IMessa
     public ClusterState? Known => node.Known;
 
     public async Task<IReadOnlyList<Assignment>> AssignmentsAsync(long incarnation, CancellationToken ct) =>
-        [.. Assignments.Answer(await ReadAsync(ct), node.Id, incarnation).Assignments.Where(node.IsReal)];
+        [.. Assignments.Answer(await StateAsync(ct), node.Id, incarnation).Assignments.Where(node.IsReal)];
 
-    public async Task<RouteView> RouteAsync(CancellationToken ct) => Routes.Of(await ReadAsync(ct));
+    public async Task<ClusterState> StateAsync(CancellationToken ct)
+    {
+        var state = await TryReadAsync().WaitAsync(ct) ?? throw new ControlPlaneException("no response", null);
+        return node.Known = state.Version > node.Known.Version ? state : node.Known;
+    }
+
+    public async Task<RouteView> RouteAsync(CancellationToken ct) => Routes.Of(await StateAsync(ct));
 
     public async Task SendAsync(string queue, string message, TimeSpan delay, CancellationToken cancellationToken)
     {
@@ -44,12 +50,6 @@ internal sealed class ClusterPorts(World world, SimNode node) : ICluster, IMessa
             region.ControlPlane.Report(region.Storage, evidence);
             await region.Storage.Sleep(SimNode.HeartbeatInterval);
         }
-    }
-
-    private async Task<ClusterState> ReadAsync(CancellationToken ct)
-    {
-        var state = await TryReadAsync().WaitAsync(ct) ?? throw new ControlPlaneException("no response", null);
-        return node.Known = state.Version > node.Known.Version ? state : node.Known;
     }
 
     private Task<ClusterState?> TryReadAsync() =>

@@ -164,7 +164,7 @@ public sealed class SplitBlockTests
     public async Task No_block_is_split_while_an_older_node_may_take_over()
     {
         await using var node = new JournalNode(_model.Direct());
-        node.Store.MaySplitBlocks = () => Task.FromResult(false);
+        node.Store.MaySplitBlocks = () => false;
         await using var direct = await node.Store.OpenAsync("direct", 1);
         var journalled = await node.OpenAsync("journalled", 1);
 

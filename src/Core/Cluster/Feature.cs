@@ -1,0 +1,65 @@
+using Baton.Core.Api;
+
+namespace Baton.Core.Cluster;
+
+/// <summary>
+/// Something that waits until the cluster has reached a <see cref="FeatureLevel"/>, because it writes what an older node cannot read.
+/// </summary>
+/// <param name="Name">As errors and logs name it.</param>
+/// <param name="Level">The level that it needs.</param>
+public sealed record Feature(string Name, FeatureLevel Level)
+{
+    /// <summary>Metadata commands for users and ACLs.</summary>
+    public static Feature Users { get; } = new("users and ACLs", FeatureLevel.Version03);
+
+    /// <summary>Metadata commands for transactional producers.</summary>
+    public static Feature Transactions { get; } = new("Kafka transactions", FeatureLevel.Version03);
+
+    /// <summary>A replicate configuration with <c>topics</c>, and the logs and metadata commands that follow from it.</summary>
+    public static Feature MirroredTopics { get; } = new("mirrored topics", FeatureLevel.Version03);
+
+    /// <summary>Groups of Kafka's consumer protocol (KIP-848).</summary>
+    public static Feature ConsumerProtocol { get; } = new("group.protocol=consumer", FeatureLevel.Version04);
+
+    /// <summary>Group memberships that are stored compressed.</summary>
+    public static Feature LargeGroups { get; } = new("groups above 1 MiB or 1,000 members", FeatureLevel.Version04);
+
+    /// <summary>Deletions that keep a topic restorable.</summary>
+    public static Feature RestorableTopics { get; } = new("restorable topics", FeatureLevel.Version04);
+
+    /// <summary>Metadata commands for the cuts of a mirrored pair.</summary>
+    public static Feature ConsistentCuts { get; } = new("consistent cuts", FeatureLevel.Version04);
+
+    /// <summary>Repaired logs.</summary>
+    public static Feature Repairs { get; } = new("repairs", FeatureLevel.Version04);
+
+    /// <summary>Blocks above 4 MiB in several appends. An older node could not take over a log that ends in a part of one.</summary>
+    public static Feature SplitBlocks { get; } = new("split blocks", FeatureLevel.Version04);
+
+    /// <summary>Journal segments in a table, and a backlog that exceeds the memory of a successor.</summary>
+    public static Feature LowLatencyAndSpilling { get; } = new("low-latency mode and spilling", FeatureLevel.Version04);
+
+    /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
+    public IReadOnlyList<string> FindOlderNodes(ClusterState state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        var older = state.Nodes.Where(n => n.Value.RemovedAt is null && n.Value.FeatureLevel < Level);
+        return [.. older.OrderBy(n => n.Value.Failed).ThenBy(n => n.Key, StringComparer.Ordinal).Select(n => n.Key)];
+    }
+
+    /// <summary>Null if no member is below <see cref="Level"/>; otherwise a 409 that names one.</summary>
+    public ApiError? Check(ClusterState state)
+    {
+        if (FindOlderNodes(state) is not [var nodeId, ..])
+        {
+            return null;
+        }
+
+        if (state.Nodes[nodeId].Failed)
+        {
+            return ApiError.Conflict($"Node {nodeId} is down and last ran a version without {Name}. Upgrade and start it, or remove it.");
+        }
+
+        return ApiError.Conflict($"Node {nodeId} runs a version without {Name}. Upgrade every node of this cluster first.");
+    }
+}

@@ -1,0 +1,66 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+
+namespace Baton.Core.Tests.Cluster;
+
+public sealed class FeatureLevelTests
+{
+    private static readonly ClusterState Upgraded = Join(ClusterState.Empty("a"), "new", journal: true, consumerProtocol: true);
+    private static readonly ClusterState Mixed = Join(Upgraded, "old", journal: false, consumerProtocol: false);
+
+    [Theory]
+    [InlineData(false, false, FeatureLevel.Initial)]
+    [InlineData(true, false, FeatureLevel.Version03)]
+    [InlineData(true, true, FeatureLevel.Version04)]
+    public void The_cluster_has_the_level_of_its_oldest_node(bool journal, bool consumerProtocol, FeatureLevel level)
+    {
+        var state = Join(Upgraded, "other", journal, consumerProtocol);
+
+        Assert.Equal(level, state.FeatureLevel);
+        Assert.Equal(level >= FeatureLevel.Version03, Feature.Users.Check(state) is null);
+        Assert.Equal(level >= FeatureLevel.Version04, Feature.Repairs.Check(state) is null);
+    }
+
+    [Fact]
+    public void A_cluster_without_nodes_has_the_initial_level() => Assert.Equal(FeatureLevel.Initial, ClusterState.Empty("a").FeatureLevel);
+
+    [Fact]
+    public void A_node_that_declines_the_journal_holds_back_nothing_else()
+    {
+        var state = Join(Upgraded, "other", journal: false, consumerProtocol: true);
+
+        Assert.Equal((FeatureLevel.Version04, false), (state.FeatureLevel, state.UsesJournal));
+    }
+
+    [Fact]
+    public void An_older_node_counts_until_it_is_upgraded_or_removed_even_if_it_has_failed()
+    {
+        var failed = WithOld(old => old with { Failed = true });
+        var removed = WithOld(old => old with { RemovedAt = DateTimeOffset.UnixEpoch });
+        var upgraded = Join(Mixed, "old", journal: true, consumerProtocol: true);
+
+        Assert.All([Mixed, failed], state => Assert.Equal((FeatureLevel.Initial, false), (state.FeatureLevel, state.UsesJournal)));
+        Assert.All([removed, upgraded], state => Assert.Equal((FeatureLevel.Version04, true), (state.FeatureLevel, state.UsesJournal)));
+        Assert.Null(Feature.Repairs.Check(removed));
+    }
+
+    [Fact]
+    public void A_refusal_names_a_running_node_before_a_failed_one_and_says_what_to_do()
+    {
+        var failed = WithOld(old => old with { Failed = true });
+        var both = Join(failed, "running", journal: false, consumerProtocol: false);
+
+        Assert.Equal(
+            ApiError.Conflict("Node old is down and last ran a version without repairs. Upgrade and start it, or remove it."),
+            Feature.Repairs.Check(failed));
+        Assert.Equal(
+            ApiError.Conflict("Node running runs a version without repairs. Upgrade every node of this cluster first."),
+            Feature.Repairs.Check(both));
+    }
+
+    private static ClusterState WithOld(Func<NodeState, NodeState> change) =>
+        Mixed with { Nodes = new Dictionary<string, NodeState>(Mixed.Nodes) { ["old"] = change(Mixed.Nodes["old"]) } };
+
+    private static ClusterState Join(ClusterState state, string nodeId, bool journal, bool consumerProtocol) => ClusterMembership.Join(
+        state, nodeId, new Uri($"http://{nodeId}"), null, null, knowsJournal: journal, knowsConsumerProtocol: consumerProtocol).State;
+}
