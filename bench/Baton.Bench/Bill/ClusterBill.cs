@@ -1,7 +1,7 @@
 using Baton.Bench.Cost;
 using Baton.Bench.Idle;
 using Baton.DevHost.Clusters;
-using Baton.Node.Retention;
+using Baton.Node.Partitions;
 using Baton.Storage.Wal;
 
 namespace Baton.Bench.Bill;

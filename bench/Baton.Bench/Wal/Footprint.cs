@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Baton.Edge.Metrics;
-using Baton.Node.Status;
+using Baton.Node.Runtime.Metrics;
 using Baton.Storage;
 using Baton.WalApp;
 using Microsoft.AspNetCore.Http;

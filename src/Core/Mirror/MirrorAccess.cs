@@ -100,6 +100,16 @@ public static class MirrorAccess
         bool IsMirrored(string name) => state.Topics.TryGetValue(name, out var topic) ? topics.Matches(topic) : topics.Matches(name);
     }
 
+    /// <summary>Whether it is a client's change of something mirrored, which RPO 0 and the lag limit cover.</summary>
+    public static bool IsClientChange(MetadataCommand command, MetadataState state, TopicFilter topics)
+    {
+        ArgumentNullException.ThrowIfNull(command);
+
+        // The coordinator writes a client's deletion as an internal command.
+        var asked = command is SoftDeleteTopic soft ? soft.Removal() : command;
+        return !asked.IsInternal && ChangesMirrored(asked, state, topics);
+    }
+
     /// <summary>The epoch in which the partitions of <paramref name="topic"/> are written.</summary>
     public static long EpochOf(TopicState topic, MirrorState? state)
     {

@@ -11,10 +11,10 @@ public sealed record FindCoordinatorResponse(
     [Until(3)] int NodeId,
     [Until(3)] string Host,
     [Until(3)] int Port,
-    [Since(4)] IReadOnlyList<Coordinator> Coordinators);
+    [Since(4)] IReadOnlyList<FoundCoordinator> Coordinators);
 
 /// <summary>The coordinator for one key.</summary>
-public sealed record Coordinator(string Key, int NodeId, string Host, int Port, KafkaError Error, string? ErrorMessage);
+public sealed record FoundCoordinator(string Key, int NodeId, string Host, int Port, KafkaError Error, string? ErrorMessage);
 
 /// <summary>A member wants to take part in sharing the partitions.</summary>
 public sealed record JoinGroupRequest(

@@ -1,16 +1,15 @@
-using Baton.Core.Channels;
 using Baton.Core.Metadata;
 using Baton.Core.Status;
 using Baton.Core.Wal;
+using Baton.Node.Channels.Recovery;
+using Baton.Node.Log;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 
 namespace Baton.Node.Channels;
 
 /// <summary>Writes the snapshots from which a led channel is next opened, and trims the log behind them.</summary>
-internal sealed partial class ChannelSnapshots(
-    LedChannel led, ChannelMachine machine, TransactionSizes sizes, IWalWriter writer, WalStore store, ChannelSurroundings around)
-    : IChannelObserver, IAsyncDisposable
+internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependencies shared) : IChannelObserver, IAsyncDisposable
 {
     /// <summary>No snapshot is taken while pending acks hold more payload. The next opening then reads them from the log.</summary>
     private const long MaxOwedBytes = 16L * 1024 * 1024;
@@ -21,12 +20,13 @@ internal sealed partial class ChannelSnapshots(
     /// </summary>
     private const int MaxSegmentsRead = 4;
 
+    private readonly ChannelLog _log = led.Log;
     private readonly SnapshotWorker _worker = new(
-        led.Name, around.SnapshotEveryRecords, around.SnapshotTurns, ct => led.Snapshots.WriteAndTrimAsync(ct), around.Time, around.Metrics,
-        around.Log)
+        led.Name, shared.Settings.SnapshotEveryRecords, shared.SnapshotTurns, ct => led.Snapshots.WriteAndTrimAsync(ct), shared.Time,
+        shared.Metrics, shared.Logger)
     {
-        TakesEarly = writer is not JournalledWriter,
-        Pace = led.Metadata is null ? TimeSpan.Zero : store.Pace,
+        TakesEarly = led.Log.Storage is not JournalledWriter,
+        Pace = led.Metadata is null ? TimeSpan.Zero : shared.Store.Pace,
     };
 
     /// <summary>The content of a snapshot that may be partly written. A retry at the same LSN must have the same bytes.</summary>
@@ -37,9 +37,9 @@ internal sealed partial class ChannelSnapshots(
     /// <summary>Counts what the opening read towards the next snapshot, and offers the state to the journal.</summary>
     public void Begin(ChannelRecovery recovery)
     {
-        var isLong = writer.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
-        _worker.Grown(isLong ? around.SnapshotEveryRecords : recovery.Records + recovery.ResumedRecords, recovery.PayloadBytes);
-        _ = (writer as JournalledWriter)?.ProvideState(CaptureStateAsync);
+        var isLong = _log.Storage.SegmentsBehind(recovery.SnapshotLsn) >= MaxSegmentsRead;
+        _worker.Grown(isLong ? shared.Settings.SnapshotEveryRecords : recovery.Records + recovery.ResumedRecords, recovery.PayloadBytes);
+        _ = (_log.Storage as JournalledWriter)?.ProvideState(CaptureStateAsync);
     }
 
     public void OnAppended(IReadOnlyList<WalRecord> records) => _worker.Grown(records.Count, records.Sum(r => (long)r.Payload.Length));
@@ -65,25 +65,25 @@ internal sealed partial class ChannelSnapshots(
         await capture.Durable.WaitAsync(ct);
         var content = _unlisted is { } retry && retry.Lsn == capture.Lsn
             ? retry.Content
-            : (capture.Content with { SeekIndex = writer.CaptureSeekIndex() }).Encode();
+            : (capture.Content with { SeekIndex = _log.Storage.CaptureSeekIndex() }).Encode();
         _unlisted = new UnlistedSnapshot(capture.Lsn, content);
-        await writer.WriteSnapshotAsync(capture.Lsn, content, ct);
+        await _log.Storage.WriteSnapshotAsync(capture.Lsn, content, ct);
         _unlisted = null;
-        around.Metrics.SnapshotWritten();
-        LogSnapshot(around.Log, led.Name, led.Term, capture.Lsn, content.Length);
+        shared.Metrics.SnapshotWritten();
+        LogSnapshot(shared.Logger, led.Name, led.Term, capture.Lsn, content.Length);
         return content.Length;
     }
 
     /// <summary>Stores the present state so that the next opening needs no record that was written before.</summary>
     public async Task SaveStateAsync(CancellationToken ct)
     {
-        if (writer is JournalledWriter journalled)
+        if (_log.Storage is JournalledWriter journalled)
         {
             await journalled.ProvideState(CaptureStateAsync).WaitAsync(ct);
         }
-        else if (writer.LastDurableLsn > 0)
+        else if (_log.Storage.LastDurableLsn > 0)
         {
-            await writer.RollAsync();
+            await _log.Storage.RollAsync();
             await WriteAsync(ct);
         }
     }
@@ -98,7 +98,7 @@ internal sealed partial class ChannelSnapshots(
 
         await capture.Durable.WaitAsync(ct);
         var lastRecord = led.Replicas.KnownPosition(capture.Lsn);
-        var seekIndex = writer.CaptureSeekIndex();
+        var seekIndex = _log.Storage.CaptureSeekIndex();
         var content = capture.Content with { EndLsn = capture.LastMessageLsn, LastRecord = lastRecord, SeekIndex = seekIndex };
         return new WalSnapshot(capture.Lsn, content.Encode());
     }
@@ -111,37 +111,47 @@ internal sealed partial class ChannelSnapshots(
         }
 
         // Partitions are trimmed by their topic's policy: see PartitionCleanup.
-        if (around.Policies.IsPlain(led.Name) && await led.Cleanup.BoundsAsync() is { } bounds)
+        if (shared.Policies.IsPlain(led.Name) && await _log.LockedAsync(_log.NeededFromLsn, ct: ct) is { } neededFromLsn)
         {
-            var trim = await writer.TrimAsync(bounds.NeededFromLsn, ct);
+            var trim = await _log.Storage.TrimAsync(neededFromLsn, ct);
             if (trim.Segments > 0)
             {
-                led.Index.ForgetTrimmed();
-                LogTrimmed(around.Log, led.Name, led.Term, trim.Segments, trim.Bytes, trim.FirstLsn);
+                _log.Index.ForgetTrimmed();
+                LogTrimmed(shared.Logger, led.Name, led.Term, trim.Segments, trim.Bytes, trim.FirstLsn);
             }
         }
 
         // Deletes the blobs that unfinished openings and rolls orphaned.
-        await store.SweepAsync(led.Name, ct);
+        await shared.Store.SweepAsync(led.Name, ct);
         return size;
     }
 
     /// <summary>Captures the state under the lock, which blocks appends for some milliseconds. Null if the channel has ended.</summary>
-    private Task<Capture?> CaptureAsync(CancellationToken ct) => led.LockedAsync<Capture?>(CaptureLocked, ifEnded: () => null, ct);
+    private Task<Capture?> CaptureAsync(CancellationToken ct) => _log.LockedAsync<Capture?>(CaptureLocked, ifEnded: () => null, ct);
 
     private Capture CaptureLocked()
     {
-        OwedAck[] owed = [.. led.Acks.Owed().Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))];
-        sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
-        var state = new ChannelSnapshot(ChannelSnapshot.Present, machine.EncodeSnapshot(), sizes.Sorted(), owed, null, led.Index.Encode())
+        var machine = _log.Machine;
+        var state = new ChannelSnapshot(ChannelSnapshot.Present, machine.EncodeSnapshot(), Sizes: [], Owed: [], null, _log.Index.Encode())
         {
-            Aborts = led.Transactions.EncodeAborts(),
-            Pending = led.Cut.ForSnapshot(),
+            Pending = led.Mirror.Cut.ForSnapshot(),
             Forgotten = machine.Forgotten,
         };
-        var (all, committed) = led.Kafka.Applied;
+        if (led is not { Partition: { } partition, PChannel: { } pchannel })
+        {
+            return new Capture(machine.LastLsn, state, led.Metadata!.Head, LastMessageLsn: null, _log.Tail);
+        }
+
+        pchannel.Sizes.Keep([.. machine.OpenTransactions.Select(t => t.TxnId)]);
+        state = state with
+        {
+            Sizes = pchannel.Sizes.Sorted(),
+            Owed = [.. pchannel.Acks.Owed().Select(o => new OwedAck(o.Lsn, o.BroadcastId, o.Request))],
+            Aborts = partition.Transactions.EncodeAborts(),
+        };
+        var (all, committed) = partition.Kafka.Applied;
         long? lastMessageLsn = machine.OpenTransactionCount == 0 && all > 0 && all == committed ? all : null;
-        return new Capture(machine.LastLsn, state, led.Metadata?.Head, lastMessageLsn, led.Tail);
+        return new Capture(machine.LastLsn, state, Metadata: null, lastMessageLsn, _log.Tail);
     }
 
     [LoggerMessage(Level = LogLevel.Debug, Message = "Channel {Channel} (term {Term}): snapshot at LSN {Lsn}, {LengthBytes} bytes")]

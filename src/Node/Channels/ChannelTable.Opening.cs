@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Edge.Telemetry;
 using Baton.Storage.Wal;
 
@@ -97,7 +98,7 @@ internal sealed partial class ChannelTable
 
     private TimeSpan GiveUp => TimeSpan.FromMilliseconds(settings.Value.OpenGiveUpMs);
 
-    private static bool IsToLead(Assignment assignment) => string.Equals(assignment.Role, LedChannel.LeaderRole, StringComparison.Ordinal);
+    private static bool IsToLead(Assignment assignment) => string.Equals(assignment.Role, Assignments.Leader, StringComparison.Ordinal);
 
     private static void ThrowIfSeen(ChannelSlot slot, string channel, long term)
     {

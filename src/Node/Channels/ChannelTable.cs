@@ -2,10 +2,15 @@ using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
-using Baton.Node.Settings;
-using Baton.Node.Status;
+using Baton.Node.Log;
+using Baton.Node.Metadata;
+using Baton.Node.Partitions;
+using Baton.Node.PChannels;
+using Baton.Node.Runtime;
+using Baton.Node.Runtime.Metrics;
+using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Channels;
@@ -26,7 +31,7 @@ internal sealed partial class ChannelTable(
     ILogger<ChannelTable> log)
 {
     private readonly ConcurrentDictionary<string, ChannelSlot> _slots = new(StringComparer.Ordinal);
-    private readonly DurableProgress _opened = new();
+    private readonly Signal _opened = new();
     private TaskCompletionSource<string> _trouble = NewTrouble();
     private volatile bool _hasLed;
 
@@ -35,14 +40,34 @@ internal sealed partial class ChannelTable(
 
     /// <summary>The channel, led by this node.</summary>
     /// <exception cref="ApiException">NotLeader, with the leader where this node knows it.</exception>
-    public LedChannel Led(string channel) =>
-        _slots.TryGetValue(channel, out var slot) && slot.Current is { Ended: false } led ? led : throw opener.NotLeader(channel);
+    public LedChannel Led(string channel) => Find(channel) ?? throw opener.NotLeader(channel);
 
     /// <summary>The channel if this node leads it.</summary>
-    public LedChannel? Find(string channel) => _slots.TryGetValue(channel, out var slot) && slot.Current is { Ended: false } led ? led : null;
+    public LedChannel? Find(string channel) =>
+        _slots.TryGetValue(channel, out var slot) && slot.Current is { Log.Ended: false } led ? led : null;
 
     /// <summary>The channel if this node leads it at <paramref name="term"/> or a later one.</summary>
     public LedChannel? Find(string channel, long term) => Find(channel) is { } led && led.Term >= term ? led : null;
+
+    /// <summary>The metadata log, if this node leads it.</summary>
+    public MetadataLog? Metadata => Find(MetadataChannel.Name)?.Metadata;
+
+    /// <summary>The channel as a partition, if this node leads it at <paramref name="term"/> or a later one.</summary>
+    public Partition? FindPartition(string channel, long term = 0) => Find(channel, term)?.Partition;
+
+    /// <summary>The channel as a partition.</summary>
+    /// <exception cref="ApiException">NotLeader.</exception>
+    public Partition Partition(string channel) => Led(channel).Partition ?? throw opener.NotLeader(channel);
+
+    /// <summary>The channel as a pchannel.</summary>
+    /// <exception cref="ApiException">NotLeader.</exception>
+    public PChannel PChannel(string channel) => Led(channel).PChannel ?? throw opener.NotLeader(channel);
+
+    /// <summary>Every channel led now but the metadata, as a partition.</summary>
+    public IReadOnlyList<Partition> Partitions() => [.. Held().Select(led => led.Partition).OfType<Partition>()];
+
+    /// <summary>The same channels as pchannels.</summary>
+    public IReadOnlyList<PChannel> PChannels() => [.. Held().Select(led => led.PChannel).OfType<PChannel>()];
 
     /// <summary>Runs a join, and holds openings back until it has ended.</summary>
     public async Task<JoinNodeResponse> JoinAsync(Func<Task<JoinNodeResponse>> join)
@@ -65,21 +90,22 @@ internal sealed partial class ChannelTable(
     public void UseJournal(bool usesJournal)
     {
         opener.UsesJournal = orders.IsUnbounded = usesJournal;
-        if (usesJournal && Held().Any(led => !led.IsJournalled && led.Name != MetadataChannel.Name))
+        if (usesJournal && Held().Any(led => led.Log.Storage is not JournalledWriter && led.Name != MetadataChannel.Name))
         {
             RaiseTrouble("every node now knows the journal, and its channels enter it at their next term");
         }
     }
 
     /// <summary>Everything led now.</summary>
-    public IReadOnlyList<LedChannel> Held() => [.. _slots.Values.Select(s => s.Current).OfType<LedChannel>().Where(c => !c.Ended)];
+    public IReadOnlyList<LedChannel> Held() => [.. _slots.Values.Select(s => s.Current).OfType<LedChannel>().Where(c => !c.Log.Ended)];
 
     /// <summary>The channels that failed here and have not been opened since, even if another node leads them now.</summary>
     public IEnumerable<(string Channel, ChannelFailure Failure)> Failures() =>
         from slot in _slots let failure = slot.Value.Failure where failure is not null select (slot.Key, failure);
 
     /// <summary>It leads something, or is about to open or close it.</summary>
-    public bool OwnsAny => orders.UnderWay > 0 || orders.Waiting > 0 || _slots.Values.Any(s => s.Current is { Ended: false } || s.Turn.CurrentCount == 0);
+    public bool OwnsAny =>
+        orders.UnderWay > 0 || orders.Waiting > 0 || _slots.Values.Any(s => s.Current is { Log.Ended: false } || s.Turn.CurrentCount == 0);
 
     /// <summary>It has led something since the process began.</summary>
     public bool HasLed => _hasLed;
@@ -117,7 +143,7 @@ internal sealed partial class ChannelTable(
 
         foreach (var led in held)
         {
-            if (terms.GetValueOrDefault(led.Name) < led.Term && !led.Ended)
+            if (terms.GetValueOrDefault(led.Name) < led.Term && !led.Log.Ended)
             {
                 // Behind the heartbeats: closing waits for the log, and a node that stops beating loses its other channels too.
                 LogReleased(log, led.Name, led.Term);
@@ -219,14 +245,14 @@ internal sealed partial class ChannelTable(
     /// <summary>Owned by the channel it watches: ends when its leadership does, and fails never.</summary>
     private async Task WatchAsync(ChannelSlot slot, LedChannel led)
     {
-        var end = await led.WaitEndAsync();
+        var end = await led.Log.WaitEndAsync();
         if (end == LeadershipEnd.Closed)
         {
             return;
         }
 
         LogLost(log, led.Name, led.Term, end);
-        var cause = await led.EndCauseAsync();
+        var cause = await led.Log.EndCauseAsync();
         var failure = new ChannelFailure(cause.InnerException as WalDamagedException ?? cause, time.GetTimestamp());
         if (!await CloseIfStillAsync(slot, led, failure) || end != LeadershipEnd.Faulted)
         {
@@ -242,7 +268,8 @@ internal sealed partial class ChannelTable(
         // Only a new term repairs a log. A join gives that to every channel of this node, so it is for a node that has no other to lose.
         // A journal that fails at its first block counts as a failed opening: a join would keep the channel on a node that cannot write.
         if (cluster.Known?.Nodes.Values.Count(n => n.IsCandidate) > 1
-            && (led.IsInUnwrittenJournal || Held().Any(other => other.Name != MetadataChannel.Name)))
+            && (led.Log.Storage is JournalledWriter { HasJournalWritten: false }
+                || Held().Any(other => other.Name != MetadataChannel.Name)))
         {
             slot.Failed(led.Term, time.GetTimestamp());
             slot.HalfOpenedTerm = led.Term;

@@ -2,11 +2,12 @@ using System.Diagnostics;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Edge.Telemetry;
+using Baton.Node.Log;
 
 namespace Baton.Node.Channels;
 
 /// <summary>The metrics, log lines and failover span of a led channel's appends.</summary>
-internal sealed partial class ChannelTelemetry(string channel, long term, ChannelSurroundings around) : IChannelObserver
+internal sealed partial class ChannelTelemetry(string channel, long term, ChannelDependencies shared) : IChannelObserver
 {
     /// <summary>A later first append did not wait for the failover, and is not traced.</summary>
     private static readonly TimeSpan FirstAppendWithin = TimeSpan.FromSeconds(30);
@@ -23,27 +24,34 @@ internal sealed partial class ChannelTelemetry(string channel, long term, Channe
         }
 
         var (broadcastId, rolledBack) = (applied.Record.BroadcastId, applied.Outcome.RolledBackTxnIds);
-        LogConfiguration(around.Log, channel, term, broadcastId, change.Forced, change.Ignored, applied.Machine.Role, rolledBack.Count);
+        LogConfiguration(shared.Logger, channel, term, broadcastId, change.Forced, change.Ignored, applied.Machine.Role, rolledBack.Count);
         foreach (var txnId in rolledBack)
         {
-            LogRolledBack(around.Log, channel, txnId, broadcastId, change.Forced);
+            LogRolledBack(shared.Logger, channel, txnId, broadcastId, change.Forced);
         }
 
         if (change.Forced && rolledBack.Count > 0)
         {
-            around.Metrics.TransactionsRolledBack(channel, rolledBack.Count);
+            shared.Metrics.TransactionsRolledBack(channel, rolledBack.Count);
         }
     }
 
-    public void OnDurable(in AppliedAppend append)
+    public void OnDurable(in DurableAppend append)
     {
-        around.Metrics.Appended(channel, append.Count, around.Time.GetElapsedTime(append.StartedAt));
+        shared.Metrics.Appended(channel, append.Count, shared.Time.GetElapsedTime(append.StartedAt));
         if (_opening is not null && Interlocked.Exchange(ref _opening, null) is { } opening
             && FailoverTrace.Now.UtcDateTime - opening.StartTimeUtc < FirstAppendWithin)
         {
-            FailoverTrace.Add("FirstAppend", opening.Id, FailoverTrace.Now, around.Time.GetElapsedTime(append.StartedAt));
+            FailoverTrace.Add("FirstAppend", opening.Id, FailoverTrace.Now, shared.Time.GetElapsedTime(append.StartedAt));
         }
     }
+
+    public void OnEnded(LeadershipEnd reason) => shared.Metrics.LeadershipEnded(reason switch
+    {
+        LeadershipEnd.Closed => "closed",
+        LeadershipEnd.Fenced => "fenced",
+        _ => "faulted",
+    });
 
     [LoggerMessage(
         Level = LogLevel.Information,

@@ -1,27 +1,25 @@
-using Baton.Core.Api;
 using Baton.Core.Wal;
+using Baton.Node.Log;
 
 namespace Baton.Node.Channels;
 
 /// <summary>
-/// Has expired transactions ended on a channel to which nobody writes. There is no task and no timer while no local transaction is open.
+/// Ends expired transactions on a channel that gets no writes. The watch has no task and no timer while no local transaction is open.
 /// <code>
-/// state     meaning                                           goes on to
-/// idle      no local transaction is open, as far as is known  looking when one begins
-/// looking   ends what has expired, in the channel's turn      waiting while local transactions are open; looking again when one has begun meanwhile; idle otherwise
-/// waiting   one timer                                         looking when it fires
-/// ended     the channel has ended                             -
+/// state     meaning                                          next state
+/// idle      no local transaction is known to be open         sweeping when one begins
+/// sweeping  ends expired transactions under the log's lock   waiting while local transactions are open;
+///                                                            sweeping again if one has begun meanwhile; otherwise idle
+/// waiting   one timer runs                                   sweeping when the timer fires
+/// ended     the channel has ended                            -
 /// </code>
-/// Waiting takes as long as the first expiry is away, but never longer than a second, as a transaction with a shorter keepalive may begin
-/// meanwhile; and never less than some milliseconds, whatever a look has come to: nothing that fails is tried in a circle.
+/// A wait lasts until the first expiry. It lasts at most a second, because a transaction with a shorter keepalive may begin meanwhile.
+/// It lasts at least a few milliseconds, whatever the sweep's result, so that a failing sweep does not spin.
 /// </summary>
-/// <param name="look">Ends what has expired, and tells how long to wait before the next look; null where there is nothing to wait for.</param>
+/// <param name="look">The sweep. It ends expired transactions, and returns the delay until the next sweep; null if none is needed.</param>
 /// <param name="time">The clock.</param>
 internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look, TimeProvider time) : IChannelObserver, IAsyncDisposable
 {
-    /// <summary>The backoff while the channel takes no time tick. Any other append ends the same transactions.</summary>
-    public static readonly TimeSpan Backoff = TimeSpan.FromSeconds(1);
-
     private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(1);
 
@@ -31,11 +29,6 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
     private bool _working;
     private bool _begun;
     private bool _ended;
-
-    public ExpiryWatch(LedChannel led, TimeProvider time)
-        : this(ct => EndExpiredAsync(led, ct), time)
-    {
-    }
 
     public void OnApplied(in AppliedRecord applied)
     {
@@ -60,7 +53,7 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
         }
     }
 
-    /// <summary>Looks no more.</summary>
+    /// <summary>Stops the sweeps.</summary>
     public async ValueTask DisposeAsync()
     {
         Task work;
@@ -72,26 +65,6 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
         await _stop.CancelAsync();
         await work;
         _stop.Dispose();
-    }
-
-    private static async Task<TimeSpan?> EndExpiredAsync(LedChannel led, CancellationToken ct)
-    {
-        try
-        {
-            var (durable, next) = await led.TickIfDueAsync(ct);
-            await led.SettledAsync(durable.WaitAsync(ct));
-            return next;
-        }
-        catch (ApiException)
-        {
-            // The log is overloaded, or the role has just changed. If the log has ended, it tells the channel's owner itself.
-            return led.Ended ? null : Backoff;
-        }
-        catch (InvalidDataException) when (led.Ended)
-        {
-            // The channel has just ended as faulted, for this very reason.
-            return null;
-        }
     }
 
     private async Task WorkAsync()
@@ -112,7 +85,7 @@ internal sealed class ExpiryWatch(Func<CancellationToken, Task<TimeSpan?>> look,
         }
     }
 
-    // What begins behind the last look is looked for once more: the look saw none, and nobody else comes.
+    // A transaction that begins after the last sweep needs one more. That sweep missed it, and nothing else would start another.
     private bool TakeTurn()
     {
         lock (_gate)

@@ -4,12 +4,9 @@ using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Core.Time;
-using Baton.Node.Channels;
-using Baton.Node.Drill;
-using Baton.Node.Leadership;
-using Baton.Node.Settings;
-using Baton.Node.Status;
-using Baton.Node.Time;
+using Baton.Node.Runtime;
+using Baton.Node.Runtime.Metrics;
+using Baton.Node.Runtime.Settings;
 using Baton.Storage;
 using Baton.Storage.Cluster;
 using Baton.Storage.Status;
@@ -28,7 +25,7 @@ internal sealed partial class ClusterTables : ICluster, IDisposable
     private static readonly TimeSpan SlowCall = TimeSpan.FromMilliseconds(500);
 
     private readonly SemaphoreSlim _reading = new(1, 1);
-    private readonly DurableProgress _changes = new();
+    private readonly Signal _changes = new();
     private readonly TableClient _states;
     private readonly TableClient _nodes;
     private readonly TableClient _configurations;

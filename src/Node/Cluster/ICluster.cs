@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
-using Baton.Node.Leadership;
 
 namespace Baton.Node.Cluster;
 

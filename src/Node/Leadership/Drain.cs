@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 using Baton.Core.Api;
 using Baton.Node.Channels;
-using Baton.Node.Settings;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 

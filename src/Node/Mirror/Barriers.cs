@@ -3,10 +3,8 @@ using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
-using Baton.Node.Metadata;
-using Baton.Node.Settings;
-using Baton.Node.Status;
+using Baton.Node.Runtime;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -72,10 +70,10 @@ internal sealed class Barriers(
         var targets = (from channel in request.Channels
                        let led = channels.Find(channel.Key)
                        where led is not null
-                       select (Led: led, Lsn: channel.Value ?? led.LastDurableLsn)).ToList();
+                       select (Led: led, Lsn: channel.Value ?? led.Log.LastDurableLsn)).ToList();
         foreach (var (led, lsn) in targets)
         {
-            while (led.Secondaries.Moved is var moved && !IsReached(led, lsn) && time.GetElapsedTime(began) < LongestWait)
+            while (led.Mirror.Secondaries.Moved is var moved && !IsReached(led, lsn) && time.GetElapsedTime(began) < LongestWait)
             {
                 await Waits.ForAnyAsync([moved], Backoff, time, ct);
             }
@@ -84,7 +82,7 @@ internal sealed class Barriers(
         return new([.. targets.Select(t => new BarrierPart(t.Led.Name, t.Led.Term, t.Lsn, IsReached(t.Led, t.Lsn)))]);
 
         bool IsReached(LedChannel led, long lsn) => lsn == 0
-            || (led.Secondaries.Of(request.ClusterId) is { Problem: null } ack && ack.Lsn >= lsn
+            || (led.Mirror.Secondaries.Of(request.ClusterId) is { Problem: null } ack && ack.Lsn >= lsn
                 && (!request.NeedsNewAcks || ack.HeardAt >= began));
     }
 

@@ -1,20 +1,15 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Metadata;
-using Baton.Edge.Audit;
-using Baton.Node.Metadata;
-using Baton.Node.Settings;
-using Microsoft.Extensions.Options;
+using Baton.Node.Coordination.Forwarding;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>
 /// Has the metadata leader retire a topic of which a partition has diverged. <see cref="MetadataMirror"/> then copies it anew.
 /// </summary>
-internal sealed class DivergedTopics(
-    MetadataForwarder forwarder, MetadataWriter writer, IOptions<ClusterSettings> cluster, ILogger<DivergedTopics> log)
+internal sealed class DivergedTopics(MetadataForwarder forwarder, ILogger<DivergedTopics> log)
 {
     private static readonly Author Mirroring = new("mirroring", "the topic has diverged from the primary's");
 
@@ -31,14 +26,7 @@ internal sealed class DivergedTopics(
         try
         {
             log.LogWarning("Topic {Topic} has diverged from the primary's; retiring it and copying it again", topic.Name);
-            MetadataCommand[] commands = [new RetireTopic(topic.Name, topic.TopicId, version)];
-            var body = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest(commands), BatonJson.Options);
-            var request =
-                new ForwardedRequest(HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body);
-            await forwarder.AnswerAsync(
-                request with { Author = new AuthorHeaders(Mirroring.Principal, By: null, Mirroring.Reason) },
-                async (led, _) => Results.Json(await writer.WriteAsync(led, commands, producer: null, Mirroring, ct), BatonJson.Options),
-                ct);
+            await forwarder.SubmitAsync([new RetireTopic(topic.Name, topic.TopicId, version)], Mirroring, ct);
         }
         catch (ApiException e)
         {

@@ -3,6 +3,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Retries;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
+using Baton.Node.Cluster;
 
 namespace Baton.Node.Mirror;
 
@@ -58,7 +59,11 @@ internal sealed class Fetcher(
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
-        await (_work ?? Task.CompletedTask);
+        if (_work is not null)
+        {
+            await _work;
+        }
+
         _stop.Dispose();
     }
 
@@ -75,7 +80,11 @@ internal sealed class Fetcher(
 
                 // While there is a backlog, the next response travels as this one is written. Otherwise the next request would wait at the
                 // primary without having acknowledged this one.
-                await (hasMore ? Task.CompletedTask : writing);
+                if (!hasMore)
+                {
+                    await writing;
+                }
+
                 (retries, logged) = (0, "");
             }
             catch (Exception e) when (!ct.IsCancellationRequested)
@@ -83,7 +92,8 @@ internal sealed class Fetcher(
                 Volatile.Write(ref _hasFailed, 1);
                 foreach (var partition in _assigned.Partitions)
                 {
-                    partition.Led.Copy.Failed(e is PeerException ? e.Message : "an unexpected error; the node's log has the details");
+                    partition.Led.Mirror.Copy.Failed(
+                        e is PeerException ? e.Message : "an unexpected error; the node's log has the details");
                 }
 
                 if (e.Message != logged)
@@ -95,7 +105,12 @@ internal sealed class Fetcher(
                         e.Message);
                 }
 
-                (logged, writing) = (e.Message, writing.IsFaulted ? Task.CompletedTask : writing);
+                logged = e.Message;
+                if (writing.IsFaulted)
+                {
+                    writing = Task.CompletedTask;
+                }
+
                 await Task.Delay(Backoff.Delay(retries++, random), time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
             catch (Exception e)
@@ -139,8 +154,8 @@ internal sealed class Fetcher(
 
         foreach (var partition in unchanged.Cast<CopiedPartition>())
         {
-            partition.Led.Copy.Matched(request.Epoch);
-            partition.Led.Copy.Heard(primary.ClusterId, askedAt, behind: 0);
+            partition.Led.Mirror.Copy.Matched(request.Epoch);
+            partition.Led.Mirror.Copy.Heard(primary.ClusterId, askedAt, behind: 0);
         }
 
         return (Task.WhenAll(writes), head.Parts.Any(p => p.Behind > 0));
@@ -166,7 +181,7 @@ internal sealed class Fetcher(
             for (; !batches.IsEmpty; batches = batches[WalBatchCodec.SizeOf(batches.Span)..])
             {
                 var batch = WalBatchCodec.Decode(batches[..WalBatchCodec.SizeOf(batches.Span)]);
-                writes.Add(await partition.Led.AppendMirroredAsync(batch, version));
+                writes.Add(await partition.Led.Writes.AppendMirroredAsync(batch, version));
             }
         }
         catch (ApiException e)
@@ -186,11 +201,11 @@ internal sealed class Fetcher(
             // A part for which the response had no room may still lack its gap.
             if (part.Bytes > 0)
             {
-                partition.Led.Copy.Matched(asked.Epoch);
+                partition.Led.Mirror.Copy.Matched(asked.Epoch);
             }
 
             await partition.Led.Mirror.BeginAtAsync(part.Start ?? LogStart.At(part.StartLsn), version);
-            partition.Led.Copy.Heard(primary.ClusterId, asked.At, part.Behind);
+            partition.Led.Mirror.Copy.Heard(primary.ClusterId, asked.At, part.Behind);
         }
         catch (Exception e) when (e is ApiException or ObjectDisposedException)
         {
@@ -200,7 +215,7 @@ internal sealed class Fetcher(
 
     private void Fail(CopiedPartition partition, string problem)
     {
-        partition.Led.Copy.Failed(problem);
+        partition.Led.Mirror.Copy.Failed(problem);
         _failedAt[partition.Led.Name] = time.GetTimestamp();
         Volatile.Write(ref _hasFailed, 1);
     }

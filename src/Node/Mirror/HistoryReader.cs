@@ -5,8 +5,8 @@ using Baton.Core.Mirror;
 using Baton.Core.Time;
 using Baton.Edge.Connections;
 using Baton.Node.Channels;
-using Baton.Node.Leadership;
-using Baton.Node.Settings;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -15,7 +15,7 @@ namespace Baton.Node.Mirror;
 internal sealed class HistoryReader(
     ChannelTable channels,
     MirrorRole role,
-    MetadataHandler metadata,
+    MirrorMetadataHandler metadata,
     Connector connector,
     IOptions<ClusterSettings> cluster,
     TimeProvider time)
@@ -32,7 +32,12 @@ internal sealed class HistoryReader(
     public async Task<ClusterHistory> OfThisNodeAsync(long version, bool findsMessages, CancellationToken ct)
     {
         var standing = await role.HeardAsync(version, ct);
-        var state = standing.Version >= version ? role.Metadata : throw MirrorAccess.Changing.ToException();
+        if (standing.Version < version)
+        {
+            throw MirrorAccess.Changing.ToException();
+        }
+
+        var state = role.Metadata;
         var mirrored = state.Topics.Values.Where(t => state.Mirror?.Topics.Matches(t) == true)
             .SelectMany(t => Enumerable.Range(0, t.PartitionCount).Select(p => (Topic: t, Index: p))).ToList();
         var partitions = new ConcurrentQueue<PartitionHistory>();
@@ -40,9 +45,9 @@ internal sealed class HistoryReader(
         await Parallel.ForEachAsync(mirrored, options, async (partition, token) =>
         {
             var (topic, index) = partition;
-            if (channels.Find(topic.ChannelOf(index)) is { } led)
+            if (channels.FindPartition(topic.ChannelOf(index)) is { } led)
             {
-                var last = findsMessages ? await led.Kafka.LastMessageLsnAsync(token) : led.LastDurableLsn;
+                var last = findsMessages ? await led.Kafka.LastMessageLsnAsync(token) : led.Log.LastDurableLsn;
                 var name = KafkaNames.Of(topic.Name, topic.Config);
                 partitions.Enqueue(new(name, topic.OriginIn(role.ClusterId), topic.BaseEpoch, index, led.Mirror.DurableEnd, last));
             }
@@ -93,8 +98,8 @@ internal sealed class HistoryReader(
         var partitions = (
             from topic in state.Topics.Values
             from index in Enumerable.Range(0, topic.PartitionCount)
-            select (Topic: topic, Led: channels.Find(topic.ChannelOf(index)))).ToList();
-        var withRecords = partitions.Where(p => p.Led is { } led && led.LastDurableLsn >= led.StartLsn)
+            select (Topic: topic, Led: channels.FindPartition(topic.ChannelOf(index)))).ToList();
+        var withRecords = partitions.Where(p => p.Led is { } led && led.Log.LastDurableLsn >= led.Log.StartLsn)
             .Select(p => KafkaNames.Of(p.Topic.Name, p.Topic.Config));
         return new([.. withRecords.Distinct(StringComparer.Ordinal)], partitions.Count, partitions.Count(p => p.Led is not null));
     }

@@ -3,8 +3,7 @@ using Baton.Core.Mirror;
 using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Settings;
-using Baton.Node.Witness;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -55,7 +54,7 @@ internal sealed class LagWatch(
     {
         foreach (var (name, _) in cluster.Known?.Channels.Where(c => c.Value.Leader == settings.Value.Id) ?? [])
         {
-            var copy = channels.Find(name)?.Copy;
+            var copy = channels.Find(name)?.Mirror.Copy;
             if (MetadataChannel.Is(name))
             {
                 // Topics and users arrive with every response, and the rest only with a cut.

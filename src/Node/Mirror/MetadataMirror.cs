@@ -1,5 +1,4 @@
 using Baton.Core.Api;
-using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
@@ -7,13 +6,10 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Retries;
 using Baton.Edge.Jobs;
-using Baton.Node.Audit;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Groups;
-using Baton.Node.Metadata;
-using Baton.Node.Restore;
-using Baton.Node.Transactions;
+using Baton.Node.Coordination;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -23,17 +19,11 @@ namespace Baton.Node.Mirror;
 /// On any other cluster it begins the epoch. It keeps nothing that the next leader needs: that one begins with the complete metadata.
 /// </summary>
 internal sealed class MetadataMirror(
-    ChannelTable channels,
+    Coordinators coordinators,
     MetadataCopy copy,
     MirrorRole role,
     PeerClusters peers,
     SourceGuard guard,
-    TopicInitializer initializer,
-    DeletedTopics deletedTopics,
-    TopicRestorer restorer,
-    AuditTrail audit,
-    GroupCoordinator groups,
-    TransactionFinisher transactions,
     MirrorSurveyor surveyor,
     SyncKeeper syncKeeper,
     ClusterFeatures features,
@@ -54,40 +44,40 @@ internal sealed class MetadataMirror(
 
     public IEnumerable<Job> Jobs() =>
     [
-        new("metadata-mirroring", "Fix the cause, or try another metadata leader with `baton move __metadata`.", RunAsync)
+        coordinators.JobOfTerm(
+            "metadata-mirroring", "Fix the cause, or try another metadata leader with `baton move __metadata`.", RunAsync) with
         {
             Interval = SweepEvery,
             Signals = () => [role.Changed],
-            Scope = () => MetadataTerm.Of(channels),
             Backoff = Backoff,
         },
     ];
 
-    private async Task RunAsync(JobRun run)
+    private async Task RunAsync(Coordinator coordinator, JobRun run)
     {
         var changed = role.Changed;
-        if (channels.Find(MetadataChannel.Name) is not { } led
-            || role.Standing is not { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
+        if (role.Standing is not { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
         {
             return;
         }
 
         try
         {
-            await DropOldAsync(led);
+            await DropOldAsync(coordinator);
             if (mirror.Source is null)
             {
-                await LeadAsync(led, standing);
-                run.NextAfter = await syncKeeper.StepAsync(led, mirror, run.Token);
+                await LeadAsync(coordinator, standing);
+                run.NextAfter = await syncKeeper.StepAsync(coordinator, mirror, run.Token);
             }
             else
             {
-                await FollowAsync(led, standing, changed, run);
+                await FollowAsync(coordinator, standing, changed, run);
             }
         }
         catch (Exception e) when (!run.Token.IsCancellationRequested)
         {
-            led.Copy.Failed(e is PeerException or ApiException ? e.Message : "an unexpected error; the node's log has the details");
+            coordinator.Log.Mirror.Copy.Failed(
+                e is PeerException or ApiException ? e.Message : "an unexpected error; the node's log has the details");
             if (e is not PeerException)
             {
                 throw;
@@ -98,31 +88,30 @@ internal sealed class MetadataMirror(
         }
     }
 
-    private async Task LeadAsync(LedChannel led, ReplicateStanding standing)
+    private async Task LeadAsync(Coordinator coordinator, ReplicateStanding standing)
     {
-        var head = await led.MetadataHeadAsync();
+        var head = await coordinator.Store.ReadQueuedAsync();
         var state = head.Mirror;
         if (MirrorState.Leading(state, standing.Mirror!, role.ClusterId, Guid.NewGuid()) is { } next && next != state)
         {
             if (next.Epoch > state?.Epoch)
             {
-                // A primary that was replaced still has the members of its last epoch in memory.
-                groups.EndAll();
-                groups.Promoting(led);
+                coordinator.ClassicGroups.Promoting();
             }
 
-            await led.MirrorCommandsAsync(EpochChange.Commands(head, next, standing.Mirror!, led.Copy.CompleteAt), standing.Version);
+            var commands = EpochChange.Commands(head, next, standing.Mirror!, coordinator.Log.Mirror.Copy.CompleteAt);
+            await coordinator.Mirrored.WriteAsync(commands, standing.Version);
             log.LogInformation("This cluster writes the mirrored topics ({Topics}) in epoch {Epoch}", next.Topics, next.Epoch);
         }
     }
 
     /// <summary>Copies until the configuration changes or the leadership ends.</summary>
-    private async Task FollowAsync(LedChannel led, ReplicateStanding standing, Task changed, JobRun run)
+    private async Task FollowAsync(Coordinator coordinator, ReplicateStanding standing, Task changed, JobRun run)
     {
-        groups.EndAll();
-        led.Secondaries.Forget();
+        coordinator.ClassicGroups.EndAll();
+        coordinator.Log.Mirror.Secondaries.Forget();
         using var following = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
-        var copying = CopyAsync(led, standing, run.Progress, following.Token);
+        var copying = CopyAsync(coordinator, standing, run.Progress, following.Token);
         await Task.WhenAny(copying, changed);
         var hasFailed = copying.IsCompleted;
         await following.CancelAsync();
@@ -131,7 +120,7 @@ internal sealed class MetadataMirror(
         await copying.ConfigureAwait(hasFailed ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private async Task CopyAsync(LedChannel led, ReplicateStanding standing, Action succeeded, CancellationToken ct)
+    private async Task CopyAsync(Coordinator coordinator, ReplicateStanding standing, Action succeeded, CancellationToken ct)
     {
         var primary = standing.Mirror!.Peer(standing.Mirror.Source)!;
         var leader = await peers.MetadataLeaderAsync(primary, ct);
@@ -148,8 +137,14 @@ internal sealed class MetadataMirror(
             upgraded ??= Task.FromResult(await SupportsCutsAsync(TimeSpan.Zero, ct));
             if (request.CutLsn is null && upgraded.IsCompleted)
             {
-                request = await upgraded ? request with { SinceLsn = 0, CutLsn = 0 } : request;
-                upgraded = request.CutLsn is null ? SupportsCutsAsync(UpgradePollEvery, ct) : upgraded;
+                if (await upgraded)
+                {
+                    request = request with { SinceLsn = 0, CutLsn = 0 };
+                }
+                else
+                {
+                    upgraded = SupportsCutsAsync(UpgradePollEvery, ct);
+                }
             }
 
             // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
@@ -160,15 +155,16 @@ internal sealed class MetadataMirror(
             var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);
             var timeout = isLarge ? PeerClusters.LongTimeout : ChangesTimeout;
             var news = await peers.CallAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
-            await guard.CheckAsync(led, standing.Mirror, news.State, ct);
+            await guard.CheckAsync(coordinator.Log.Mirror.Copy, standing.Mirror, news.State, ct);
             news = news with { DeletedTopics = [.. deferred, .. news.DeletedTopics] };
-            deferred = news.IsEmpty ? [] : await ApplyAsync(led, news, standing, (askedAt, retired.Count), ct);
+            deferred = news.IsEmpty ? [] : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
             var cutLsn = news.IsComplete || copy.State.Cut is null ? 0 : news.Cut?.Changes.Lsn ?? request.CutLsn;
             request = request with { SinceLsn = news.Lsn, CutLsn = request.CutLsn is null ? null : cutLsn };
             var isWaiting = news is { State.Sync: not null, Cut: null };
-            led.Copy.Heard(primary.ClusterId, askedAt.AddMilliseconds(news.Cut?.TakenAfterMs ?? 0), behind: isWaiting ? 1 : 0);
+            coordinator.Log.Mirror.Copy.Heard(
+                primary.ClusterId, askedAt.AddMilliseconds(news.Cut?.TakenAfterMs ?? 0), behind: isWaiting ? 1 : 0);
             succeeded();
-            await DropOldAsync(led);
+            await DropOldAsync(coordinator);
         }
     }
 
@@ -180,43 +176,54 @@ internal sealed class MetadataMirror(
 
     /// <returns><see cref="MetadataSync.Deferred"/>.</returns>
     private async Task<IReadOnlyList<string>> ApplyAsync(
-        LedChannel led, PortableMetadata news, ReplicateStanding standing, (DateTimeOffset At, int Retired) asked, CancellationToken ct)
+        Coordinator coordinator,
+        PortableMetadata news,
+        ReplicateStanding standing,
+        (DateTimeOffset At, int Retired) asked,
+        CancellationToken ct)
     {
-        var (own, primary, version) = (await led.MetadataHeadAsync(), standing.Mirror!.Source!, standing.Version);
-        news = own.Retired.Count == asked.Retired ? news : news with { Cut = null };
+        var (own, primary, version) = (await coordinator.Store.ReadQueuedAsync(), standing.Mirror!.Source!, standing.Version);
+        if (own.Retired.Count != asked.Retired)
+        {
+            news = news with { Cut = null };
+        }
+
         if (own.Mirror?.Version > version)
         {
             throw MirrorAccess.Changing.ToException();
         }
 
-        await (own.Mirror is { IsCopy: true } ? Task.CompletedTask : transactions.FinishUnmirroredAsync(own, ct));
-        var sync = new MetadataSync(own, await ReadableAsync(news, ct), role.ClusterId)
+        if (own.Mirror is not { IsCopy: true })
+        {
+            await coordinator.Finisher.FinishUnmirroredAsync(own, ct);
+        }
+
+        var sync = new MetadataSync(own, await ReadableAsync(coordinator, news, ct), role.ClusterId)
         {
             AskedAt = asked.At,
             IsOnlySecondary = standing.Mirror.Peers.Count == 1,
         };
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
-        var toWrite = await restorer.ReuseLogsAsync(own, await deletedTopics.MakeRestorableAsync(commands, ct), ct);
-        await led.MirrorCommandsAsync(toWrite, version, (before, batch) => audit.Record(before, batch, Author.Mirroring(primary)));
+        await coordinator.Mirrored.CopyAsync(own, commands, version, primary, ct);
         foreach (var retired in commands.OfType<RetireTopic>())
         {
             log.LogWarning(
                 "Retired topic {Topic}, which differs from cluster {Primary}. `baton salvage` lists it", retired.Name, primary);
         }
 
-        if (commands.Any(c => c is MirrorTopic))
-        {
-            initializer.Begin(led);
-        }
-
         return sync.Deferred;
     }
 
     // While this cluster is being upgraded, large groups are mirrored without their members.
-    private async Task<PortableMetadata> ReadableAsync(PortableMetadata news, CancellationToken ct) =>
-        news.Groups.All(g => g.Membership?.Compressed is null) || await groups.CheckCompressionAsync(ct) is null
-            ? news
-            : news with { Groups = [.. news.Groups.Select(g => g with { Membership = g.Membership?.ForEarlierVersion() })] };
+    private static async Task<PortableMetadata> ReadableAsync(Coordinator coordinator, PortableMetadata news, CancellationToken ct)
+    {
+        if (news.Groups.All(g => g.Membership?.Compressed is null) || await coordinator.ClassicGroups.CheckCompressionAsync(ct) is null)
+        {
+            return news;
+        }
+
+        return news with { Groups = [.. news.Groups.Select(g => g with { Membership = g.Membership?.ForEarlierVersion() })] };
+    }
 
     // Their leaders are asked, not the storage: a leader that has not heard the configuration yet could still append.
     private async Task<HashSet<string>> EmptyAsync(List<TopicState> topics, long version, CancellationToken ct)
@@ -226,13 +233,13 @@ internal sealed class MetadataMirror(
         return [.. topics.Where(t => empty[KafkaNames.Of(t.Name, t.Config)].Count() == t.PartitionCount).Select(t => t.Name)];
     }
 
-    private async Task DropOldAsync(LedChannel led)
+    private async Task DropOldAsync(Coordinator coordinator)
     {
         var oldest = time.GetUtcNow() - TimeSpan.FromMilliseconds(settings.Value.RetainRetiredMs);
         var expired = copy.State.Retired.Values.Where(t => t.RetiredAt < oldest);
         foreach (var batch in MetadataBatches.Of(expired.Select(t => new DropRetiredTopic(t.TopicId))))
         {
-            await led.CommandAsync(batch, producer: null);
+            await coordinator.Store.WriteAsync(MetadataWrite.Of(batch) with { Level = WriteLevel.Durable }, CancellationToken.None);
         }
     }
 }

@@ -3,6 +3,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Witness;
 using Baton.Edge.Metrics;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 
 namespace Baton.Node.Mirror;
 
@@ -22,19 +23,19 @@ internal static class MirrorMetrics
             channels.Held().Where(c => MetadataChannel.Is(c.Name) || role.PlaceOf(c.Name).Kind == ChannelKind.Mirrored);
 
         Sample Lag(string secondary) =>
-            new((long)Mirrored().Select(c => c.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max().TotalMilliseconds, secondary);
+            new((long)Mirrored().Select(c => c.Mirror.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max().TotalMilliseconds, secondary);
 
         IEnumerable<Sample> Stopped()
         {
             var mirror = role.Mirror;
             foreach (var secondary in mirror?.Secondaries.Select(s => s.ClusterId) ?? [])
             {
-                yield return new Sample(Mirrored().Count(c => c.Secondaries.ProblemOf(secondary) is not null), secondary);
+                yield return new Sample(Mirrored().Count(c => c.Mirror.Secondaries.ProblemOf(secondary) is not null), secondary);
             }
 
             if (mirror?.Source is { } primary)
             {
-                yield return new Sample(Mirrored().Count(c => c.Copy.LinkTo(primary).Problem is not null), primary);
+                yield return new Sample(Mirrored().Count(c => c.Mirror.Copy.LinkTo(primary).Problem is not null), primary);
             }
         }
     }

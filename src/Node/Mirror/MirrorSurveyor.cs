@@ -6,9 +6,7 @@ using Baton.Core.Witness;
 using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
-using Baton.Node.Metadata;
-using Baton.Node.Settings;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Mirror;
@@ -96,10 +94,10 @@ internal sealed class MirrorSurveyor(
                 {
                     said.Add(await led.Mirror.StatusAsync(standing, place));
                 }
-                else if (led.Cdc.Progress() is { Count: > 0 } tasks)
+                else if (led.PChannel?.Cdc.Progress() is { Count: > 0 } tasks)
                 {
-                    var links = tasks.Select(t => LinkOf(t) with { TimeoutAgeMs = led.Secondaries.TimeoutAgeMs(t.TargetCluster) });
-                    said.Add(new ChannelMirrorStatus(led.Name, led.Term, led.LastDurableLsn, 0, [.. links]));
+                    var links = tasks.Select(t => LinkOf(t) with { TimeoutAgeMs = led.Mirror.Secondaries.TimeoutAgeMs(t.TargetCluster) });
+                    said.Add(new ChannelMirrorStatus(led.Name, led.Term, led.Log.LastDurableLsn, 0, [.. links]));
                 }
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotLeader)

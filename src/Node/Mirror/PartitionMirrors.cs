@@ -5,12 +5,12 @@ using Baton.Core.Replication;
 using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Metadata;
+using Baton.Node.Partitions;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>A partition that is led here and copied from the primary.</summary>
-internal sealed record CopiedPartition(LedChannel Led, TopicState Topic, int Partition);
+internal sealed record CopiedPartition(Partition Led, TopicState Topic, int Partition);
 
 /// <summary>
 /// On a secondary, keeps one <see cref="Fetcher"/> for each node of the primary that leads a partition which is led here. There are no task
@@ -92,14 +92,14 @@ internal sealed class PartitionMirrors(
                     state);
                 foreach (var partition in byNode[null])
                 {
-                    partition.Led.Copy.Failed("it has no leader on the primary");
+                    partition.Led.Mirror.Copy.Failed("it has no leader on the primary");
                 }
 
                 isWrong = fetchers.Values.Aggregate(byNode.Contains(null), (wrong, fetcher) => fetcher.TakeFailure() || wrong);
             }
             catch (PeerException e)
             {
-                partitions.ForEach(p => p.Led.Copy.Failed(e.Message));
+                partitions.ForEach(p => p.Led.Mirror.Copy.Failed(e.Message));
                 pause = RouteEvery;
             }
 
@@ -116,7 +116,7 @@ internal sealed class PartitionMirrors(
 
     private List<CopiedPartition> Partitions() =>
     [
-        .. from led in channels.Held()
+        .. from led in channels.Partitions()
            let place = role.PlaceOf(led.Name)
            where place.Kind == ChannelKind.Mirrored
            select new CopiedPartition(led, place.Topic!, place.Partition),

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Node.Channels;
+using Baton.Node.Partitions;
 
 namespace Baton.Node.Mirror;
 
@@ -10,7 +10,7 @@ internal static class Positions
 {
     /// <summary>The topics of a request, and the partitions in the request's order. One that is no longer led here is left out.</summary>
     public static async Task<(List<T> Asked, List<TopicPositions> Topics)> OfAsync<T>(
-        IEnumerable<T> partitions, Func<T, (LedChannel Led, string Topic, TopicOrigin Origin, int Partition)> describe)
+        IEnumerable<T> partitions, Func<T, (Partition Led, string Topic, TopicOrigin Origin, int Partition)> describe)
     {
         var (asked, topics) = (new List<T>(), new List<TopicPositions>());
         foreach (var topic in partitions.Select(p => (Item: p, Is: describe(p))).GroupBy(p => (p.Is.Topic, p.Is.Origin)))
@@ -20,7 +20,7 @@ internal static class Positions
             {
                 try
                 {
-                    positions.Add(await led.Mirror.PositionAsync(partition));
+                    positions.Add(await led.PositionAsync(partition));
                     asked.Add(item);
                 }
                 catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotLeader)

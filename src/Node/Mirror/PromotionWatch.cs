@@ -3,9 +3,9 @@ using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Witness;
 using Baton.Edge.Jobs;
-using Baton.Node.Cdc;
 using Baton.Node.Channels;
-using Baton.Node.Leadership;
+using Baton.Node.Cluster;
+using Baton.Node.PChannels.Cdc;
 
 namespace Baton.Node.Mirror;
 
@@ -18,7 +18,7 @@ namespace Baton.Node.Mirror;
 internal sealed class PromotionWatch(
     MirrorRole role,
     PeerClusters peers,
-    FetchHandler fetches,
+    MirrorFetchHandler fetches,
     ChannelTable channels,
     CdcSurroundings cdc,
     ControlPlaneClient controlPlane,
@@ -120,7 +120,7 @@ internal sealed class PromotionWatch(
         }
 
         _reconnected = (standing.Version, successor);
-        foreach (var led in channels.Held())
+        foreach (var led in channels.PChannels())
         {
             await led.Cdc.ReconnectAsync(successor, cdc);
         }

@@ -1,5 +1,7 @@
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime;
 
 namespace Baton.Node.Mirror;
 

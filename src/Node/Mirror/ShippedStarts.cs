@@ -4,6 +4,8 @@ using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Partitions;
 
 namespace Baton.Node.Mirror;
 
@@ -14,18 +16,18 @@ namespace Baton.Node.Mirror;
 internal sealed class ShippedStarts(ChannelTable channels, Barriers barriers, MirrorRole role)
 {
     private readonly Lock _gate = new();
-    private readonly ConditionalWeakTable<LedChannel, ConcurrentDictionary<string, LogStart>> _released = [];
+    private readonly ConditionalWeakTable<Partition, ConcurrentDictionary<string, LogStart>> _released = [];
     private readonly Dictionary<string, Release> _releasing = new(StringComparer.Ordinal);
 
     /// <summary>The start to ship to a secondary whose partition starts at <paramref name="startLsn"/>; null if that stays.</summary>
-    public LogStart? Of(LedChannel led, MirrorFetchRequest request, long startLsn)
+    public LogStart? Of(Partition led, MirrorFetchRequest request, long startLsn)
     {
-        if (led.StartLsn == startLsn)
+        if (led.Log.StartLsn == startLsn)
         {
             return null;
         }
 
-        if (!request.HasCut || led.StartLsn < startLsn)
+        if (!request.HasCut || led.Log.StartLsn < startLsn)
         {
             return led.Kafka.Start;
         }
@@ -41,10 +43,13 @@ internal sealed class ShippedStarts(ChannelTable channels, Barriers barriers, Mi
             if (!_releasing.TryGetValue(request.ClusterId, out var release))
             {
                 _releasing[request.ClusterId] = release =
-                    new([.. channels.Held().Select(held => (held, held.Kafka.Start))], new CutBarrier([MetadataChannel.Name], []));
+                    new([.. channels.Partitions().Select(held => (held, held.Kafka.Start))], new CutBarrier([MetadataChannel.Name], []));
             }
 
-            release.Round = release.Round.IsCompleted ? Task.Run(() => TryReleaseAsync(release, request.ClusterId)) : release.Round;
+            if (release.Round.IsCompleted)
+            {
+                release.Round = Task.Run(() => TryReleaseAsync(release, request.ClusterId));
+            }
         }
 
         return null;
@@ -64,7 +69,7 @@ internal sealed class ShippedStarts(ChannelTable channels, Barriers barriers, Mi
         }
     }
 
-    private sealed record Release(List<(LedChannel Led, LogStart Start)> Starts, CutBarrier Barrier)
+    private sealed record Release(List<(Partition Led, LogStart Start)> Starts, CutBarrier Barrier)
     {
         public Task Round { get; set; } = Task.CompletedTask;
     }

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
-using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Replication;
 
 namespace Baton.Node.Mirror;
 
@@ -15,7 +16,7 @@ internal sealed class SourceGuard(HistoryReader histories, MirrorRole role, Time
 
     /// <summary>Returns if this secondary may copy a source that is in state <paramref name="source"/>.</summary>
     /// <exception cref="ApiException">It may not, or that could not be checked.</exception>
-    public async Task CheckAsync(LedChannel metadata, MirrorStanding standing, MirrorState source, CancellationToken ct)
+    public async Task CheckAsync(CopyProgress progress, MirrorStanding standing, MirrorState source, CancellationToken ct)
     {
         var own = role.Metadata.Mirror;
         if (!AttachRules.NeedsCheck(standing, own, source))
@@ -27,7 +28,7 @@ internal sealed class SourceGuard(HistoryReader histories, MirrorRole role, Time
         var primary = new ClusterHistory(standing.Source!) { State = source };
         if (AttachRules.Check(target with { Standing = standing, State = own }, primary, standing.Topics!) is { } refusal)
         {
-            metadata.Copy.Failed(refusal.Detail);
+            progress.Failed(refusal.Detail);
             await Task.Delay(refusal.Code == ApiErrorCode.Conflict ? Backoff : TimeSpan.Zero, time, ct);
             throw refusal.ToException();
         }

@@ -2,15 +2,15 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
-using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Metadata;
+using Baton.Node.Coordination;
+using Baton.Node.Coordination.Store;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>Makes the <see cref="SyncState"/> of a primary follow its configuration. Only <see cref="MetadataMirror"/> calls it.</summary>
 internal sealed class SyncKeeper(
-    MetadataCopy copy, MetadataHandler secondaries, ClusterFeatures features, TimeProvider time, ILogger<SyncKeeper> log)
+    MetadataCopy copy, MirrorMetadataHandler secondaries, ClusterFeatures features, TimeProvider time, ILogger<SyncKeeper> log)
 {
     /// <summary>Writes wait this much longer after <c>baton rpo off</c>, so that a live secondary costs no producer an error.</summary>
     private static readonly TimeSpan TellWithin = TimeSpan.FromSeconds(2);
@@ -22,7 +22,7 @@ internal sealed class SyncKeeper(
 
     /// <summary>Takes the next step, if one is due. Returns when to call again; null if only a new configuration changes it.</summary>
     /// <exception cref="Core.Api.ApiException">As a metadata write.</exception>
-    public async Task<TimeSpan?> StepAsync(LedChannel led, MirrorStanding standing, CancellationToken ct)
+    public async Task<TimeSpan?> StepAsync(Coordinator coordinator, MirrorStanding standing, CancellationToken ct)
     {
         if (copy.State.Mirror is not { IsCopy: false } mirror || (mirror.Sync is null && standing.Peers.Count == 0))
         {
@@ -40,8 +40,12 @@ internal sealed class SyncKeeper(
             return UpgradePollEvery;
         }
 
-        _seen = ReferenceEquals(_seen.State, mirror.Sync) ? _seen : (mirror.Sync, time.GetTimestamp());
-        var isKnown = standing.Peers.All(p => secondaries.Has(led, p.ClusterId, mirror));
+        if (!ReferenceEquals(_seen.State, mirror.Sync))
+        {
+            _seen = (mirror.Sync, time.GetTimestamp());
+        }
+
+        var isKnown = standing.Peers.All(p => secondaries.Has(coordinator.Log, p.ClusterId, mirror));
         var isOverdue = time.GetElapsedTime(_seen.Since) >= TellWithin;
         var next = Next(copy.State);
         if (next == mirror.Sync)
@@ -50,7 +54,8 @@ internal sealed class SyncKeeper(
         }
 
         // Under the log's lock, so that no transaction begins between the fence's id and its record.
-        await led.DecideAsync(head => head.Mirror == mirror ? Next(head).Commands(mirror) : []);
+        var step = MetadataWrite.Decided(head => head.Mirror == mirror ? Next(head).Commands(mirror) : []);
+        await coordinator.Store.WriteAsync(step with { Level = WriteLevel.Durable }, ct);
         if (next.Phase == SyncPhase.Unconfirmed)
         {
             log.LogWarning("A secondary has not heard that RPO 0 is off; transactional producers must initialise again");

@@ -3,9 +3,9 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Repair;
-using Baton.Node.Channels;
-using Baton.Node.Metadata;
-using Baton.Node.Settings;
+using Baton.Node.Channels.Recovery;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
 using Microsoft.Extensions.Options;
@@ -70,10 +70,13 @@ internal sealed class LogRepair(
             return (null, new ChannelMachine(cluster.Value.Id, channel));
         }
 
-        return snapshot is not null && ChannelSnapshot.TryDecode(snapshot.Content.Span, out problem) is { } content
-            && ChannelMachine.TryRestore(cluster.Value.Id, channel, content.Machine, out problem) is { } machine
-                ? (content, machine)
-                : throw new InvalidDataException($"The channel's state is lost: {problem}. {LastResort}");
+        if (snapshot is not null && ChannelSnapshot.TryDecode(snapshot.Content.Span, out problem) is { } content
+            && ChannelMachine.TryRestore(cluster.Value.Id, channel, content.Machine, out problem) is { } machine)
+        {
+            return (content, machine);
+        }
+
+        throw new InvalidDataException($"The channel's state is lost: {problem}. {LastResort}");
     }
 
     private WalSnapshot SnapshotOf(MetadataState state)

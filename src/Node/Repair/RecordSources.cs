@@ -3,7 +3,6 @@ using Baton.Core.Mirror;
 using Baton.Core.Repair;
 using Baton.Edge.Peers;
 using Baton.Node.Cluster;
-using Baton.Node.Mirror;
 
 namespace Baton.Node.Repair;
 

@@ -4,7 +4,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Repair;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Settings;
+using Baton.Node.Runtime.Settings;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
 using Microsoft.Extensions.Options;
@@ -75,7 +75,12 @@ internal sealed partial class RepairJobs(
 
             if (request.Apply is { } apply && !job.IsApplied)
             {
-                job.IsApplied = isRunning ? throw ApiError.Conflict("The scan has not ended yet.").ToException() : true;
+                if (isRunning)
+                {
+                    throw ApiError.Conflict("The scan has not ended yet.").ToException();
+                }
+
+                job.IsApplied = true;
                 string[] names = [.. job.Plans.Keys.Intersect(apply, StringComparer.Ordinal)];
                 isRunning = names.Length > 0;
                 if (isRunning)
@@ -136,7 +141,11 @@ internal sealed partial class RepairJobs(
 
         var term = (await cluster.TopologyAsync(ct)).Channels.FirstOrDefault(c => c.Name == channel && c.Leader == node.Value.Id)?.Term
             ?? throw Moved();
-        await (channels.Find(channel)?.Snapshots.SaveStateAsync(ct) ?? Task.CompletedTask);
+        if (channels.Find(channel) is { } current)
+        {
+            await current.Snapshots.SaveStateAsync(ct);
+        }
+
         var report = job.Reports[channel] with { Term = term };
         using (var hold = holds.Add(channel, term))
         {

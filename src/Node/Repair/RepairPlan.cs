@@ -82,9 +82,12 @@ internal sealed class RepairPlan(RecordSources sources)
                 if (batch is null && !isSkip && MetadataChannel.Is(state.Channel))
                 {
                     // Followers would pass a gap without its commands. Below the log's beginning they load the snapshot.
-                    firstLsn = range.LastLsn <= state.LastLsn
-                        ? range.LastLsn + 1
-                        : throw new InvalidDataException("The metadata's snapshot has changed since the scan. Run the repair again.");
+                    if (range.LastLsn > state.LastLsn)
+                    {
+                        throw new InvalidDataException("The metadata's snapshot has changed since the scan. Run the repair again.");
+                    }
+
+                    firstLsn = range.LastLsn + 1;
                 }
                 else if (range.LastLsn >= range.FirstLsn)
                 {

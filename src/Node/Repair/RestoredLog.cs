@@ -5,7 +5,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Repair;
 
@@ -82,7 +82,11 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
         {
             // Replay begins behind the state, so no record may span its LSN.
             var endLsn = _nextLsn <= state.LastLsn && state.LastLsn < throughLsn ? state.LastLsn : throughLsn;
-            Tick = _nextLsn == state.LastLsn + 1 ? state.LastTimeTick : Tick;
+            if (_nextLsn == state.LastLsn + 1)
+            {
+                Tick = state.LastTimeTick;
+            }
+
             if (await FindAsync(part, endLsn, ct) is not var (source, entries))
             {
                 if (endLsn is null)
@@ -127,7 +131,10 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
                     .SelectMany(copy => WalBatchCodec.Decode(copy.Batch).Entries.Select(e => new WalEntry(e.Lsn, copy.Term, e.Record)))
                     .Where(e => e.FirstLsn >= _nextLsn && e.Lsn <= end.Lsn && Fits(part, source, e))
                     .ToList();
-                best = entries.Count > 0 && entries[0].FirstLsn < (best?.Entries[0].FirstLsn ?? long.MaxValue) ? (source, entries) : best;
+                if (entries.Count > 0 && entries[0].FirstLsn < (best?.Entries[0].FirstLsn ?? long.MaxValue))
+                {
+                    best = (source, entries);
+                }
             }
             catch (PeerException e)
             {
@@ -154,7 +161,10 @@ internal sealed class RestoredLog(LogRemains remains, ChannelMachine state, Reco
         (_term, _nextLsn, Tick) = (term, batch.LastLsn + 1, batch.Records[^1].TimeTick);
         foreach (var gap in batch.Records.Where(r => r.Type == WalRecordType.Gap).Select(LogGap.Of))
         {
-            Epochs = gap.Epochs.Count > Epochs.Count ? gap.Epochs : Epochs;
+            if (gap.Epochs.Count > Epochs.Count)
+            {
+                Epochs = gap.Epochs;
+            }
         }
 
         return new LogPiece(term, new LsnRange(batch.FirstLsn, batch.LastLsn), batch, from);

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
-using Baton.Node.Channels;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
+using Baton.Node.Runtime;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 
@@ -111,7 +111,7 @@ internal sealed partial class Follower
         {
             // Its term was led: nothing of a lower one is listened to, also after a restart.
             RaiseKnownTerm(last.Term);
-            DurableProgress.Raise(ref _durableLsn, last.Lsn);
+            Watermark.Raise(ref _durableLsn, last.Lsn);
         }
 
         return same ? FollowState.CatchingUp : FollowState.Diverged;
@@ -131,7 +131,7 @@ internal sealed partial class Follower
                     return;
                 }
 
-                DurableProgress.Raise(ref _durableLsn, endLsn = read.LastLsn);
+                Watermark.Raise(ref _durableLsn, endLsn = read.LastLsn);
                 await log.AppendAsync(read.Batches);
                 order?.Took(read.Batches.Sum(batch => batch.Bytes.Length));
                 RaiseKnownTerm(last.Term);
@@ -162,7 +162,7 @@ internal sealed partial class Follower
 
     private void Appended(long lastLsn)
     {
-        DurableProgress.Raise(ref _durableLsn, lastLsn);
+        Watermark.Raise(ref _durableLsn, lastLsn);
         _progress.Pulse();
     }
 

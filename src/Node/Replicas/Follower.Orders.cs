@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 
@@ -41,7 +41,8 @@ internal sealed partial class Follower
                 }
             }
 
-            return _log is { } log ? new ReplicaConnectResponse(_state, KnownTerm, log.FirstLsn, log.LastLsn) : throw Unavailable();
+            var log = _log ?? throw Unavailable();
+            return new ReplicaConnectResponse(_state, KnownTerm, log.FirstLsn, log.LastLsn);
         },
         ct);
 
@@ -52,9 +53,17 @@ internal sealed partial class Follower
     /// <summary>One record.</summary>
     public Task<ReplicaPositionResponse> PositionAsync(long sessionId, long lsn, CancellationToken ct) => InSessionAsync(
         sessionId,
-        async limit => await OpenLogAsync(limit) is var log && await log.PositionAsync(lsn, limit) is { } held
-            ? new ReplicaPositionResponse(lsn, held.Term, held.Crc)
-            : throw new ApiException(ApiErrorCode.NotFound, $"the replica of channel {Channel} holds LSN {log.FirstLsn} to {log.LastLsn}, not {lsn}"),
+        async limit =>
+        {
+            var log = await OpenLogAsync(limit);
+            if (await log.PositionAsync(lsn, limit) is not { } held)
+            {
+                throw new ApiException(
+                    ApiErrorCode.NotFound, $"the replica of channel {Channel} holds LSN {log.FirstLsn} to {log.LastLsn}, not {lsn}");
+            }
+
+            return new ReplicaPositionResponse(lsn, held.Term, held.Crc);
+        },
         ct);
 
     /// <summary>Drops every record above <paramref name="lsn"/>.</summary>

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
@@ -20,9 +20,13 @@ internal sealed partial class Follower
     {
         var order = await OrderAsync(request.SessionId, request.Source, request.TargetLsn, ct);
         await WaitAsync(order, request.SessionId, request.WaitMs, ct);
-        return order.Refusal is { } refusal
-            ? throw new ApiException(refusal.Error)
-            : new ReplicaRebuildResponse(order.Phase, order.Prepared ? Math.Min(FlushedLsn, order.TargetLsn) : 0, order.Done, order.SnapshotLsn, order.Bytes);
+        if (order.Refusal is { } refusal)
+        {
+            throw new ApiException(refusal.Error);
+        }
+
+        return new ReplicaRebuildResponse(
+            order.Phase, order.Prepared ? Math.Min(FlushedLsn, order.TargetLsn) : 0, order.Done, order.SnapshotLsn, order.Bytes);
     }
 
     /// <summary>The order as it runs, or has ended; begun where it is another than the last one, or where that could not be carried out.</summary>

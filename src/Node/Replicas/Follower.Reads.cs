@@ -1,8 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Node.Messages;
-using Baton.Node.Mirror;
-using Baton.Node.Transactions;
+using Baton.Node.Log;
+using Baton.Node.Readers;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 

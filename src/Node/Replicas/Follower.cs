@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Node.Channels;
+using Baton.Node.Runtime;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;
@@ -26,7 +26,7 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Lock _gate = new();
     private readonly ReplicaSession _session = new(loops.Time, TimeSpan.FromMilliseconds(loops.Settings.SessionIdleMs));
-    private readonly DurableProgress _progress = new();
+    private readonly Signal _progress = new();
     private CancellationTokenSource _stop = new();
 
     // Cancelled and replaced when another assignment is wanted. It has no timer, so a replaced one needs no disposal.
@@ -88,7 +88,23 @@ internal sealed partial class Follower(string channel, FollowerLoops loops) : ID
     public long LagRecords => Math.Max(0, Volatile.Read(ref _durableLsn) - FlushedLsn);
 
     /// <summary>What a recovery session has it do; null while none is bound.</summary>
-    public string? SessionState => _session.Left == TimeSpan.Zero ? null : _mode != Mode.Pull ? "connected" : _order?.Source is null ? "catchup" : "rebuild";
+    public string? SessionState
+    {
+        get
+        {
+            if (_session.Left == TimeSpan.Zero)
+            {
+                return null;
+            }
+
+            if (_mode != Mode.Pull)
+            {
+                return "connected";
+            }
+
+            return _order?.Source is null ? "catchup" : "rebuild";
+        }
+    }
 
     /// <summary>The highest term known. Nothing of a lower one is listened to.</summary>
     public long KnownTerm => Volatile.Read(ref _knownTerm);

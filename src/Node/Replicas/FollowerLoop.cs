@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Links;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
 using Baton.Storage.Replicas;
 
 namespace Baton.Node.Replicas;

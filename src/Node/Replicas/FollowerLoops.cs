@@ -1,5 +1,5 @@
 using Baton.Core.Retries;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.Options;
 

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 
 namespace Baton.Node.Replicas;
 

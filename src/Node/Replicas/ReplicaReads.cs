@@ -13,7 +13,7 @@ internal sealed partial class ReplicaReads(ReplicaTable replicas, ChannelTable c
         try
         {
             return replicas.Store.Find(channel) is { } replica && channels.Find(channel) is { } led
-                && fromLsn >= led.History.ErasedBelowLsn && IsPrefix(replica, led)
+                && fromLsn >= led.Replicas.ErasedBelowLsn && IsPrefix(replica, led)
                     ? await replica.ReadBatchesAsync(fromLsn, maxBytes, ct)
                     : [];
         }

@@ -53,7 +53,7 @@ internal sealed class ReplicaTable(FollowerLoops loops, ChannelTable channels) :
     }
 
     /// <summary>
-    /// Releases the stopped followers of deleted channels. <see cref="UnwantedCopies"/> deletes their files. The caller is also the only
+    /// Releases the stopped followers of deleted channels. <c>UnwantedCopies</c> deletes their files. The caller is also the only
     /// caller of <see cref="Follow"/>, so a released follower gets no assignment.
     /// </summary>
     public void ForgetDeleted(ClusterState state)

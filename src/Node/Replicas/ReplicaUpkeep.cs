@@ -26,7 +26,7 @@ internal sealed class ReplicaUpkeep(ReplicaStore store, ChannelTable channels) :
         // No feed tells the replica of a channel that this node now leads.
         foreach (var led in channels.Held())
         {
-            store.Find(led.Name)?.EraseBelow(led.History.ErasedBelowLsn);
+            store.Find(led.Name)?.EraseBelow(led.Replicas.ErasedBelowLsn);
         }
 
         await store.MaintainAsync(run.Token);

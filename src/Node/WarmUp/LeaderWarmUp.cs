@@ -1,8 +1,8 @@
 using Baton.Core.Time;
 using Baton.Edge.Jobs;
 using Baton.Node.Channels;
-using Baton.Node.Metadata;
-using Baton.Node.Settings;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.WarmUp;

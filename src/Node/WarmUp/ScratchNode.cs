@@ -5,10 +5,11 @@ using Baton.Edge.Queues;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Node.Channels;
-using Baton.Node.Drill;
-using Baton.Node.Metadata;
-using Baton.Node.Replication;
-using Baton.Node.Settings;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination;
+using Baton.Node.Hosting;
+using Baton.Node.Hosting.ClusterApi;
+using Baton.Node.Runtime.Settings;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 using Microsoft.AspNetCore.Http.Features;
@@ -46,6 +47,8 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
 
     public ChannelTable Channels => _app.Services.GetRequiredService<ChannelTable>();
 
+    public Coordinators Coordinators => _app.Services.GetRequiredService<Coordinators>();
+
     public ILink To(LinkPeer node) => _link;
 
     /// <summary>Returns the body of the response. Without <paramref name="body"/> it is a GET.</summary>
@@ -55,9 +58,12 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
         using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, new Uri(Peer.Endpoint, target));
         (request.Content, request.Headers.Authorization) = (body, new("Bearer", _secret));
         using var response = (await HttpCalls.SendAsync(this, Peer, request, ct))!;
-        return response.IsSuccessStatusCode
-            ? await response.Content.ReadAsByteArrayAsync(ct)
-            : throw new HttpRequestException($"{target} responded {await response.Content.ReadAsStringAsync(ct)}");
+        if (!response.IsSuccessStatusCode)
+        {
+            throw new HttpRequestException($"{target} responded {await response.Content.ReadAsStringAsync(ct)}");
+        }
+
+        return await response.Content.ReadAsByteArrayAsync(ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -78,7 +84,7 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
         builder.WebHost.UseKestrelCore();
         builder.Logging.AddProvider(new DebugLog(log));
         OneLineLogs.Add(services);
-        NodeApplication.AddServices(services.AddRoutingCore());
+        NodeServices.Add(services.AddRoutingCore());
         builder.AddOutage();
         services.AddTlsTrust(builder.Configuration);
         services.AddOptionalQueues(builder.Configuration);
@@ -90,7 +96,7 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
         services.Configure<WalOptions>(wal => wal.PaceMs = 1);
         services.Configure<ReplicaLogOptions>(replicas => replicas.Folder = Path.Combine(Path.GetTempPath(), $"never-created-{_secret}"));
         var app = builder.Build();
-        NodeApplication.MapRoutes(app);
+        NodeRoutes.Map(app);
         app.UseEndpoints(_ => { });
         return app;
     }

@@ -7,8 +7,9 @@ using Baton.Edge.Produce;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
-using Baton.Node.Replicas.Feed;
 using FetchRequest = Baton.Core.Api.FetchRequest;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
 using HeartbeatResponse = Baton.Kafka.Messages.HeartbeatResponse;
@@ -41,8 +42,9 @@ internal sealed class WarmUpLoad(ScratchNode node, CancellationToken ct)
     /// <summary>Fails if the node rejects anything.</summary>
     public async Task RunAsync()
     {
-        var metadata = await node.Channels.OpenAsync(MetadataChannel.Name, term: 1);
-        _topicId = (await metadata.CommandAsync([new CreateTopic(Name, Partitions, ReplicationFactor: 1)], producer: null)).LastLsn;
+        await node.Channels.OpenAsync(MetadataChannel.Name, term: 1);
+        var creation = MetadataWrite.Of(new CreateTopic(Name, Partitions, ReplicationFactor: 1));
+        _topicId = (await node.Coordinators.Require().Store.WriteAsync(creation, ct)).LastLsn;
         var member = await JoinGroupAsync();
         for (var term = 1; term <= Terms; term++)
         {

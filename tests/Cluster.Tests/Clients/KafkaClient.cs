@@ -53,7 +53,7 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     public const sbyte GroupKey = 0, TransactionKey = 1;
 
     private readonly Dictionary<int, Task<KafkaConnection>> _connections = [];
-    private readonly Dictionary<(sbyte, string), Coordinator> _coordinators = [];
+    private readonly Dictionary<(sbyte, string), FoundCoordinator> _coordinators = [];
     private KafkaConnection? _bootstrap;
     private Task<MetadataResponse>? _metadata;
     private string? _lastFailure;

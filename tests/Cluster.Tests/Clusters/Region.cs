@@ -5,7 +5,7 @@ using Baton.Core.Mirror;
 using Baton.Gateway;
 using Baton.Node;
 using Baton.Node.Channels;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal.Journals;
 using Baton.Testing;

@@ -6,7 +6,7 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

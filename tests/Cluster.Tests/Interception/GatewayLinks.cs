@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Edge.Links;
-using Baton.Node.Links;
+using Baton.Node.Hosting.Requests;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;

@@ -2,7 +2,7 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Node.Channels;
-using Baton.Node.Leadership;
+using Baton.Node.Cluster;
 using static Baton.Cluster.Tests.Nodes.NodeControls;
 
 namespace Baton.Cluster.Tests.Nodes;
@@ -66,7 +66,8 @@ public sealed class DrainTests
     public Task Readers_that_wait_go_on_waiting_while_it_serves_and_get_what_comes() =>
         RunAsync(nodes: 2, [NoFailover, "Node:DrainTimeoutMs=3000"], async (cluster, node) =>
         {
-            var (leaves, reads) = (Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute()), node.Service<ChannelTable>().Led("ch").Reads);
+            var leaves = Tap.Watch(cluster.A.ControlPlane, node.LeaveRoute());
+            var reads = node.Service<ChannelTable>().Led("ch").PChannel!.Reads;
             cluster.A.OtherThan(node).Pause(ForGood);
             var before = ReadAsync(from: 1);
             await cluster.UntilAsync("the reader waits", () => reads.Waiting == 1);

@@ -2,7 +2,7 @@ using Baton.Edge.Settings;
 using Baton.Gateway;
 using Baton.Gateway.Settings;
 using Baton.Node;
-using Baton.Node.Settings;
+using Baton.Node.Runtime.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,6 @@
 using Baton.Edge.Queries;
-using Baton.Node.Access;
-using Baton.Node.Status;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Status;
 using Baton.Node.Tests.Settings;
 using Baton.Testing;
 using Microsoft.AspNetCore.Routing;

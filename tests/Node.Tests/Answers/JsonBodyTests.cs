@@ -1,6 +1,7 @@
 using System.Text;
 using Baton.Core.Api;
-using Baton.Node.Answers;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Runtime;
 
 namespace Baton.Node.Tests.Answers;
 

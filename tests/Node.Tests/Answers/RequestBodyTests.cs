@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
-using Baton.Node.Messages;
+using Baton.Node.Hosting.ChannelApi;
 using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

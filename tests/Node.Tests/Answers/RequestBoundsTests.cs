@@ -5,7 +5,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Frames;
 using Baton.Edge.Bodies;
-using Baton.Node.Messages;
+using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;

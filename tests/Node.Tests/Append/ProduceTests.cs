@@ -6,7 +6,7 @@ using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Kafka.Records;
 using Baton.Node.Channels;
-using Baton.Node.Drill;
+using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -3,7 +3,7 @@ using Baton.Core.Audit;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Functions.Tables;
-using Baton.Node.Audit;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;

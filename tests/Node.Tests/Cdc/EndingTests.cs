@@ -34,10 +34,10 @@ public sealed class EndingTests(NodeFixture fixture) : IClassFixture<NodeFixture
         Assert.Equal((scene.SourceChannel, "b", new CdcReport(1, Ended: true)), (channel, target, report));
         Assert.Equal(end, scene.Door.Lsns[^1]);
         var led = ((ChannelTable)scene.Source.Services.GetService(typeof(ChannelTable))!).Find(scene.SourceChannel)!;
-        Assert.Equal(long.MaxValue, led.Cdc.NeededFromLsn(scene.AloneA));
+        Assert.Equal(long.MaxValue, led.PChannel!.Cdc.NeededFromLsn(scene.AloneA));
 
         // A configuration that makes the direction anew is in force on the channel before its task is heard of.
-        Assert.Null(led.Cdc.NeededFromLsn(scene.ToB));
+        Assert.Null(led.PChannel!.Cdc.NeededFromLsn(scene.ToB));
         Assert.Equal(ClusterRole.Standalone, (await scene.Target.StatusAsync(scene.TargetChannel)).ReplicateRole);
     }
 

@@ -23,7 +23,7 @@ public sealed class KafkaTransactionShippingTests(NodeFixture fixture) : IClassF
         await log.MarkAsync(Txn.Of(3), commit: true);
         await log.MarkAsync(Txn.Of(4), commit: false);
 
-        await Eventually.HoldsAsync(() => scene.Progress()?.AckedLsn == log.Led.LastDurableLsn, "everything is delivered");
+        await Eventually.HoldsAsync(() => scene.Progress()?.AckedLsn == log.Led.Log.LastDurableLsn, "everything is delivered");
         Assert.Equal(["1", "2", "3", "4"], await CdcScene.TextsAsync(scene.Target, scene.TargetChannel));
         Assert.Empty((await scene.Target.StatusAsync(scene.TargetChannel)).OpenTransactions);
     }

@@ -2,8 +2,8 @@ using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Functions.Cdc;
-using Baton.Node.Cdc;
 using Baton.Node.Channels;
+using Baton.Node.PChannels.Cdc;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
 using Microsoft.AspNetCore.Http;
@@ -124,9 +124,9 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
         // As by an answer that was long on its way: whoever asked for it takes the node along when this throws.
         var around = (CdcSurroundings)services.GetService(typeof(CdcSurroundings))!;
-        await led.Cdc.FollowAsync([], around);
-        await led.Cdc.FollowAsync([scene.TaskAs(CdcTaskState.Running).ToView(withToken: true)], around);
-        Assert.Empty(led.Cdc.Progress());
+        await led.PChannel!.Cdc.FollowAsync([], around);
+        await led.PChannel!.Cdc.FollowAsync([scene.TaskAs(CdcTaskState.Running).ToView(withToken: true)], around);
+        Assert.Empty(led.PChannel!.Cdc.Progress());
     }
 
     [Fact]

@@ -3,7 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.Edge.Connections;
 using Baton.Edge.Tls;
-using Baton.Node.Cdc;
+using Baton.Node.PChannels.Cdc;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

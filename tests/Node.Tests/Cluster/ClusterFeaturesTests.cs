@@ -3,7 +3,6 @@ using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
 
 namespace Baton.Node.Tests.Cluster;
 

@@ -81,12 +81,12 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
             scene.Time.Pass(TimeSpan.FromMinutes(1));
             await scene.CleanAsync();
             var read = await scene.ConsumeAsync(maxBytes: random.Next(1, 600));
-            var stable = Committed.Where(m => m.Offset < scene.Led.Reads.ConfirmedLsn).Select(Untimed).ToList();
+            var stable = Committed.Where(m => m.Offset < scene.Led.Log.ConfirmedLsn).Select(Untimed).ToList();
             Assert.Subset(stable.ToHashSet(), read.Select(Untimed).ToHashSet());
             Assert.Equal(read.Select(m => m.Offset).Distinct().Order(), read.Select(m => m.Offset));
             Assert.Equal(Live(stable).ToHashSet(), Live(read.Select(Untimed)).ToHashSet());
 
-            var overHttp = (await scene.Leader.ReadAsync(scene.Channel)).Messages.Where(m => m.Lsn <= scene.Led.Reads.ConfirmedLsn);
+            var overHttp = (await scene.Leader.ReadAsync(scene.Channel)).Messages.Where(m => m.Lsn <= scene.Led.Log.ConfirmedLsn);
             Assert.Equal(
                 read.Select(m => (m.Offset, m.Key, m.Value ?? "")),
                 overHttp.OrderBy(m => m.Lsn).Select(m => (m.Lsn - 1, m.Key, Encoding.UTF8.GetString(m.Payload))));

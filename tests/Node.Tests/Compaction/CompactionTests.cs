@@ -114,7 +114,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
 
         Assert.Equal(1, repeated.FirstLsn);
         Assert.Equal("2:a=3 3:b=1", await ConsumedAsync());
-        Assert.Equal("K7", Assert.Single(_scene.Led.Reads.RecordsAsync(1, 2, default).ToBlockingEnumerable()).Record.ProducerId);
+        Assert.Equal("K7", Assert.Single(_scene.Led.Log.RecordsAsync(1, 2, default).ToBlockingEnumerable()).Record.ProducerId);
     }
 
     [Fact]
@@ -143,7 +143,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
 
         // Each pass reads the dirty part twice and the compacted part once, and the compacted part at most equals the dirty one.
         Assert.NotNull((await _scene.VerifyAsync()).Compacted);
-        Assert.InRange(_scene.Calls.ReadBytes, 1, 4 * _scene.Led.Cleanup.SizeBytes);
+        Assert.InRange(_scene.Calls.ReadBytes, 1, 4 * _scene.Led.Partition!.Cleanup.SizeBytes);
         Assert.Equal(6_400, (await _scene.ConsumeAsync()).Count);
     }
 

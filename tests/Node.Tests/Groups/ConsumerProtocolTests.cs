@@ -4,7 +4,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
@@ -146,7 +146,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
 
         async Task WriteAsync(params MetadataCommand[] commands)
         {
-            await scene.Led.CommandAsync(commands, producer: null);
+            await scene.Coordinator.StoreAsync(commands);
             await a.HeartbeatAsync();
         }
     }

@@ -6,8 +6,7 @@ using Baton.Core.Transactions;
 using Baton.Edge.Limits;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Groups;
-using Baton.Node.Metadata;
+using Baton.Node.Coordination.Store;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Testing;
@@ -92,14 +91,14 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         Assert.Equal((0, 1), await SweepAfterAsync(TimeSpan.FromDays(1)));
         await a.SyncAsync(member);
         await a.Client.CallAsync<LeaveGroupResponse>("groups/leave", new LeaveGroupRequest(Group, "", [new(member.MemberId, null)]));
-        await Eventually.HoldsAsync(() => !a.Service<GroupSessions>().IsInUse(KafkaNames.GroupOf(Group)), "the group is empty");
+        await Eventually.HoldsAsync(() => !a.Coordinator.Sessions.IsInUse(KafkaNames.GroupOf(Group)), "the group is empty");
         Assert.Equal((0, 1), await SweepAfterAsync(TimeSpan.FromMinutes(30)));
         Assert.Equal((0, offsetsLeft), await SweepAfterAsync(TimeSpan.FromDays(365)));
 
         async Task<(int Ids, int Offsets)> SweepAfterAsync(TimeSpan idle)
         {
             a.Time.Advance(idle);
-            await a.Service<IdleSweep>().SweepAsync();
+            await a.Coordinator.SweepAsync();
             return (a.State.Transactions.Producers.Count, a.CountAt(7));
         }
     }
@@ -109,11 +108,11 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
     {
         await using var a = await StartAsync(fixture, 1);
         var gone = new KeptMember("m", null, "c", "h", SessionTimeoutMs: 1, 1, [new("range", [])], []);
-        await a.Led.CommandAsync([new SetGroupMembership("g", "g", new(1, "consumer", "range", "m", [gone]))], producer: null);
-        await a.Service<IdleSweep>().SweepAsync();
+        await a.Coordinator.StoreAsync([new SetGroupMembership("g", "g", new(1, "consumer", "range", "m", [gone]))]);
+        await a.Coordinator.SweepAsync();
 
         a.Time.Skip(TimeSpan.FromMinutes(10));
-        await a.Service<IdleSweep>().SweepAsync();
+        await a.Coordinator.SweepAsync();
 
         await Eventually.HoldsAsync(() => a.State.Groups["g"].Members.IsEmpty, "the member has expired");
     }
@@ -131,7 +130,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         });
         foreach (var batch in old.Chunk(10_000))
         {
-            await a.Led.CommandAsync(batch, producer: null);
+            await a.Coordinator.StoreAsync(batch);
         }
 
         await a.MirrorToAsync(b);

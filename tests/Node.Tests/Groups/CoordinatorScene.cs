@@ -8,7 +8,8 @@ using Baton.Edge.Status;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
@@ -39,7 +40,9 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
 
     public ConsumerGroup? Stored => State.Groups.GetValueOrDefault(KafkaNames.GroupOf(Group));
 
-    public LedChannel Led => Service<ChannelTable>().Led(MetadataChannel.Name);
+    public TestNode Leader => cluster.Leader;
+
+    public Coordinator Coordinator => cluster.Leader.Coordinator();
 
     public IEnumerable<ServiceProblem> Problems => Service<IEnumerable<IProblemSource>>().SelectMany(s => s.Problems());
 
@@ -104,7 +107,7 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
     }
 
     public Task CreateTopicsAsync(int count) =>
-        Led.CommandAsync([.. Enumerable.Range(0, count).Select(t => new CreateTopic(Topic(t), 1_000, 1))], producer: null);
+        Coordinator.StoreAsync([.. Enumerable.Range(0, count).Select(t => new CreateTopic(Topic(t), 1_000, 1))]);
 
     public Task<JoinGroupResponse> JoinAsync(JoinGroupRequest join) =>
         Client.CallAsync<JoinGroupResponse>("groups/join?clientId=c&clientHost=h&version=3", join);

@@ -4,7 +4,6 @@ using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Groups;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 using static Baton.Node.Tests.Groups.CoordinatorScene;
@@ -56,11 +55,11 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
     {
         await using var a = await StartAsync(fixture, 1);
         await a.CreateTopicsAsync(2);
-        var (offsets, large) = (a.Service<GroupOffsets>(), Commit(2_000, 1, new string('m', MetadataLimits.MaxNoteLength)));
+        var large = Commit(2_000, 1, new string('m', MetadataLimits.MaxNoteLength));
 
-        await offsets.CommitAsync(a.Led, large, new ProducerStamp("connection", 1), default);
-        await offsets.CommitAsync(a.Led, Commit(1, 2), new ProducerStamp("connection", 2), default);
-        await offsets.CommitAsync(a.Led, large, new ProducerStamp("connection", 1), default);
+        await a.Leader.HandleAsync(large, new() { Producer = new ProducerStamp("connection", 1) });
+        await a.Leader.HandleAsync(Commit(1, 2), new() { Producer = new ProducerStamp("connection", 2) });
+        await a.Leader.HandleAsync(large, new() { Producer = new ProducerStamp("connection", 1) });
 
         Assert.Equal((1_999, 1), (a.CountAt(1), a.CountAt(2)));
         Assert.InRange(a.Blocks.Max(), BlockBytes / 2, BlockBytes);
@@ -76,7 +75,7 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         random.NextBytes(hosts);
         var leader = await a.JoinAsync(Join());
         var joins = Enumerable.Range(1, 499)
-            .Select(_ => a.Service<GroupCalls>().JoinAsync(a.Led, Join("", Subscription()), new("c", "h", false), default)).ToList();
+            .Select(_ => a.Leader.HandleAsync(Join("", Subscription()), new() { ClientId = "c", ClientHost = "h" })).ToList();
         leader = await a.JoinAsync(Join(leader.MemberId, Subscription()));
 
         var synced = await a.SyncAsync(leader, leader.Members.Select(m => new SyncGroupAssignment(m.MemberId, Assignment(m.MemberId))));
@@ -89,7 +88,7 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         await a.Cluster.AddAsync("n2", ("Cluster:Id", "a"));
         await a.Cluster.KnownByAllAsync();
         await a.FailOverAsync();
-        var last = await joins[^1];
+        var last = (JoinGroupResponse)await joins[^1];
         Assert.Equal(Assignment(last.MemberId), (await a.SyncAsync(last)).Assignment.ToArray());
         var described = await a.Client.CallAsync<DescribeGroupsResponse>("groups/describe", new DescribeGroupsRequest([Group]));
         Assert.Equal(leader.Members[^1].Metadata.ToArray(), described.Groups[0].Members[^1].Metadata.ToArray());

@@ -1,7 +1,7 @@
 using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Groups;

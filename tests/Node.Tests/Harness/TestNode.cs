@@ -235,7 +235,7 @@ internal sealed class TestNode : IAsyncDisposable
         Services.GetRequiredService<NodeJournal>().Current?.Upkeep.CheckpointAsync(rolls) ?? Task.CompletedTask;
 
     /// <summary>Reads that wait for the channel to grow.</summary>
-    public int WaitingReaders(string channel) => Services.GetRequiredService<ChannelTable>().Find(channel)?.Reads.Waiting ?? 0;
+    public int WaitingReaders(string channel) => Services.GetRequiredService<ChannelTable>().Find(channel)?.PChannel!.Reads.Waiting ?? 0;
 
     /// <summary>Payloads as text, of what a reader sees.</summary>
     public async Task<string[]> TextsAsync(string channel, string isolation = "committed") =>

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
-using Baton.Node.Settings;
+using Baton.Node.Runtime.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -7,7 +7,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Node.Channels;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Microsoft.Extensions.DependencyInjection;
@@ -70,11 +70,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
     {
         // Past the validation of commands, as an earlier version stored it.
         var config = value is null ? null : new Dictionary<string, string> { ["max.message.bytes"] = value };
-        await Node.Services.GetRequiredService<MetadataWriter>().WriteAsync(
-            Node.Services.GetRequiredService<ChannelTable>().Led(Core.Cluster.MetadataChannel.Name),
-            [new CreateTopic("t", 1, 1, config)],
-            null,
-            CancellationToken.None);
+        await Node.Coordinator().Commands.WriteAsync([new CreateTopic("t", 1, 1, config)], producer: null, author: null, default);
 
         await TestNode.ProblemAsync(SendAsync(Node, OfSize(largest + 1)), ApiErrorCode.PayloadTooLarge);
 
@@ -225,7 +221,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
     {
         var led = Node.Services.GetRequiredService<ChannelTable>().Led(Channel);
         var batches = new List<RecordBatch>();
-        await foreach (var entry in led.Reads.RecordsAsync(1, led.LastDurableLsn, CancellationToken.None))
+        await foreach (var entry in led.Log.RecordsAsync(1, led.Log.LastDurableLsn, CancellationToken.None))
         {
             batches.Add(RecordBatch.FromProducer(entry.Record.Payload.ToArray()));
         }

@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
-using Baton.Node.Messages;
+using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -46,7 +46,7 @@ public sealed class FetchSessionTests(NodeFixture fixture) : IClassFixture<NodeF
     public async Task A_new_start_and_the_end_of_a_term_are_changes()
     {
         var (channels, since) = (_node.Services.GetRequiredService<ChannelTable>(), (await ReadAsync()).Position);
-        await channels.Led(_channel).Kafka.MoveStartAsync(2, default);
+        await channels.Led(_channel).Partition!.Kafka.MoveStartAsync(2, default);
         Assert.Equal([_channel], (await PollAsync(since)).Changed);
 
         var read = await ReadAsync();

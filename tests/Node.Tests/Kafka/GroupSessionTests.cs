@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Groups;
-using Baton.Node.Groups;
+using Baton.Node.Coordination.Groups;
 
 namespace Baton.Node.Tests.Kafka;
 

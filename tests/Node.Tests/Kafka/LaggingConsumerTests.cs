@@ -43,7 +43,7 @@ public sealed class LaggingConsumerTests(NodeFixture fixture) : IClassFixture<No
         var wanted = Assert.Single(scene.OpenStore().ReadAsync(scene.Channel, 230, 230, default).ToBlockingEnumerable());
         first.Tables.IsDown = true;
         await LeadAsync(next, 2);
-        var log = next.Services.GetRequiredService<ChannelTable>().Led(scene.Channel).Kafka;
+        var log = next.Services.GetRequiredService<ChannelTable>().Led(scene.Channel).Partition!.Kafka;
 
         var read = await blocks.CountAsync(async () =>
         {

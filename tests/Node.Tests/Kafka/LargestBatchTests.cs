@@ -47,6 +47,6 @@ public sealed class LargestBatchTests(AzureNodeFixture fixture) : IClassFixture<
         var batch = RecordBatch.Of([new KafkaRecord(0, 1, null, new byte[ChannelLimits.LargestKafkaBatchBytes - Overhead], [])]);
         Assert.Equal(ChannelLimits.LargestKafkaBatchBytes, batch.Length);
         var led = node.Services.GetRequiredService<ChannelTable>().Led(channel);
-        return (await led.AppendAsync(new AppendRequest([]) { Kafka = new KafkaBatch(batch, 1) })).LastLsn;
+        return (await led.Partition!.AppendAsync(new AppendRequest([]) { Kafka = new KafkaBatch(batch, 1) })).LastLsn;
     }
 }

@@ -53,13 +53,13 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
         var partition = await CreateTopicAsync();
         var (expired, idle) = (await TestProducer.IssueIdAsync(_scene.Leader), await TestProducer.IssueIdAsync(_scene.Leader));
         Assert.Null(await partition.ProduceAsync(expired, sequence: 0));
-        await partition.Led.Transactions.ExpireProducersAsync(_time.GetUtcNow().AddHours(1), long.MaxValue);
+        await partition.Led.Partition!.Transactions.ExpireProducersAsync(_time.GetUtcNow().AddHours(1), long.MaxValue);
         await partition.Leader.CheckpointAsync();
 
         await _scene.LoseAsync(partition.Leader.Id);
         partition = await TestProducer.PartitionAsync(_scene, 0);
 
-        Assert.Empty((await partition.Led.Transactions.ProducersAsync()).Producers);
+        Assert.Empty((await partition.Led.Partition!.Transactions.ProducersAsync()).Producers);
         Assert.Equal(OutOfOrder, await partition.ProduceAsync(idle, sequence: 1));
         Assert.Null(await partition.ProduceAsync(expired, sequence: 1));
     }

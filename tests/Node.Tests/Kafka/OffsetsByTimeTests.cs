@@ -1,4 +1,4 @@
-using Baton.Node.Channels;
+using Baton.Node.Channels.Recovery;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal.Journals;
@@ -49,7 +49,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         {
             _scene.Calls.Reset();
             await AssertFoundAsync(timestamp, _written);
-            Assert.InRange(_scene.Calls.ReadBytes, 0, windowBytes + (_scene.Led.Cleanup.SizeBytes / 10));
+            Assert.InRange(_scene.Calls.ReadBytes, 0, windowBytes + (_scene.Led.Partition!.Cleanup.SizeBytes / 10));
         }
     }
 
@@ -57,7 +57,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
     public async Task Messages_below_the_start_are_not_found()
     {
         const int Start = (80 * PerBatch) + 45;
-        await _scene.Led.Kafka.DeleteMessagesAsync(Start + 1, default);
+        await _scene.Led.Partition!.Kafka.DeleteMessagesAsync(Start + 1, default);
 
         foreach (var timestamp in new long[] { 0, 4_900, 2_004_200, -3 })
         {
@@ -76,7 +76,7 @@ public sealed class OffsetsByTimeTests(NodeFixture fixture) : IClassFixture<Node
         _scene.Calls.Reset();
         await AssertFoundAsync(1_000_000, _written);
 
-        Assert.InRange(_scene.Calls.ReadBytes, 1, _scene.Led.Cleanup.SizeBytes / 10);
+        Assert.InRange(_scene.Calls.ReadBytes, 1, _scene.Led.Partition!.Cleanup.SizeBytes / 10);
     }
 
     /// <summary>Leaves one more record, no state in the journal, and a snapshot without an index, as earlier versions wrote.</summary>

@@ -3,7 +3,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
-using Baton.Node.Replication;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Node.Tests.Transactions;
@@ -49,7 +49,7 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
         private readonly Dictionary<Isolation, long> _ends = [];
         private int _transactions;
 
-        private long Start => scene.Led.StartLsn - 1;
+        private long Start => scene.Led.Log.StartLsn - 1;
 
         public Task StepAsync() => random.Next(16) switch
         {
@@ -59,7 +59,8 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
             10 => AppendGapAsync(),
             11 => CleanAsync("retention.ms=900000"),
             12 => CompactAsync(),
-            13 => scene.Led.Kafka.DeleteMessagesAsync(Math.Max(1, _ends.GetValueOrDefault(Isolation.All) + 1 - random.Next(6)), default),
+            13 => scene.Led.Partition!.Kafka.DeleteMessagesAsync(
+                Math.Max(1, _ends.GetValueOrDefault(Isolation.All) + 1 - random.Next(6)), default),
             _ => FailOverAsync(),
         };
 
@@ -113,9 +114,10 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
         {
             scene.Leader.Services.GetRequiredService<HeardStanding>()
                 .Hear(new ReplicateStanding(1, Replicates: false) { Mirror = new(TopicFilter.All, "a", []) { IsRedacted = true } });
-            var end = (await scene.Led.Mirror.PositionAsync(0)).End;
+            var end = (await scene.Led.Partition!.PositionAsync(0)).End;
             var gap = new LogGap(end.Lsn, []) { Open = [.. _open.Values] }.ToRecord(end.Lsn, end.Lsn + LogGap.LsnsPerEpoch, end.TimeTick);
-            await await scene.Led.AppendMirroredAsync(WalBatchCodec.Decode(WalBatchCodec.Encode(end.Lsn + 1, [gap])), version: 1);
+            await await scene.Led.Partition!.Writes.AppendMirroredAsync(
+                WalBatchCodec.Decode(WalBatchCodec.Encode(end.Lsn + 1, [gap])), version: 1);
         }
 
         private Task CleanAsync(string configs)

@@ -28,7 +28,7 @@ public sealed class LagTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Equal("2 1 0 0", await MessagesAsync(scene, 0, 2, 3, 4));
 
         await log.MarkAsync(Txn.Of(3), commit: true);
-        await scene.Led.Kafka.DeleteMessagesAsync(2, default);
+        await scene.Led.Partition!.Kafka.DeleteMessagesAsync(2, default);
         Assert.Equal("2 2 1 0", await MessagesAsync(scene, 0, 2, 3, 506));
     }
 

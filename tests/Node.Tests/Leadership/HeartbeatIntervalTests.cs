@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Baton.Node.Leadership;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Baton.Core.Api;
-using Baton.Node.Leadership;
+using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
+using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
@@ -22,7 +23,7 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
         await node.LeadsAsync(_channel, 2);
         await node.AppendAsync(_channel, "after");
 
-        Assert.True(node.Services.GetRequiredService<ChannelTable>().Led(_channel).IsJournalled);
+        Assert.IsType<JournalledWriter>(node.Services.GetRequiredService<ChannelTable>().Led(_channel).Log.Storage);
         Assert.Equal(["before", "after"], await node.TextsAsync(_channel));
         Assert.Equal(2, plane.Joins.Count);
     }
@@ -47,7 +48,7 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
         respond.SetResult();
         await node.LeadsAsync(_channel, 1);
 
-        Assert.True(channels.Led(_channel).IsJournalled);
+        Assert.IsType<JournalledWriter>(channels.Led(_channel).Log.Storage);
     }
 
     [Fact]

@@ -87,7 +87,7 @@ public sealed class LeadershipTests(NodeFixture fixture) : IClassFixture<NodeFix
         Task<AppendResponse> ProduceAsync(TestNode node, int sequence)
         {
             var batch = new KafkaBatch(RecordBatch.Of([new KafkaRecord(0, 1, null, null, [])]), 1, new KafkaStamp(7, 0, sequence));
-            return node.Services.GetRequiredService<ChannelTable>().Led(channel).AppendKafkaAsync(new([]) { Kafka = batch }, batch);
+            return node.Services.GetRequiredService<ChannelTable>().Partition(channel).AppendAsync(new([]) { Kafka = batch });
         }
     }
 

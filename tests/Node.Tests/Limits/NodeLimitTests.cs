@@ -8,9 +8,9 @@ using Baton.Core.Users;
 using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
 using Baton.Kafka.Records;
-using Baton.Node.Answers;
 using Baton.Node.Channels;
-using Baton.Node.Kafka;
+using Baton.Node.Hosting.PartitionApi;
+using Baton.Node.Runtime;
 using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
@@ -123,7 +123,7 @@ public sealed class NodeLimitTests(NodeFixture fixture) : IClassFixture<NodeFixt
 
     private static async Task<HttpResponseMessage> OpenTransactionsAsync(TestNode node, int count)
     {
-        while (node.Services.GetRequiredService<ChannelTable>().Led("t-0").OpenTransactions < count - 1)
+        while (node.Services.GetRequiredService<ChannelTable>().Led("t-0").Log.OpenTransactions < count - 1)
         {
             await TestNode.OkAsync<BeginTransactionResponse>(BeginAsync(node));
         }

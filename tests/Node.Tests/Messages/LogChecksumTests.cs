@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Wal;
-using Baton.Node.Messages;
+using Baton.Node.Readers;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Tests.Messages;

@@ -5,7 +5,7 @@ using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
-using Baton.Node.Messages;
+using Baton.Node.Readers;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Tests.Messages;

@@ -1,5 +1,5 @@
 using Baton.Core.Wal;
-using Baton.Node.Messages;
+using Baton.Node.Readers;
 using Baton.Storage.Wal;
 
 namespace Baton.Node.Tests.Messages;

@@ -3,7 +3,8 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
+using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

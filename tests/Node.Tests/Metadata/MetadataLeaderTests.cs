@@ -3,7 +3,6 @@ using Baton.Core.Audit;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Node.Cluster;
-using Baton.Node.Metadata;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
@@ -28,10 +29,10 @@ public sealed class MetadataTakeoverTests(NodeFixture fixture) : IClassFixture<N
         await scene.KnownByAllAsync();
         var led = Led()!;
         await led.Snapshots.WriteAsync(default);
-        var written = new List<AppendResponse>();
+        var written = new List<MetadataAppend>();
         for (var i = 0; i < 500; i++)
         {
-            written.Add(await CreateAsync(led, i));
+            written.Add(await CreateAsync(scene.Leader, i));
         }
 
         await scene.EqualAsync();
@@ -58,8 +59,8 @@ public sealed class MetadataTakeoverTests(NodeFixture fixture) : IClassFixture<N
         var blocks = Array.ConvertAll(calls.Sizes(LogCallKind.Read), bytes => bytes / blockBytes);
         Assert.InRange(isTrusted ? blocks.Sum() : blocks.Max(), 0, 50);
         Assert.Equal(!isTrusted, calls.Done.Any(c => c is { Kind: LogCallKind.Read, IsSegment: false }));
-        Assert.Equal(written[7].LastLsn, (await CreateAsync(Led()!, 7)).LastLsn);
-        await CreateAsync(Led()!, 500);
+        Assert.Equal(written[7].LastLsn, (await CreateAsync(scene.Leader, 7)).LastLsn);
+        await CreateAsync(scene.Leader, 500);
 
         // A starting node loads what a resumed leader has written.
         await Led()!.Snapshots.WriteAsync(default);
@@ -70,6 +71,6 @@ public sealed class MetadataTakeoverTests(NodeFixture fixture) : IClassFixture<N
         LedChannel? Led() => scene.Leader.Services.GetRequiredService<ChannelTable>().Find(MetadataChannel.Name);
     }
 
-    private static Task<AppendResponse> CreateAsync(LedChannel led, int n) =>
-        led.CommandAsync([new CreateConsumerGroup($"g{n:000}")], new ProducerStamp($"p{n:000}", 1));
+    private static Task<MetadataAppend> CreateAsync(TestNode leader, int n) =>
+        leader.Coordinator().StoreAsync([new CreateConsumerGroup($"g{n:000}")], new ProducerStamp($"p{n:000}", 1));
 }

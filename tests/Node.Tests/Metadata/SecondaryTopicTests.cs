@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

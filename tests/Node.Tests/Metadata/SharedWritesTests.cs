@@ -1,11 +1,9 @@
-using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Channels;
-using Baton.Node.Groups;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination;
+using Baton.Node.Coordination.Store;
 using Baton.Node.Tests.Groups;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
@@ -23,7 +21,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private TestProducer Client => new(() => _scene.Leader);
 
-    private LedChannel Led => _scene.Leader.Services.GetRequiredService<ChannelTable>().Led(MetadataChannel.Name);
+    private Coordinator Coordinator => _scene.Leader.Coordinator();
 
     private MetadataState Durable => _scene.Leader.Services.GetRequiredService<MetadataCopy>().State;
 
@@ -49,7 +47,8 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
         var held = _calls.HoldAppends(when: () => Durable.Transactions.ById.Values.Any(t => t.NeedsMarkers));
 
         Assert.Equal(KafkaError.None, await producer.EndAsync(commit: true));
-        await Eventually.HoldsAsync(() => Led.Metadata!.HasQueuedCompletion, "the markers are written");
+        await Eventually.HoldsAsync(
+            () => Durable.Transactions.ById.Keys.Any(Coordinator.Transactions.IsComplete), "the markers are written");
 
         if (crashes)
         {
@@ -60,13 +59,13 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
         else
         {
             var (offset, next) = (producer.OffsetAsync(), producer.BeginAsync(0));
-            await Eventually.HoldsAsync(() => !Led.Metadata!.Head.Transactions.ById.IsEmpty, "the next one is queued");
+            await Eventually.HoldsAsync(() => !Coordinator.Store.Queued.Transactions.ById.IsEmpty, "the next one is queued");
             held.SetResult();
             Assert.Equal((41, KafkaError.None), await offset);
             await next;
         }
 
-        Assert.Equal(("0:a=1 |1", 2), (await log.ConsumeAsync(), log.Led.LastDurableLsn));
+        Assert.Equal(("0:a=1 |1", 2), (await log.ConsumeAsync(), log.Led.Log.LastDurableLsn));
         Assert.Equal((41, KafkaError.None), await producer.OffsetAsync());
     }
 
@@ -77,7 +76,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
         await producer.EndAsync(commit: true);
         await producer.BeginAsync(0);
         _calls.HoldAppends();
-        await Led.QueueAsync(_ => [new CreateConsumerGroup("other")]);
+        await Coordinator.Store.WriteAsync(MetadataWrite.Of(new CreateConsumerGroup("other")) with { Level = WriteLevel.Queued }, default);
 
         Assert.Equal(KafkaError.None, await producer.AddGroupAsync());
 
@@ -111,8 +110,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
             var before = Durable.Groups;
             var commit = new OffsetCommitRequest(
                 TestProducer.Group, member.Generation, member.MemberId, null, -1, [new(TestProducer.Topic, [new(0, offset, 0, metadata)])]);
-            var response = await _scene.Leader.Services.GetRequiredService<GroupOffsets>()
-                .CommitAsync(Led, commit, new ProducerStamp("connection", sequence), default);
+            var response = (OffsetCommitResponse)await _scene.Leader.HandleAsync(commit, new() { Producer = new("connection", sequence) });
             Assert.Equal(KafkaError.None, response.Topics[0].Partitions[0].Error);
             return !ReferenceEquals(before, Durable.Groups);
         }
@@ -123,14 +121,14 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
     {
         string[] groups = [.. Enumerable.Range(0, 2_500).Select(i => $"g{i}")];
 
-        await QueuesAsync(() => Led.MirrorCommandsAsync(groups.Select(g => new CreateConsumerGroup(g)), version: 0), left: 2_500);
+        await QueuesAsync(() => Coordinator.Mirrored.WriteAsync(groups.Select(g => new CreateConsumerGroup(g)), version: 0), left: 2_500);
         await QueuesAsync(
             () => Client.CallAsync<DeleteGroupsResponse>("groups/delete", new DeleteGroupsRequest([.. groups[..100], "g0"])), left: 2_400);
 
         async Task QueuesAsync(Func<Task> writeAsync, int left)
         {
             var (held, writing) = (_calls.HoldAppends(), writeAsync());
-            await Eventually.HoldsAsync(() => Led.Metadata!.Head.Groups.Count == left, "all are queued");
+            await Eventually.HoldsAsync(() => Coordinator.Store.Queued.Groups.Count == left, "all are queued");
             Assert.False(writing.IsCompleted);
             held.SetResult();
             await writing;

@@ -4,7 +4,7 @@ using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Node.Channels;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Microsoft.AspNetCore.Builder;

@@ -1,5 +1,5 @@
 using Baton.Core.Cluster;
-using Baton.Node.Channels;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;

@@ -15,7 +15,7 @@ public sealed class FormerPrimarySequenceTests(NodeFixture fixture) : IClassFixt
         var atB = await TestProducer.PartitionAsync(pair.B, 0);
         var producer = await TestProducer.IssueIdAsync(pair.A.Leader);
         Assert.Null(await atA.ProduceAsync(producer, sequence: 0));
-        await Eventually.HoldsAsync(() => atA.Led.Secondaries.AckedLsn >= 1, "b has the batch");
+        await Eventually.HoldsAsync(() => atA.Led.Mirror.Secondaries.AckedLsn >= 1, "b has the batch");
         await pair.ServeAsync(pair.A, maxLagMs: 0);
         await Eventually.HoldsAsync(
             async () => await atA.ProduceAsync(producer, sequence: 2) == nameof(ApiErrorCode.OutOfOrderSequence), "a reports the gap");
@@ -24,11 +24,11 @@ public sealed class FormerPrimarySequenceTests(NodeFixture fixture) : IClassFixt
         Assert.Null(await atB.ProduceAsync(producer, sequence: 1));
 
         // Fetches that b sent before its promotion arrive late, as at a node that was frozen.
-        var (produced, last) = (atA.ProduceAsync(producer, sequence: 2), atA.Led.Secondaries.Of("b")!);
+        var (produced, last) = (atA.ProduceAsync(producer, sequence: 2), atA.Led.Mirror.Secondaries.Of("b")!);
         await Eventually.HoldsAsync(
             () =>
             {
-                atA.Led.Secondaries.Acked("b", last.Lsn, last.Version);
+                atA.Led.Mirror.Secondaries.Acked("b", last.Lsn, last.Version);
                 return produced.IsCompleted;
             },
             "a responds");

@@ -40,9 +40,9 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         await _pair.ServeAsync(_pair.A, maxLagMs: 0);
         await PromoteAsync(_pair.B);
-        await Assert.ThrowsAsync<ApiException>(() => _atA.Led.AppendAsync(new AppendRequest([new MessageBody([1])])));
-        var poll = _atA.Led.Reads.ReadAsync(2, 10, TimeSpan.FromMilliseconds(LongMs), Isolation.All, false, false, default);
-        await Eventually.HoldsAsync(() => _atA.Led.Reads.Waiting == 1, "the reader waits");
+        await Assert.ThrowsAsync<ApiException>(() => _atA.Led.PChannel!.AppendAsync(new AppendRequest([new MessageBody([1])])));
+        var poll = _atA.Led.PChannel!.Reads.ReadAsync(2, 10, TimeSpan.FromMilliseconds(LongMs), Isolation.All, false, false, default);
+        await Eventually.HoldsAsync(() => _atA.Led.PChannel!.Reads.Waiting == 1, "the reader waits");
 
         await _pair.FollowAsync(_pair.A);
 
@@ -101,7 +101,7 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await TellAsync(_pair.A, s => s with { Source = "b", HandedOver = true });
         Assert.Equal("kept", await _atA.ReadAsync());
         await _pair.FollowAsync(_pair.A);
-        Assert.Null(_atA.Led.Visible.Limits());
+        Assert.Null(_atA.Led.Partition!.Visible.Limits());
 
         await PromoteAsync(_pair.A);
 
@@ -112,12 +112,12 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
     {
         foreach (var isolation in new[] { Isolation.All, Isolation.Committed })
         {
-            await FailsAsync(log.Led.Kafka.FetchAsync(1, int.MaxValue, isolation, default));
-            await FailsAsync(log.Led.Kafka.FirstAtAsync(0, isolation, null, default));
-            await FailsAsync(log.Led.Reads.ReadAsync(1, 10, TimeSpan.Zero, isolation, false, false, default));
+            await FailsAsync(log.Led.Partition!.Kafka.FetchAsync(1, int.MaxValue, isolation, default));
+            await FailsAsync(log.Led.Partition!.Kafka.FirstAtAsync(0, isolation, null, default));
+            await FailsAsync(log.Led.PChannel!.Reads.ReadAsync(1, 10, TimeSpan.Zero, isolation, false, false, default));
         }
 
-        await FailsAsync(log.Led.Kafka.EndsAsync(default));
+        await FailsAsync(log.Led.Partition!.Kafka.EndsAsync(default));
         Assert.EndsWith("tail", await log.ReadAsync("salvage=true"), StringComparison.Ordinal);
         await TestNode.OkAsync<ChannelChecksum>(log.Leader.Client.GetAsync($"channels/{log.Channel}/checksum"));
 
@@ -139,7 +139,8 @@ public sealed class LostTailTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         Assert.Equal("kept", await log.ReadAsync());
     }
 
-    private Task EqualAsync() => Eventually.HoldsAsync(() => _atA.Led.LastDurableLsn == _atB.Led.LastDurableLsn, "the logs are equal");
+    private Task EqualAsync() =>
+        Eventually.HoldsAsync(() => _atA.Led.Log.LastDurableLsn == _atB.Led.Log.LastDurableLsn, "the logs are equal");
 
     private async Task FailOverAsync()
     {

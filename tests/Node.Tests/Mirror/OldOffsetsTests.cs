@@ -1,10 +1,8 @@
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Channels;
-using Baton.Node.Groups;
+using Baton.Node.Coordination.Store;
 using Baton.Node.Mirror;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
@@ -18,8 +16,6 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
 {
     private PairScene _pair = null!;
     private TestProducer _atA = null!;
-
-    private LedChannel MetadataLog => _pair.A.Leader.Services.GetRequiredService<ChannelTable>().Led(MetadataChannel.Name);
 
     public async Task InitializeAsync()
     {
@@ -60,7 +56,7 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal((1, KafkaError.None), await _atA.OffsetAsync());
 
         await _pair.ServeAsync(_pair.A, maxLagMs: 0);
-        var fetch = _pair.A.Leader.Services.GetRequiredService<GroupOffsets>().FetchAsync(MetadataLog, Request(true), default);
+        var fetch = _pair.A.Leader.HandleAsync(Request(true));
         await _pair.FollowAsync(_pair.A);
 
         await Assert.ThrowsAsync<ApiException>(() => fetch);
@@ -70,13 +66,13 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
     public async Task A_request_for_stable_offsets_ends_the_secondarys_long_poll_and_writes_nothing()
     {
         await _pair.B.LoseAsync("n1", noticed: false);
-        var handler = _pair.A.Leader.Services.GetRequiredService<MetadataHandler>();
+        var handler = _pair.A.Leader.Services.GetRequiredService<MirrorMetadataHandler>();
         var lsn = RoleOf(_pair.A.Leader).Metadata.LastLsn;
         var request = new MirrorMetadataRequest("b", TopicFilter.All, lsn, WaitMs: 600_000);
         var poll = handler.FetchAsync(request, default);
         Assert.False(poll.IsCompleted);
 
-        var confirmed = handler.ConfirmPrimaryAsync(MetadataLog, TimeSpan.Zero);
+        var confirmed = _pair.A.Leader.Coordinator().Store.ReadConfirmedAsync(Confirmation.Primary, default);
 
         Assert.True((await poll).IsEmpty);
         Assert.False(confirmed.IsCompletedSuccessfully);

@@ -1,7 +1,7 @@
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Transactions;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Microsoft.Extensions.DependencyInjection;

@@ -18,7 +18,7 @@ public sealed class ReplicaVoidsTests(NodeFixture fixture) : IClassFixture<NodeF
         var replica = pair.A.Nodes.Single(n => n != atA.Leader);
         await Eventually.HoldsAsync(() => atA.Led.Mirror.CheckRole() is null, "a accepts writes");
         await atA.Leader.AppendAsync(atA.Channel, "kept");
-        await Eventually.HoldsAsync(() => atB.Led.LastDurableLsn == 1, "b has the record");
+        await Eventually.HoldsAsync(() => atB.Led.Log.LastDurableLsn == 1, "b has the record");
         await PromoteAsync(pair.B);
         await atA.Leader.AppendAsync(atA.Channel, "tail");
         await atB.Leader.AppendAsync(atB.Channel, "new");

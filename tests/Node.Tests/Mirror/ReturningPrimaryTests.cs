@@ -1,7 +1,6 @@
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Node.Metadata;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Node.Tests.Mirror.PairScene;

@@ -8,8 +8,9 @@ using Baton.Core.Witness;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
-using Baton.Node.Lag;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
+using Baton.Node.Hosting.Lag;
+using Baton.Node.Hosting.Requests;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
@@ -50,13 +51,13 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await _log.WriteAsync(Txn.Of(1), "a=1");
         await SetAsync(0, SyncPhase.On);
         Ack(1);
-        var marker = _log.Led.WriteMarkerAsync(new(Txn.Of(1).Id, 1, true));
+        var marker = _log.Led.Partition!.Transactions.WriteMarkerAsync(new(Txn.Of(1).Id, 1, true));
         await Task.WhenAll(TimesOutAsync(marker), TimesOutAsync(AppendAsync()));
 
         Assert.Equal(("|0", "0:a=1 |1"), (await _log.ConsumeAsync(), await _log.ConsumeAsync(Isolation.All)));
         Assert.Equal(("", "1"), (await _log.ReadAsync(), await _log.ReadAsync("isolation=all")));
         Assert.Equal((1, -1), (await _log.OffsetAsync(-1, Isolation.All), await _log.OffsetAsync(2_000, Isolation.All)));
-        await Assert.ThrowsAsync<ApiException>(() => _log.Led.Kafka.DeleteMessagesAsync(4, default));
+        await Assert.ThrowsAsync<ApiException>(() => _log.Led.Partition!.Kafka.DeleteMessagesAsync(4, default));
         var poll = await PollAsync(from: 1);
 
         Ack(2);
@@ -98,7 +99,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Ack(1);
         var fetch = _log.FetchAsync(1, waitMs: LongMs);
 
-        await TimesOutAsync(_log.Led.Kafka.EndsAsync(default));
+        await TimesOutAsync(_log.Led.Partition!.Kafka.EndsAsync(default));
         await TestNode.ProblemAsync(_log.Leader.Client.GetAsync($"channels/{_log.Channel}/messages"), ApiErrorCode.Unavailable);
         Assert.Equal("1 2", await _log.ReadAsync("salvage=true"));
         Ack(2);
@@ -125,7 +126,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
 
         Assert.Equal((2 * SmallGap.Span) - 2 + SmallGapBound.JumpLsns, written.FirstLsn);
         Assert.False(Baton.Kafka.Records.RecordBatch.First((await _log.FetchAsync(0, maxBytes: 1)).Batches).IsControl);
-        var (lag, _) = (await new TailReader(_log.Led).MeasureAsync([(2 * SmallGap.Span) - 2], _time, default))[0];
+        var (lag, _) = (await new TailReader(_log.Led.Partition!).MeasureAsync([(2 * SmallGap.Span) - 2], _time, default))[0];
         Assert.Equal(3, lag);
     }
 
@@ -137,7 +138,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
 
         await TestNode.ProblemAsync(CatalogueScene.SendAsync(_scene.Leader, create), ApiErrorCode.Unavailable);
         Assert.Equal(0, (await CatalogueScene.ReadAsync(_scene.Leader, "topics")).MirroredLsn);
-        MetadataLog.Secondaries.Acked(Secondary, long.MaxValue, _version);
+        MetadataLog.Mirror.Secondaries.Acked(Secondary, long.MaxValue, _version);
 
         await TestNode.ProblemAsync(CatalogueScene.SendAsync(_scene.Leader, create), ApiErrorCode.Conflict);
     }
@@ -147,7 +148,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     {
         await SetAsync(LimitMs, SyncPhase.Off);
         Ack((await AppendAsync()).LastLsn);
-        MetadataLog.Secondaries.Acked(Secondary, long.MaxValue, _version);
+        MetadataLog.Mirror.Secondaries.Acked(Secondary, long.MaxValue, _version);
 
         _time.Skip(TimeSpan.FromMilliseconds(2 * LimitMs));
 
@@ -166,7 +167,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         await SetAsync(LimitMs, SyncPhase.Off);
         await AppendAsync();
         _time.Skip(TimeSpan.FromMilliseconds(2 * LimitMs));
-        _log.Led.Secondaries.Acked(Secondary, 1, _version, cut: new(0, 0));
+        _log.Led.Mirror.Secondaries.Acked(Secondary, 1, _version, cut: new(0, 0));
         await TimesOutAsync(AppendAsync());
 
         await FailOverAsync();
@@ -228,7 +229,8 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         _log = await TestProducer.PartitionAsync(_scene, 0);
         await Eventually.HoldsAsync(() => _log.Led.Mirror.CheckRole() is null, "the next leader knows its role");
         await FillAsync((4 * SmallGap.Span) + SmallGapBound.JumpLsns);
-        Assert.Equal(((4 * SmallGap.Span) + SmallGapBound.JumpLsns, SyncPhase.Unconfirmed), (_log.Led.LastDurableLsn, Role.Sync!.Phase));
+        Assert.Equal(
+            ((4 * SmallGap.Span) + SmallGapBound.JumpLsns, SyncPhase.Unconfirmed), (_log.Led.Log.LastDurableLsn, Role.Sync!.Phase));
     }
 
     [Fact]
@@ -258,26 +260,26 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     private static async Task TimesOutAsync(Task call) =>
         Assert.Equal(ApiErrorCode.Unavailable, (await Assert.ThrowsAsync<ApiException>(() => call)).Error.Code);
 
-    private void Ack(long lsn) => _log.Led.Secondaries.Acked(Secondary, lsn, _version);
+    private void Ack(long lsn) => _log.Led.Mirror.Secondaries.Acked(Secondary, lsn, _version);
 
     private Task<AppendResponse> AppendAsync(int count = 1) =>
-        _log.Led.AppendAsync(new AppendRequest([.. Enumerable.Repeat(new MessageBody("m"u8.ToArray()), count)]));
+        _log.Led.PChannel!.AppendAsync(new AppendRequest([.. Enumerable.Repeat(new MessageBody("m"u8.ToArray()), count)]));
 
     // Batches of one message that span many offsets, as compacted ones do.
     private async Task FillAsync(long lsn)
     {
         var bytes = Retention.TestBatches.Of([new Retention.Message("k", "v", 1_000)]);
-        var request = Node.Kafka.KafkaBodies.Parse(bytes, null, false, 0);
-        while (Math.Min(lsn - _log.Led.LastDurableLsn, Core.Wal.WalRecord.MaxPositions) is > 0 and var count)
+        var request = KafkaBodies.Parse(bytes, null, false, 0);
+        while (Math.Min(lsn - _log.Led.Log.LastDurableLsn, Core.Wal.WalRecord.MaxPositions) is > 0 and var count)
         {
-            await _log.Led.AppendAsync(request with { Kafka = request.Kafka! with { Count = (int)count } });
+            await _log.Led.Partition!.AppendAsync(request with { Kafka = request.Kafka! with { Count = (int)count } });
         }
     }
 
     private async Task<Task<ReadResponse>> PollAsync(long from)
     {
         var poll = _log.Leader.ReadAsync(_log.Channel, from: from, waitMs: LongMs);
-        await Eventually.HoldsAsync(() => _log.Led.Reads.Waiting == 1, "the reader waits");
+        await Eventually.HoldsAsync(() => _log.Led.PChannel!.Reads.Waiting == 1, "the reader waits");
         return poll;
     }
 

@@ -5,7 +5,6 @@ using Baton.Node.Mirror;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
-using Baton.Node.Witness;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Node.Tests.Mirror.PairScene;
@@ -87,16 +86,16 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
     /// <summary>Writes a record that b confirms after <paramref name="latency"/>.</summary>
     private async Task WriteAsync(TimeSpan latency)
     {
-        var (led, lsn) = (_log.Led, _log.Led.LastDurableLsn + 1);
-        Task write = led.AppendAsync(new AppendRequest([new MessageBody([1])]));
-        await Eventually.HoldsAsync(() => led.Reads.ConfirmedLsn == lsn, "the record is durable");
-        var wait = led.Secondaries.ConfirmAsync(lsn, RoleOf(_scene.Leader).Mirror!);
+        var (led, lsn) = (_log.Led, _log.Led.Log.LastDurableLsn + 1);
+        Task write = led.PChannel!.AppendAsync(new AppendRequest([new MessageBody([1])]));
+        await Eventually.HoldsAsync(() => led.Log.ConfirmedLsn == lsn, "the record is durable");
+        var wait = led.Mirror.Secondaries.ConfirmAsync(lsn, RoleOf(_scene.Leader).Mirror!);
         await FetchMetadataAsync();
         _time.Skip(latency);
         await FetchMetadataAsync();
 
         // An empty acknowledgement wakes the write, which then finds its time over.
-        led.Secondaries.Acked("b", lsn - 1, Version);
+        led.Mirror.Secondaries.Acked("b", lsn - 1, Version);
         await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await FetchAsync();
         await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -104,14 +103,14 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
 
     private Task FetchAsync()
     {
-        _log.Led.Secondaries.Acked("b", _log.Led.LastDurableLsn, Version);
+        _log.Led.Mirror.Secondaries.Acked("b", _log.Led.Log.LastDurableLsn, Version);
         return FetchMetadataAsync();
     }
 
     private async Task FetchMetadataAsync()
     {
         var lsn = RoleOf(_scene.Leader).Metadata.LastLsn;
-        await Service<MetadataHandler>().FetchAsync(new("b", TopicFilter.All, lsn) { WitnessUri = Witness.Uri }, default);
+        await Service<MirrorMetadataHandler>().FetchAsync(new("b", TopicFilter.All, lsn) { WitnessUri = Witness.Uri }, default);
     }
 
     // A report without a loss has the date of its sample.

@@ -7,7 +7,7 @@ using Baton.Core.Replication;
 using Baton.Core.Users;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
@@ -176,10 +176,11 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
 
     private LedChannel? AtB(string channel) => _b.Leader.Services.GetRequiredService<ChannelTable>().Find(channel);
 
-    private Task CopiedAsync(long lsn) => Eventually.HoldsAsync(() => AtB("t-0")?.LastDurableLsn == lsn, "b has the record");
+    private Task CopiedAsync(long lsn) => Eventually.HoldsAsync(() => AtB("t-0")?.Log.LastDurableLsn == lsn, "b has the record");
 
     private Task RejectsSourceAsync(string reason) => Eventually.HoldsAsync(
-        () => AtB(MetadataChannel.Name)?.Copy.LinkTo("a").Problem?.Contains(reason, StringComparison.Ordinal) == true, "b rejects a");
+        () => AtB(MetadataChannel.Name)?.Mirror.Copy.LinkTo("a").Problem?.Contains(reason, StringComparison.Ordinal) == true,
+        "b rejects a");
 
     private Task<CatalogueScene> StartAsync(string clusterId) =>
         CatalogueScene.StartAsync(fixture, nodes: 1, ("Cluster:Id", clusterId), ("Cluster:ReplicationSecret", Token));

@@ -7,9 +7,10 @@ using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
 using Baton.Edge.Peers;
 using Baton.Edge.Tls;
-using Baton.Node.Cdc;
-using Baton.Node.Mirror;
-using Baton.Node.Settings;
+using Baton.Node.Cluster;
+using Baton.Node.Hosting;
+using Baton.Node.PChannels.Cdc;
+using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Time.Testing;
 
@@ -33,7 +34,7 @@ public sealed class PeerTests : IDisposable
     public PeerTests()
     {
         var services = new ServiceCollection();
-        NodeApplication.AddServices(services);
+        NodeServices.Add(services);
         services.AddSingleton(TlsTrust.Public).AddSingleton<ITransport>(_network).AddKeyedSingleton<TimeProvider>(MachineTime.Key, _time);
         services.Configure<NodeSettings>(node => node.Id = "node-1");
         services.Configure<ClusterSettings>(cluster => (cluster.Id, cluster.Secret) = ("a", Secret));

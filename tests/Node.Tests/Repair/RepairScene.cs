@@ -88,7 +88,7 @@ internal sealed class RepairScene : IAsyncDisposable
 
     public Task FollowsAsync(string channel) => Eventually.HoldsAsync(
         async () => await Other.StatusAsync(channel) is { Following: FollowState.Following } status
-            && (status.Term, status.LastLsn) == (_terms[channel], Channels.Led(channel).LastDurableLsn),
+            && (status.Term, status.LastLsn) == (_terms[channel], Channels.Led(channel).Log.LastDurableLsn),
         $"the replica of {channel} has caught up");
 
     public Task<RepairView> ScanAsync(string id) => RunAsync(Leader, new RepairRequest(id, Scan: [.. _terms.Keys]));
@@ -127,7 +127,7 @@ internal sealed class RepairScene : IAsyncDisposable
             async () =>
             {
                 _time.Pass(TimeSpan.FromMilliseconds(100));
-                await Channels.Led(channel).Cleanup.RunAsync(() => TopicPolicy.Of(config, TopicDefaults.Standard), default);
+                await Channels.Led(channel).Partition!.Cleanup.RunAsync(() => TopicPolicy.Of(config, TopicDefaults.Standard), default);
                 return (await Storage.ReadManifestAsync(channel, default))!.Manifest is { Compacted: not null, FirstLsn: > 1 };
             },
             "the log is compacted");

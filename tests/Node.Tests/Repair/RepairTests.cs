@@ -2,7 +2,7 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Repair;
 using Baton.Node.Channels;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Repair;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Node.Replicas;
-using Baton.Node.Replicas.Feed;
+using Baton.Node.Log.Feed;
 using Baton.Storage.Wal;
 using Baton.Testing;
 

@@ -3,7 +3,7 @@ using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Wal;
-using Baton.Node.Compat;
+using Baton.Node.Hosting.Compat;
 using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Replicas;

@@ -1,4 +1,4 @@
-using Baton.Node.Replicas;
+using Baton.Node.Log.Feed;
 
 namespace Baton.Node.Tests.Replicas;
 

@@ -1,8 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Chaos.Network;
+using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
-using Baton.Node.Replicas.Feed;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;

@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Node.Compat;
+using Baton.Node.Hosting.Compat;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 

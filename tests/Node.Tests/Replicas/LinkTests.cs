@@ -4,7 +4,8 @@ using Baton.Core.Cluster;
 using Baton.DevHost.Chaos.Network;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
-using Baton.Node.Compat;
+using Baton.Node.Hosting.Compat;
+using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
@@ -166,7 +167,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         calls.HoldsAppends = true;
         var appends = AppendAsync(leader, channels, "a");
         var table = leader.Services.GetRequiredService<ChannelTable>();
-        await Eventually.HoldsAsync(() => channels.All(c => table.Led(c).QueuedBytes > 0), "all are queued");
+        await Eventually.HoldsAsync(() => channels.All(c => table.Led(c).Log.Storage.QueuedBytes > 0), "all are queued");
         calls.Released.SetResult();
         await appends;
         await Eventually.HoldsAsync(() => channels.All(c => table.Led(c).Replicas.Status() is [{ FlushedLsn: 1 }]), "all have reported");

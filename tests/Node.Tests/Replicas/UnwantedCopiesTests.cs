@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Replication;
-using Baton.Node.Replicas;
+using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 

@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using Baton.Core.Api;
 using Baton.Core.Frames;
 using Baton.Core.Replication;
-using Baton.Node.Replication;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;

@@ -4,7 +4,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Node.Channels;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
@@ -81,7 +81,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Null(await _first.ProduceAsync(producer, sequence));
         Assert.Null(await _first.ProduceAsync(producer, sequence));
 
-        Assert.Equal(lastLsn, _first.Led.LastDurableLsn);
+        Assert.Equal(lastLsn, _first.Led.Log.LastDurableLsn);
     }
 
     [Fact]
@@ -143,11 +143,11 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         await WriteAsync(new CreateTopic("brief", 1, 1, new Dictionary<string, string>(StringComparer.Ordinal) { ["retention.ms"] = "1" }));
         await Leader.AppendAsync("brief-0", "gone");
         _time.Advance(TimeSpan.FromDays(6));
-        await Eventually.HoldsAsync(() => Channels.Find("brief-0")?.StartLsn > 1, "retention has run");
+        await Eventually.HoldsAsync(() => Channels.Find("brief-0")?.Log.StartLsn > 1, "retention has run");
         Assert.Equal(["one", "two"], await Leader.TextsAsync(Channel));
 
         _time.Advance(TimeSpan.FromDays(2));
-        await Eventually.HoldsAsync(() => Channels.Find(Channel)?.StartLsn > 2, "the restored records expire");
+        await Eventually.HoldsAsync(() => Channels.Find(Channel)?.Log.StartLsn > 2, "the restored records expire");
     }
 
     [Theory]

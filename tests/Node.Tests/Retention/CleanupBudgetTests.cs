@@ -1,4 +1,4 @@
-using Baton.Node.Retention;
+using Baton.Node.Partitions;
 
 namespace Baton.Node.Tests.Retention;
 

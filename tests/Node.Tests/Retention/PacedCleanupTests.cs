@@ -1,6 +1,6 @@
 using Baton.Core.Metadata;
 using Baton.Node.Channels;
-using Baton.Node.Retention;
+using Baton.Node.Partitions;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Microsoft.Extensions.DependencyInjection;
@@ -23,10 +23,10 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         await CheckAsync(scene, seconds: 2);
         Assert.Equal(2, await scene.StartOffsetAsync());
         await scene.ProduceAsync(new Message("k", "secret"));
-        await scene.Led.Kafka.DeleteMessagesAsync(beforeLsn: 4, default);
+        await scene.Led.Partition!.Kafka.DeleteMessagesAsync(beforeLsn: 4, default);
 
         Assert.Equal(0, scene.Calls.Writes);
-        Assert.NotNull(scene.Led.Cleanup.Waiting);
+        Assert.NotNull(scene.Led.Partition!.Cleanup.Waiting);
         await scene.FailOverAsync();
         Assert.Equal(3, await scene.StartOffsetAsync());
         await scene.CleanAsync();
@@ -48,7 +48,7 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         await scene.ProduceAsync(new("k", "3"), new("k", "4"));
         await CheckAsync(scene, seconds: 2);
         await CheckAsync(scene, seconds: 0);
-        Assert.Equal(CleanupBudget.RunWrites, scene.Led.Cleanup.Waiting?.Writes);
+        Assert.Equal(CleanupBudget.RunWrites, scene.Led.Partition!.Cleanup.Waiting?.Writes);
         scene.Calls.Reset();
 
         await scene.CleanAsync();
@@ -56,7 +56,7 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
 
         // One is left for the flush of what a producer appends meanwhile.
         Assert.InRange(scene.Calls.Writes, 1, CleanupBudget.RunWrites - 1);
-        Assert.Null(scene.Led.Cleanup.Waiting);
+        Assert.Null(scene.Led.Partition!.Cleanup.Waiting);
     }
 
     [Fact]
@@ -66,9 +66,9 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         scene.Configure("cleanup.policy=compact segment.ms=1 max.compaction.lag.ms=3600000");
         await scene.ProduceAsync(new("k", "1"), new("k", "2"));
         await CheckAsync(scene, seconds: 1);
-        await scene.Led.Cleanup.RunAsync(() => null, default);
+        await scene.Led.Partition!.Cleanup.RunAsync(() => null, default);
         await CheckAsync(scene, seconds: 1_800);
-        Assert.True(scene.Led.Cleanup.Waiting is { Waited.TotalSeconds: >= 1_800, Bytes: > 0 });
+        Assert.True(scene.Led.Partition!.Cleanup.Waiting is { Waited.TotalSeconds: >= 1_800, Bytes: > 0 });
         Assert.Equal(2, (await scene.ConsumeAsync()).Count);
 
         await CheckAsync(scene, seconds: 1_800);
@@ -87,14 +87,14 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         var channels = scene.Leader.Services.GetRequiredService<ChannelTable>();
 
         await Eventually.HoldsAsync(
-            () => channels.Held().Count(c => c.Cleanup.Compaction.ThroughLsn > 0) >= 8
-                && channels.Held().Any(c => c.Cleanup.Waiting is { Waited.TotalMilliseconds: > 100 }),
+            () => channels.Partitions().Count(c => c.Cleanup.Compaction.ThroughLsn > 0) >= 8
+                && channels.Partitions().Any(c => c.Cleanup.Waiting is { Waited.TotalMilliseconds: > 100 }),
             "some partitions are compacted, and others have waited for several checks");
     }
 
     private static Task CheckAsync(PartitionScene scene, int seconds)
     {
         scene.Time.Pass(TimeSpan.FromSeconds(seconds));
-        return scene.Led.Cleanup.CheckAsync(() => scene.Policy, CancellationToken.None);
+        return scene.Led.Partition!.Cleanup.CheckAsync(() => scene.Policy, CancellationToken.None);
     }
 }

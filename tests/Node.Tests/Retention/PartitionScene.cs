@@ -6,7 +6,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Topics;
 using Baton.Node.Channels;
-using Baton.Node.Settings;
+using Baton.Node.Runtime.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Baton.Testing;
@@ -86,7 +86,7 @@ internal sealed class PartitionScene : IAsyncDisposable
         var channels = Leader.Services.GetRequiredService<ChannelTable>();
         await Task.WhenAll(channels.Held().Where(led => led.Name != Channel).Select(led => channels.CloseAsync(led.Name, led.Term)));
         await TestNode.OkAsync<ChannelStatus>(Leader.PostAsync($"channels/{Channel}/open", new OpenChannelRequest(_term), Leader.Control));
-        await Eventually.HoldsAsync(() => Led.Cleanup.IsReady, "the leader's segment is listed");
+        await Eventually.HoldsAsync(() => Led.Partition!.Cleanup.IsReady, "the leader's segment is listed");
     }
 
     /// <summary>Starts a third node, with a replica of the log.</summary>
@@ -108,7 +108,7 @@ internal sealed class PartitionScene : IAsyncDisposable
     /// <summary>A term for somebody else to open the log with.</summary>
     public long SkipTerms() => _term += 2;
 
-    public Task CleanAsync() => Led.Cleanup.RunAsync(() => Policy, CancellationToken.None);
+    public Task CleanAsync() => Led.Partition!.Cleanup.RunAsync(() => Policy, CancellationToken.None);
 
     public Task<AppendResponse> ProduceAsync(params Message[] messages) => ProduceAsync(TestBatches.Of(messages));
 

@@ -1,14 +1,12 @@
 using System.Text;
 using Baton.Core.Api;
-using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Topics;
 using Baton.Core.Transactions;
 using Baton.Kafka;
-using Baton.Node.Channels;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
@@ -64,18 +62,18 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         Assert.Equal("1 2 3", await SalvageAsync(_atA));
 
         var lsn = (await _b.Leader.AppendAsync(_atB.Channel, "new")).LastLsn;
-        await _atB.Led.Kafka.MoveStartAsync(lsn, default);
+        await _atB.Led.Partition!.Kafka.MoveStartAsync(lsn, default);
         await FailBackAsync();
-        await Eventually.HoldsAsync(() => _atA.Led.StartLsn == lsn, "a starts where b does");
+        await Eventually.HoldsAsync(() => _atA.Led.Log.StartLsn == lsn, "a starts where b does");
         await CleanAsync(_atA, policy);
-        await _atB.Led.Kafka.MoveStartAsync(lsn + 1, default);
-        await Eventually.HoldsAsync(() => _atA.Led.StartLsn > lsn, "a has no message left");
+        await _atB.Led.Partition!.Kafka.MoveStartAsync(lsn + 1, default);
+        await Eventually.HoldsAsync(() => _atA.Led.Log.StartLsn > lsn, "a has no message left");
         await CleanAsync(_atA, "delete");
         Assert.Equal("1 2 3", await SalvageAsync(_atA));
 
         _time.Advance(TimeSpan.FromDays(7));
         await CleanAsync(_atA, "delete");
-        Assert.Equal(("", lsn + 1), (await SalvageAsync(_atA), _atA.Led.FirstLsn));
+        Assert.Equal(("", lsn + 1), (await SalvageAsync(_atA), _atA.Led.Log.FirstLsn));
     }
 
     [Theory]
@@ -90,10 +88,10 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         // The pause keeps the coordinator from writing the marker.
         await TellAsync(_a, 2, AsPrimary with { HandingOverTo = "b" });
         var decision = new PutTransaction(Role(_a).Metadata.Transactions.ById[txn.Id] with { Phase = TransactionPhase.Committing });
-        await _a.Leader.Services.GetRequiredService<ChannelTable>().Led(MetadataChannel.Name).MirrorCommandsAsync([decision], version: 2);
+        await _a.Leader.Coordinator().Mirrored.WriteAsync([decision], version: 2);
         await (hasArrived ? PromoteAsync() : Task.CompletedTask);
         await SupersedeAsync();
-        Assert.Equal((listed, 2), (await SalvageAsync(_atA), _atA.Led.LastDurableLsn));
+        Assert.Equal((listed, 2), (await SalvageAsync(_atA), _atA.Led.Log.LastDurableLsn));
 
         await FailBackAsync();
         Assert.Equal((listed, hasArrived ? "1 2" : ""), (await SalvageAsync(_atA), await _atB.ReadAsync()));
@@ -134,7 +132,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
         Assert.Empty(Role(_a).Metadata.Retired);
         _time.Advance(TimeSpan.FromHours(25));
-        await Eventually.HoldsAsync(() => _atB.Led.Mirror.NeededFromLsn() > _atB.Led.LastDurableLsn, "a has acknowledged all");
+        await Eventually.HoldsAsync(() => _atB.Led.Mirror.NeededFromLsn() > _atB.Led.Log.LastDurableLsn, "a has acknowledged all");
         await CleanAsync(_atB, "compact");
         Assert.NotEqual(0, _atB.Led.Mirror.RemovedTombstoneLsn);
     }
@@ -178,7 +176,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     }
 
     private Task CaughtUpAsync() => Eventually.HoldsAsync(
-        () => _atA.Led.LastDurableLsn == _atB.Led.LastDurableLsn
+        () => _atA.Led.Log.LastDurableLsn == _atB.Led.Log.LastDurableLsn
             && (Role(_a).Metadata.Transactions, Role(_b).Metadata.Transactions) is var (a, b)
             && a.KnownId == b.KnownId && a.ById.Values.SequenceEqual(b.ById.Values),
         "both have the same records and transactions");
@@ -189,7 +187,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         await TellAsync(_b, 2, new(TopicFilter.All, null, []) { PrimarySince = 2 });
         await Eventually.HoldsAsync(
             async () => Role(_b).Metadata.Transactions is { Recovery: { Epoch: 1, IsDone: true }, ById.IsEmpty: true }
-                && await _atB.Led.LockedAsync(() => _atB.Led is { OpenTransactions: 0, Tail.IsCompleted: true }),
+                && await _atB.Led.Log.LockedAsync(() => _atB.Led is { Log.OpenTransactions: 0, Log.Tail.IsCompleted: true }),
             "b has ended every transaction");
     }
 
@@ -209,8 +207,8 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         return Eventually.HoldsAsync(
             async () =>
             {
-                await log.Led.Cleanup.RunAsync(() => policy, default);
-                return !policy.Compacts || log.Led.LastCompacted?.LastLsn == log.Led.LastDurableLsn;
+                await log.Led.Partition!.Cleanup.RunAsync(() => policy, default);
+                return !policy.Compacts || log.Led.Log.Storage.Manifest.Compacted?.Segments[^1].LastLsn == log.Led.Log.LastDurableLsn;
             },
             "the log is compacted");
     }

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Baton.DevHost.Processes;
 using Baton.Edge.Settings;
-using Baton.Node.Settings;
+using Baton.Node.Runtime.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -4,7 +4,7 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Channels;
 using Baton.Core.Producers;
 using Baton.Core.Wal;
-using Baton.Node.Channels;
+using Baton.Node.Channels.Recovery;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 

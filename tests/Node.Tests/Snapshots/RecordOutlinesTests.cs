@@ -1,5 +1,5 @@
 using Baton.Core.Wal;
-using Baton.Node.Channels;
+using Baton.Node.Channels.Recovery;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;

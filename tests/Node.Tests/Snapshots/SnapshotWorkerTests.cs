@@ -1,5 +1,5 @@
-using Baton.Node.Channels;
-using Baton.Node.Status;
+using Baton.Node.Channels.Recovery;
+using Baton.Node.Runtime.Metrics;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
 using Baton.Testing;

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Node.Channels;
+using Baton.Node.Hosting.Status;
 using Baton.Node.Replicas;
-using Baton.Node.Status;
 using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,10 +20,10 @@ public sealed class ChannelStatusTests(NodeFixture fixture) : IClassFixture<Node
         var led = channels.Led(channel);
 
         // The request finds the channel, and then waits for its lock.
-        var (status, closing) = await led.LockedAsync(() =>
+        var (status, closing) = await led.Log.LockedAsync(() =>
         {
             var started = (StatusEndpoints.StatusAsync(channel, channels, replicas), channels.CloseAsync(channel, 1));
-            Assert.True(SpinWait.SpinUntil(() => led.Ended, TimeSpan.FromMinutes(1)));
+            Assert.True(SpinWait.SpinUntil(() => led.Log.Ended, TimeSpan.FromMinutes(1)));
             return started;
         });
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Baton.Core.Cluster;
 using Baton.Edge.Metrics;
-using Baton.Node.Status;
+using Baton.Node.Runtime.Metrics;
 
 namespace Baton.Node.Tests.Status;
 

@@ -1,5 +1,5 @@
 using Baton.Edge.Metrics;
-using Baton.Node.Status;
+using Baton.Node.Runtime.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Status;

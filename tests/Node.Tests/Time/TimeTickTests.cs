@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Time;
+using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Time;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 

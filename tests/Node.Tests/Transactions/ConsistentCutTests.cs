@@ -2,7 +2,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Kafka;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,10 +51,10 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
     public async Task A_promotion_returns_to_the_cut_that_a_stalled_partition_has_held(bool hasNewLeader)
     {
         var stalled = await StallAndCommitAsync();
-        await _atA[_live].Led.Kafka.DeleteMessagesAsync(3, default);
+        await _atA[_live].Led.Partition!.Kafka.DeleteMessagesAsync(3, default);
         await CatalogueScene.WriteAsync(_a.Leader, new CreateTopic("later", 1, 1));
         await Eventually.HoldsAsync(() => OfB.Topics.ContainsKey("later"), "topics do not wait for the cut");
-        await Eventually.HoldsAsync(() => _atA[_live].Led.Secondaries.Of("b")?.Lsn == 6, "b has acknowledged the markers");
+        await Eventually.HoldsAsync(() => _atA[_live].Led.Mirror.Secondaries.Of("b")?.Lsn == 6, "b has acknowledged the markers");
         Assert.Equal((3, 3), (_atA[_live].Led.Mirror.NeededFromLsn(), _atB[_live].Led.Mirror.NeededFromLsn()));
         await LoseAAsync();
         if (hasNewLeader)
@@ -68,10 +68,10 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
 
         await PromoteAsync(stalled);
 
-        await Eventually.HoldsAsync(() => _atB[_live].Led.OpenTransactions == 0, "the reopened transaction is aborted");
+        await Eventually.HoldsAsync(() => _atB[_live].Led.Log.OpenTransactions == 0, "the reopened transaction is aborted");
         Assert.Equal(("1", "1"), (await _atB[_live].ReadAsync(), await _atB[_stalled].ReadAsync()));
         Assert.Equal((1, KafkaError.None), await (_producer with { Node = () => _b.Leader }).OffsetAsync());
-        Assert.Equal(new LsnRange(4, 6), Assert.Single(_atB[_live].Led.Voids));
+        Assert.Equal(new LsnRange(4, 6), Assert.Single(_atB[_live].Led.Log.Voids));
         Assert.Equal(0, OfB.Transactions.Recovery.TornCount);
     }
 
@@ -91,11 +91,11 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
     public async Task The_cut_and_the_start_go_on_when_the_stalled_partition_is_back()
     {
         var stalled = await StallAndCommitAsync();
-        await _atA[_live].Led.Kafka.DeleteMessagesAsync(3, default);
+        await _atA[_live].Led.Partition!.Kafka.DeleteMessagesAsync(3, default);
 
         await _b.AddAsync(stalled, Of("b"));
 
-        await Eventually.HoldsAsync(() => _atB[_live].Led is { StartLsn: 3 } led && led.Cut.Bounds() is null, "b has caught up");
+        await Eventually.HoldsAsync(() => _atB[_live].Led is { Log.StartLsn: 3 } led && led.Mirror.Cut.Bounds() is null, "b has caught up");
         Assert.Equal(4, OfB.Groups.Values.Single().OffsetOf(TestProducer.Topic, 0)!.Offset);
     }
 
@@ -112,7 +112,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         var atB = _producer with { Node = () => _b.Leader };
         Assert.Equal(KafkaError.None, await atB.EndAsync(commit: true));
         await atB.ReachesAsync("CompleteCommit");
-        Assert.Equal(("1 2", (2 * SmallGap.Span) + 1), (await _atB[_live].ReadAsync(), _atB[_live].Led.LastDurableLsn));
+        Assert.Equal(("1 2", (2 * SmallGap.Span) + 1), (await _atB[_live].ReadAsync(), _atB[_live].Led.Log.LastDurableLsn));
     }
 
     private static (string, string)[] Of(string clusterId) => [("Cluster:Id", clusterId), ("Cluster:ReplicationSecret", Token)];
@@ -139,7 +139,7 @@ public sealed class ConsistentCutTests(NodeFixture fixture) : IClassFixture<Node
         await _b.LoseAsync(stalled, noticed: false);
         await CommitAsync(2);
         await CommitAsync(3);
-        await Eventually.HoldsAsync(() => _atB[_live].Led.LastDurableLsn == 6, "one partition has both commits");
+        await Eventually.HoldsAsync(() => _atB[_live].Led.Log.LastDurableLsn == 6, "one partition has both commits");
         return stalled;
     }
 

@@ -5,11 +5,10 @@ using Baton.Core.Transactions;
 using Baton.Edge.Links;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Channels;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Transactions;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Node.Transactions;
 using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -152,8 +151,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         var txn = await (await StartAsync()).BeginAsync(0, 1);
         await _logs[0].WriteAsync(txn, "a=x");
 
-        await _scene.Leader.Services.GetRequiredService<ChannelTable>().Led(MetadataChannel.Name)
-            .DecideAsync(_ => [new DeleteTransaction(txn.Id)]);
+        await _scene.Leader.Coordinator().StoreAsync([new DeleteTransaction(txn.Id)]);
 
         await Eventually.HoldsAsync(async () => await _logs[0].OffsetAsync(-1, Isolation.Committed) == 2, "it is aborted");
         Assert.Equal("|2", await _logs[0].ConsumeAsync());

@@ -4,7 +4,7 @@ using Baton.Core.Channels;
 using Baton.Core.Mirror;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
-using Baton.Node.Compaction;
+using Baton.Node.Partitions.Compaction;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal;
@@ -154,7 +154,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         await _log.WriteAsync(Txn.Of(1), "a=1 a=2");
         await _log.WriteAsync(Txn.Of(1), "a=3");
 
-        await _scene.Led.Kafka.DeleteMessagesAsync(beforeLsn: 2, default);
+        await _scene.Led.Partition!.Kafka.DeleteMessagesAsync(beforeLsn: 2, default);
         await CleanAsync();
         await _scene.FailOverAsync();
 
@@ -177,7 +177,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
         return types;
     }
 
-    private Task<List<WalRecordType>> ReplayAsync() => ReplayAsync(_scene.Led.Reads.RecordsAsync(1, _scene.Led.LastDurableLsn, default));
+    private Task<List<WalRecordType>> ReplayAsync() => ReplayAsync(_scene.Led.Log.RecordsAsync(1, _scene.Led.Log.LastDurableLsn, default));
 
     private Task CleanAsync()
     {

@@ -5,7 +5,7 @@ using Baton.Core.Replication;
 using Baton.Core.Topics;
 using Baton.Core.Transactions;
 using Baton.Kafka;
-using Baton.Node.Metadata;
+using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Repair;
@@ -51,7 +51,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         var open = await _producer.BeginAsync(0);
         await _atA.WriteAsync(open, "a=x");
         await Eventually.HoldsAsync(
-            () => _atB.Led.LastDurableLsn == 3 && Copy(_b).State.Transactions.ById.Keys.SequenceEqual([open.Id]),
+            () => _atB.Led.Log.LastDurableLsn == 3 && Copy(_b).State.Transactions.ById.Keys.SequenceEqual([open.Id]),
             "b has everything, and the commit is forgotten");
         Assert.Equal("0:a=1 |1", await _atB.ConsumeAsync());
         var atB = _producer with { Node = () => _b.Leader };
@@ -73,7 +73,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
 
         Tell(_a, 3, new(TopicFilter.All, "b", Only("b", _b)));
         Tell(_b, 3, new(TopicFilter.All, null, Only("a", _a)) { PrimarySince = 2 });
-        await Eventually.HoldsAsync(() => _atA.Led.LastDurableLsn == _atB.Led.LastDurableLsn, "a has caught up");
+        await Eventually.HoldsAsync(() => _atA.Led.Log.LastDurableLsn == _atB.Led.Log.LastDurableLsn, "a has caught up");
 
         // The abort marker of the open transaction may come behind the new message.
         var end = await _atB.OffsetAsync(-1, Isolation.All);
@@ -96,8 +96,8 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1");
         Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
         await Eventually.HoldsAsync(() => _atA.Led.Mirror.NeededFromLsn() == 3, "b has the marker");
-        await _atA.Led.Kafka.MoveStartAsync(3, default);
-        await Eventually.HoldsAsync(() => _atB.Led.StartLsn == 3, "b starts where a does");
+        await _atA.Led.Partition!.Kafka.MoveStartAsync(3, default);
+        await Eventually.HoldsAsync(() => _atB.Led.Log.StartLsn == 3, "b starts where a does");
         Assert.Equal("|2", await _atB.ConsumeAsync(offset: 1));
 
         Tell(_b, 2, new(TopicFilter.All, null, []) { PrimarySince = 2 });
@@ -113,10 +113,10 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         var open = await _producer.BeginAsync(0);
         await _atA.WriteAsync(open, "a=1");
         await _atA.MarkAsync(open, commit: true);
-        await Eventually.HoldsAsync(() => Copy(_b).State.Cut is not null && _atB.Led.Reads.ConfirmedLsn == 2, "b has the marker");
+        await Eventually.HoldsAsync(() => Copy(_b).State.Cut is not null && _atB.Led.Log.ConfirmedLsn == 2, "b has the marker");
         Assert.Equal(("|0", "", "1 "), (await _atB.ConsumeAsync(), await _atB.ReadAsync(), (await _atB.ReadAsync("isolation=all"))[..2]));
         var poll = _atB.Leader.ReadAsync(_atB.Channel, waitMs: 60_000);
-        await Eventually.HoldsAsync(() => _atB.Led.Reads.Waiting == 1, "the reader waits");
+        await Eventually.HoldsAsync(() => _atB.Led.PChannel!.Reads.Waiting == 1, "the reader waits");
 
         await _producer.EndAsync(commit: true);
 
@@ -150,7 +150,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         await Eventually.HoldsAsync(async () => await ProducersAsync() == 0, "both have forgotten it");
 
         async Task<int> ProducersAsync() =>
-            (await Task.WhenAll(_atA.Led.Transactions.ProducersAsync(), _atB.Led.Transactions.ProducersAsync()))
+            (await Task.WhenAll(_atA.Led.Partition!.Transactions.ProducersAsync(), _atB.Led.Partition!.Transactions.ProducersAsync()))
             .Sum(p => p.Producers.Count);
     }
 
@@ -158,7 +158,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
     public async Task Compaction_waits_for_a_marker_that_the_secondary_lacks_without_trying_again_and_again()
     {
         var configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["segment.ms"] = "1" };
-        var (policy, cleanup) = (TopicPolicy.Of(configs, TopicDefaults.Standard), _atA.Led.Cleanup);
+        var (policy, cleanup) = (TopicPolicy.Of(configs, TopicDefaults.Standard), _atA.Led.Partition!.Cleanup);
         await _atA.Leader.AppendAsync(_atA.Channel, "plain");
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1 a=2");
         await Eventually.HoldsAsync(() => _atA.Led.Mirror.NeededFromLsn() == 4, "b has the batch");
@@ -192,7 +192,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         var (cluster, channel) = damaged == "a" ? (_a, _atA.Channel) : (_b, _atB.Channel);
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1 b=2");
         Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
-        await Eventually.HoldsAsync(() => _atB.Led.LastDurableLsn == 3, "b has the transaction");
+        await Eventually.HoldsAsync(() => _atB.Led.Log.LastDurableLsn == 3, "b has the transaction");
         await cluster.Leader.FlushAsync();
         await cluster.Leader.CheckpointAsync(rolls: true);
         var blobs = fixture.Logs(cluster.Account).Segments;
@@ -205,7 +205,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         Assert.Null(Assert.Single(view.Channels).Error);
         Assert.Equal([$"restores offsets 0 to 2 from cluster {other}"], view.Channels[0].Effects(inOffsets: true));
         await _atA.Leader.AppendAsync(_atA.Channel, "next");
-        await Eventually.HoldsAsync(() => _atB.Led.Reads.ConfirmedLsn == 4 && _atB.Led.Cut.Bounds() is null, "b has the next message");
+        await Eventually.HoldsAsync(() => _atB.Led.Log.ConfirmedLsn == 4 && _atB.Led.Mirror.Cut.Bounds() is null, "b has the next message");
         Assert.Equal("0:a=1 1:b=2 3:=next |4", await _atA.ConsumeAsync());
         Assert.Equal(["1", "2", "next"], await _atB.Leader.TextsAsync(_atB.Channel));
     }

@@ -5,7 +5,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Edge.Queues;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
 using Baton.Simulation.Tests.Clusters;
 
 namespace Baton.Simulation.Tests.DataPath;

@@ -8,7 +8,9 @@ using Baton.Simulation.Tests.Runtime;
 
 namespace Baton.Simulation.Tests.DataPath;
 
-/// <summary>Carries one partition from the primary's <see cref="FetchHandler"/> to the secondary's leader, in place of HTTP.</summary>
+/// <summary>
+/// Carries one partition from the primary's <see cref="MirrorFetchHandler"/> to the secondary's leader, in place of HTTP.
+/// </summary>
 internal sealed class MirrorClient(World world, RealLeader copy, int partition)
 {
     private SimNode Node => copy.Node;
@@ -18,16 +20,16 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
 
     public async Task RunAsync()
     {
-        while (await Node.Actor.Until(() => copy.Led.Ended || CanFetch) && !copy.Led.Ended)
+        while (await Node.Actor.Until(() => copy.Led.Log.Ended || CanFetch) && !copy.Led.Log.Ended)
         {
             if (!await TryFetchAsync())
             {
                 await Node.Actor.Sleep(5, 20);
             }
 
-            if (!copy.Led.Ended && Node.Metadata.Cut is not null)
+            if (!copy.Led.Log.Ended && Node.Metadata.Cut is not null)
             {
-                copy.Ledger.ReadAsCopyLsn = Math.Max(copy.Ledger.ReadAsCopyLsn, copy.Led.Visible.Limits()?.StableLsn ?? 0);
+                copy.Ledger.ReadAsCopyLsn = Math.Max(copy.Ledger.ReadAsCopyLsn, copy.Led.Partition!.Visible.Limits()?.StableLsn ?? 0);
             }
         }
     }
@@ -38,7 +40,7 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
         var origin = Node.Metadata.Topics[World.Topic].OriginIn(region.Id);
         try
         {
-            var topic = new TopicPositions(World.Topic, origin, [await copy.Led.Mirror.PositionAsync(partition)]);
+            var topic = new TopicPositions(World.Topic, origin, [await copy.Led.Partition!.PositionAsync(partition)]);
             var request = new MirrorFetchRequest(region.Id, epoch, [topic], PartitionFetcher.LongPollTicks * Actor.MsPerTick);
             var batches = await region.Peer.CallRealAsync(
                 Node.Actor, region.Peer.Partitions[partition], source => ServeAsync(source, request), PartitionFetcher.LongPollTicks);
@@ -49,7 +51,7 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
 
             foreach (var batch in batches)
             {
-                await await copy.Led.AppendMirroredAsync(WalBatchCodec.Decode(batch), version);
+                await await copy.Led.Partition!.Writes.AppendMirroredAsync(WalBatchCodec.Decode(batch), version);
             }
 
             return true;
@@ -63,7 +65,7 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
 
     private async Task<IReadOnlyList<byte[]>> ServeAsync(RealLeader source, MirrorFetchRequest request)
     {
-        var (head, batches) = await source.Node.Real!.Get<FetchHandler>().FetchAsync(request, CancellationToken.None);
+        var (head, batches) = await source.Node.Real!.Get<MirrorFetchHandler>().FetchAsync(request, CancellationToken.None);
         var outcome = head.Parts is [var part] ? part.Outcome : MirrorOutcome.Shipped;
         world.Check(Invariant.CopiesAreEqual, outcome != MirrorOutcome.Diverged, () => $"{copy} has diverged from {source}");
         return outcome == MirrorOutcome.Shipped ? batches : throw new ApiException(ApiErrorCode.Unavailable, "the leader is not ready");

@@ -6,10 +6,8 @@ using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Node;
 using Baton.Node.Cluster;
-using Baton.Node.Leadership;
-using Baton.Node.Mirror;
-using Baton.Node.Replicas;
-using Baton.Node.Settings;
+using Baton.Node.Log.Feed;
+using Baton.Node.Runtime.Settings;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 using Baton.Storage.Replicas;
@@ -39,7 +37,7 @@ internal static class NodeServices
     private static ServiceProvider Build()
     {
         var (product, services) = (new ServiceCollection(), new ServiceCollection().AddScoped<Scope>());
-        NodeApplication.AddServices(product);
+        Node.Hosting.NodeServices.Add(product);
         foreach (var service in product.Where(s => !s.IsKeyedService))
         {
             services.Add(service.Lifetime != ServiceLifetime.Singleton ? service

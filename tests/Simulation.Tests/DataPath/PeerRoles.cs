@@ -1,5 +1,5 @@
 using Baton.Core.Mirror;
-using Baton.Node.Mirror;
+using Baton.Node.Cluster;
 using Baton.Simulation.Tests.Clusters;
 
 namespace Baton.Simulation.Tests.DataPath;

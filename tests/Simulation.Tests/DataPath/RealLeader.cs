@@ -10,11 +10,12 @@ internal sealed record RealLeader(SimNode Node, Ledger Ledger, LedChannel Led) :
     public long Term => Led.Term;
 
     /// <summary>While the channel is locked, it may be about to append.</summary>
-    public long LastLsn => Led.Mirror.PositionAsync(0) is { IsCompletedSuccessfully: true, Result.End.Lsn: var lsn } ? lsn : long.MaxValue;
+    public long LastLsn =>
+        Led.Partition!.PositionAsync(0) is { IsCompletedSuccessfully: true, Result.End.Lsn: var lsn } ? lsn : long.MaxValue;
 
-    public long DurableLsn => Led.LastDurableLsn;
+    public long DurableLsn => Led.Log.LastDurableLsn;
 
-    public SecondaryAck Ack => Led.Secondaries.Of(Node.Region.Peer.Id) is { } ack
+    public SecondaryAck Ack => Led.Mirror.Secondaries.Of(Node.Region.Peer.Id) is { } ack
         ? new(ack.Lsn, ack.Version, ack.HeardAt / Actor.MsPerTick, HasTail: ack.Problem is not null)
         : SecondaryAck.None;
 

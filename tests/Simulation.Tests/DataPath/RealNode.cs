@@ -3,10 +3,10 @@ using Baton.Edge.Bodies;
 using Baton.Edge.Jobs;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Hosting.Requests;
 using Baton.Node.Leadership;
-using Baton.Node.Links;
-using Baton.Node.Metadata;
-using Baton.Node.Mirror;
+using Baton.Node.Log;
 using Baton.Node.Replicas;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Replicas;
@@ -50,7 +50,7 @@ internal sealed class RealNode(World world, SimNode node)
     public T Get<T>()
         where T : notnull => _services.GetRequiredService<T>();
 
-    public RealLeader? Leader(Ledger partition) => _leaders.GetValueOrDefault(partition) is { Led.Ended: false } leader ? leader : null;
+    public RealLeader? Leader(Ledger partition) => _leaders.GetValueOrDefault(partition) is { Led.Log.Ended: false } leader ? leader : null;
 
     public void Start()
     {
@@ -161,7 +161,7 @@ internal sealed class RealNode(World world, SimNode node)
                 {
                     var leader = _leaders[ledger] = new RealLeader(node, ledger, led);
                     world.Note("opened")?.Add($"{leader}");
-                    ledger.Opened(led.Term, led.LastDurableLsn);
+                    ledger.Opened(led.Term, led.Log.LastDurableLsn);
                     world.Scheduler.Start(new MirrorClient(world, leader, partition).RunAsync());
                     world.Scheduler.Start(NoteEndAsync(leader));
                 }
@@ -170,5 +170,5 @@ internal sealed class RealNode(World world, SimNode node)
     }
 
     private async Task NoteEndAsync(RealLeader leader) =>
-        world.Note(await leader.Led.WaitEndAsync() == LeadershipEnd.Fenced ? "fenced" : "ended")?.Add($"{leader}");
+        world.Note(await leader.Led.Log.WaitEndAsync() == LeadershipEnd.Fenced ? "fenced" : "ended")?.Add($"{leader}");
 }

@@ -11,8 +11,8 @@ namespace Baton.Simulation.Tests.Transactions;
 internal sealed record Response(TransactionError Error, TransactionalProducer? Producer = null, long ClusterEpoch = 0);
 
 /// <summary>
-/// The metadata leader, in the order of the node's ProducerHandlers, CoordinatorLog and TransactionFinisher. A null response stands for
-/// Unavailable.
+/// The metadata leader, in the order of the node's transaction handlers, TransactionDecisions, MetadataStore and TransactionFinisher.
+/// A null response stands for Unavailable.
 /// </summary>
 internal sealed class Coordinator(World world, ModelChannel log)
 {
@@ -230,7 +230,7 @@ internal sealed class Coordinator(World world, ModelChannel log)
         }
 
         Task<PartitionTransactions?> AttemptAsync(Ledger partition) => world.HasRealDataPath
-            ? Node.Region.CallRealAsync(Node.Actor, partition, leader => leader.Led.Transactions.ServeAsync(request))
+            ? Node.Region.CallRealAsync(Node.Actor, partition, leader => leader.Led.Partition!.Transactions.ServeAsync(request))
             : Node.Region.CallAsync(Node.Actor, partition, led => new Partition(world, led).ServeAsync(request));
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class Authorizer
         var response = await PassAsync<FindCoordinatorResponse>(request);
 
         // A version has either the one key or the list.
-        Coordinator[] listed =
+        FoundCoordinator[] listed =
             [.. response.Coordinators.Select(c => _rights.Allow(Describe, resource, c.Key) ? c : new(c.Key, -1, "", -1, error, why))];
         return _rights.Allow(Describe, resource, request.Key)
             ? response with { Coordinators = listed }

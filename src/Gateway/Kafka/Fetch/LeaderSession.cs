@@ -114,8 +114,19 @@ internal sealed class LeaderSession(
         lock (_gate)
         {
             _waiting++;
-            _ = ends.IsCurrent ? ends.Watch.Waiting.Add(wake) : wake.TrySetResult();
-            _ = _isPolling ? null : PollAsync();
+            if (ends.IsCurrent)
+            {
+                ends.Watch.Waiting.Add(wake);
+            }
+            else
+            {
+                wake.TrySetResult();
+            }
+
+            if (!_isPolling)
+            {
+                _ = PollAsync();
+            }
         }
     }
 
@@ -163,7 +174,10 @@ internal sealed class LeaderSession(
         {
             (_failure, _wasAsked) = (failure, _wasAsked || !_isPolling);
             Resync(default);
-            _ = _isPolling ? null : PollAsync();
+            if (!_isPolling)
+            {
+                _ = PollAsync();
+            }
         }
     }
 

@@ -32,6 +32,6 @@ internal sealed class FindCoordinatorHandler(Brokers brokers, TimeProvider time)
             : (KafkaError.InvalidRequest, $"coordinator type {request.KeyType} is not supported");
         var (id, host, port) = (primary.NodeId, primary.Host, primary.Port);
         return new FindCoordinatorResponse(
-            0, error, message, id, host, port, [.. request.Keys.Select(k => new Coordinator(k, id, host, port, error, message))]);
+            0, error, message, id, host, port, [.. request.Keys.Select(k => new FoundCoordinator(k, id, host, port, error, message))]);
     }
 }

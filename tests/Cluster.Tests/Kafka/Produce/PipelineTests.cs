@@ -6,7 +6,7 @@ using Baton.Core.Api;
 using Baton.Edge.Compat;
 using Baton.Edge.Links;
 using Baton.Kafka;
-using Baton.Node.Links;
+using Baton.Node.Hosting.Requests;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 

@@ -1,0 +1,40 @@
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Time;
+using Baton.Core.Wal;
+
+namespace Baton.Core.Metadata;
+
+/// <summary>Decides an append of encoded commands to the metadata log.</summary>
+public static class MetadataAppends
+{
+    /// <summary>What an encoded command takes in an append.</summary>
+    public static long SizeOf(MessageBody command) => MetadataBatches.SizeOf(command.Payload.GetValueOrDefault().Length);
+
+    /// <summary>A retry, known by its producer's sequence, gets the first response, whatever the state has become since.</summary>
+    /// <exception cref="ApiException">The append is too large, or <paramref name="state"/> rejects a command.</exception>
+    public static Prepared<WriteAnswer> Prepare(
+        ChannelMachine machine, MetadataState state, IReadOnlyList<MetadataCommand> commands, AppendRequest encoded, Moment now)
+    {
+        var (bytes, limit) = (encoded.Messages.Sum(SizeOf), MetadataBatches.WriteBytes);
+        if (bytes > limit.Max && !IsWithinReleasedLimits(encoded, bytes))
+        {
+            var detail = $"The write has {bytes} bytes, and the limit {limit.Name} is {limit.Max}.";
+            throw new ApiException(new ApiError(ApiErrorCode.PayloadTooLarge, detail) { Limit = limit });
+        }
+
+        var prepared = machine.PrepareAppend(encoded, now);
+        if (prepared.Error is null && prepared.Records.Count > 0 && MetadataRules.CheckAll(state, commands) is { } rejected)
+        {
+            throw rejected.ToException();
+        }
+
+        return prepared;
+    }
+
+    // Versions before 0.4.0 bounded a write only as any channel's append, and what they accepted stays accepted.
+    private static bool IsWithinReleasedLimits(AppendRequest encoded, long bytes) =>
+        bytes <= WalBatchCodec.MaxSizeBytes - WalBatchCodec.HeaderSizeBytes
+        && encoded.Messages.Count <= ChannelLimits.Default.MaxMessages
+        && encoded.Messages.All(m => m.Payload.GetValueOrDefault().Length <= ChannelLimits.Default.MaxPayloadBytes);
+}

@@ -1,0 +1,30 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Transactions;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>What a partition owes a secondary that has not heard that RPO 0 is off, and may be promoted as if it held.</summary>
+public static class UnconfirmedSync
+{
+    /// <summary>Whether those secondaries have been detached, so that they get nothing more.</summary>
+    public static bool IsDetached(SyncState? sync, MirrorStanding? mirror) =>
+        sync is { Phase: SyncPhase.Unconfirmed } && mirror is { Secondaries: [] };
+
+    /// <summary>
+    /// Whether a detached secondary can never use a partition's next offsets. One jump leaves it behind for good, and it has no topic that
+    /// was created later. A restored topic is older than its creation time says.
+    /// </summary>
+    public static bool IsOutOfReach(SyncState sync, MirrorStanding? mirror, TopicState topic, bool hasJumped) =>
+        IsDetached(sync, mirror) && (hasJumped || (topic.Restored is null && topic.CreatedAt > TransactionIds.TimeOf(sync.FenceId)));
+
+    /// <summary>
+    /// The error for a batch of a transaction that <see cref="SyncState.Fences"/>. It names a primary, so a gateway does not hold it: the
+    /// client retries, and the coordinator tells it what to do.
+    /// </summary>
+    public static ApiError Fenced(long txnId, string clusterId)
+    {
+        var why = $"transaction {txnId} began before `baton rpo off`, which a secondary has not heard of: initialise the producer";
+        return ApiError.ReplicateViolation(why) with { Primary = clusterId };
+    }
+}

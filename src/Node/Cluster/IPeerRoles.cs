@@ -1,0 +1,11 @@
+using Baton.Core.Mirror;
+
+namespace Baton.Node.Cluster;
+
+/// <summary>The one call that a channel makes to another cluster. The simulation has its own network for it.</summary>
+internal interface IPeerRoles
+{
+    /// <summary>The role of <paramref name="peer"/> by its metadata leader, which knows of a promotion before any client writes.</summary>
+    /// <exception cref="PeerException">That has not responded within <paramref name="timeout"/>.</exception>
+    public Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct);
+}

@@ -1,0 +1,203 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Transactions;
+using Baton.Node.Runtime;
+using Baton.Node.Runtime.Settings;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Cluster;
+
+/// <summary>
+/// The role of the cluster's topics as this node knows it: from its heartbeats, its metadata, and its secondaries. This class gathers those
+/// inputs and waits for them. <see cref="RoleSnapshot"/> decides.
+/// </summary>
+internal sealed class MirrorRole(
+    HeardStanding heard,
+    MetadataCopy copy,
+    ICluster cluster,
+    ClusterFeatures features,
+    EarlyBeat early,
+    WalStore store,
+    IOptions<ClusterSettings> settings,
+    TimeProvider time)
+{
+    private static readonly TimeSpan HearWithin = TimeSpan.FromSeconds(2);
+
+    private readonly TaskCompletionSource _checked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile PromotionCheck? _check;
+
+    /// <summary>This cluster.</summary>
+    public string ClusterId => settings.Value.Id;
+
+    /// <summary>Whether every node knows Kafka's consumer protocol.</summary>
+    public bool ServesConsumerProtocol => features.Supports(Feature.ConsumerProtocol);
+
+    /// <summary>The configuration as last heard.</summary>
+    public ReplicateStanding? Standing => heard.Now;
+
+    /// <summary>Completes when another configuration is heard. Take it before reading <see cref="Standing"/>.</summary>
+    public Task Changed => heard.Changed;
+
+    /// <summary>The role of the topics; null where none are mirrored.</summary>
+    public MirrorStanding? Mirror => RoleSnapshot.MirrorOf(heard.Now);
+
+    /// <summary>Whether the topics and groups here are copies, or were until a moment ago.</summary>
+    public bool IsCopy => Snapshot().IsCopy;
+
+    /// <summary>The state of RPO 0 in this node's metadata.</summary>
+    public SyncState? Sync => copy.State.Mirror?.Sync;
+
+    /// <summary>Whether acknowledgements and reads wait for the secondaries.</summary>
+    public bool IsSynchronous => Snapshot().IsSynchronous;
+
+    /// <summary>This node's metadata.</summary>
+    public MetadataState Metadata => copy.State;
+
+    /// <summary>Completes when <see cref="Metadata"/> changes. Take it first.</summary>
+    public Task MetadataMoved => copy.Moved;
+
+    /// <summary>Moves when a partition led here has something new for the secondaries.</summary>
+    public Signal News { get; } = new();
+
+    /// <summary>Whether <c>PromotionWatch</c> has checked since this node started or resumed.</summary>
+    public bool IsChecked
+    {
+        get
+        {
+            var role = Snapshot();
+            return role.IsChecked(UptimeFor(role.Check));
+        }
+    }
+
+    /// <summary>What <paramref name="channel"/> is.</summary>
+    public ChannelPlace PlaceOf(string channel) => Snapshot().PlaceOf(channel);
+
+    /// <summary>Whether readers may have to stop before the durable end of a channel: see <c>VisibleLog</c>.</summary>
+    public bool LimitsReads(string channel, Isolation isolation) => Snapshot().LimitsReads(channel, isolation);
+
+    /// <summary>Null where clients may change what is mirrored.</summary>
+    public ApiError? CheckWrite(MirrorState? state)
+    {
+        var role = Snapshot();
+        return Apply(role.CheckWrite(state, UptimeFor(role.Check)));
+    }
+
+    /// <summary>
+    /// Null where clients may write to the channel at <paramref name="place"/>, whose log is in <paramref name="logEpoch"/>.
+    /// </summary>
+    public ApiError? CheckWrite(string channel, ChannelPlace place, long logEpoch)
+    {
+        var role = Snapshot();
+        return Apply(role.CheckWrite(channel, place, logEpoch, UptimeFor(role.Check)));
+    }
+
+    /// <summary>Null where clients may write these commands to the metadata <paramref name="head"/>.</summary>
+    public ApiError? CheckCommands(IReadOnlyList<MetadataCommand> commands, MetadataState head)
+    {
+        var role = Snapshot();
+        return Apply(role.CheckCommands(commands, head, UptimeFor(role.Check)));
+    }
+
+    /// <inheritdoc cref="RoleSnapshot.CheckUsers"/>
+    public ApiError? CheckUsers() => Snapshot().CheckUsers();
+
+    /// <summary>Null where consumer groups are coordinated here.</summary>
+    public ApiError? CheckGroups()
+    {
+        var role = Snapshot();
+        return Apply(role.CheckGroups(UptimeFor(role.Check)));
+    }
+
+    /// <summary>See <see cref="TransactionCompletion.IsOver"/>.</summary>
+    public bool IsOver(string channel, long txnId) => OutcomeOfOrphan(channel, txnId) is not null;
+
+    /// <summary>See <see cref="TransactionCompletion.OutcomeOfOrphan"/>.</summary>
+    public bool? OutcomeOfOrphan(string channel, long txnId) => Snapshot().OutcomeOfOrphan(channel, txnId);
+
+    /// <summary>The secondaries have been asked whether one was promoted: see <c>PromotionWatch</c>.</summary>
+    /// <param name="version">The configuration version under which they were asked.</param>
+    /// <param name="promoted">The response of one that names this cluster as its former primary.</param>
+    /// <param name="expiresAt">The uptime from which writes wait for the next check; null if they never do.</param>
+    public void Checked(long version, MirrorRoleView? promoted, TimeSpan? expiresAt = null)
+    {
+        _check = new PromotionCheck(version, promoted, expiresAt);
+        _checked.TrySetResult();
+    }
+
+    /// <inheritdoc cref="RoleSnapshot.PromotedUnder"/>
+    public string? PromotedUnder(ReplicateStanding standing) => Snapshot().PromotedUnder(standing);
+
+    /// <inheritdoc cref="RoleSnapshot.PromotionUnder"/>
+    public MirrorRoleView? PromotionUnder(ReplicateStanding standing) => Snapshot().PromotionUnder(standing);
+
+    /// <inheritdoc cref="RoleSnapshot.DoubtsPromotionOf"/>
+    public bool DoubtsPromotionOf(string target) => Snapshot().DoubtsPromotionOf(target);
+
+    /// <summary>
+    /// The configuration, once it is of <paramref name="version"/> or later. An older one where that is not heard in time.
+    /// </summary>
+    public async Task<ReplicateStanding> HeardAsync(long version, CancellationToken ct)
+    {
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            var (changed, standing) = (heard.Changed, heard.Now);
+            var left = HearWithin - time.GetElapsedTime(began);
+            if ((standing is { Mirror: not { IsRedacted: true } } && standing.Version >= version) || left <= TimeSpan.Zero)
+            {
+                return standing ?? throw MirrorAccess.Changing.ToException();
+            }
+
+            early.Ask();
+            await changed.WaitAsync(left, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            ct.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>Where Kafka clients belong.</summary>
+    public MirrorRoleView View()
+    {
+        var role = Snapshot();
+        return role.View(UptimeFor(role.Check), ServesConsumerProtocol, isPaced: store.Pace > TimeSpan.Zero);
+    }
+
+    /// <summary>As <see cref="View"/>, but on a node that has just started only when its secondaries have been asked.</summary>
+    /// <exception cref="ApiException">Unavailable: the node has not joined, and would claim that its cluster stands alone.</exception>
+    public async Task<MirrorRoleView> CheckedViewAsync(CancellationToken ct)
+    {
+        if (!heard.HasJoined)
+        {
+            throw MirrorAccess.Changing.ToException();
+        }
+
+        if (Mirror is not null)
+        {
+            await _checked.Task.WaitAsync(ct);
+        }
+
+        return View();
+    }
+
+    /// <summary>
+    /// The inputs are read in this order. A join sets the configuration before HasJoined, so the reverse order could take a secondary for
+    /// a standalone cluster. The metadata comes after the check, since its epoch tells whether a reported promotion is old news.
+    /// </summary>
+    private RoleSnapshot Snapshot() => new(ClusterId, heard.HasJoined, heard.Now, _check, copy.State, cluster.Known);
+
+    /// <summary>Only a check that expires needs the time, so other clusters do not read the clock for every write.</summary>
+    private TimeSpan UptimeFor(PromotionCheck? check) => check?.ExpiresAt is null ? TimeSpan.Zero : time.GetElapsedTime(0);
+
+    private ApiError? Apply(WriteDecision decision)
+    {
+        if (decision.WantsHeartbeat)
+        {
+            early.AskSoon();
+        }
+
+        return decision.Refusal;
+    }
+}

@@ -1,0 +1,273 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Time;
+using Baton.Edge.Connections;
+using Baton.Edge.Peers;
+
+namespace Baton.Node.Cluster;
+
+/// <summary>A call to another cluster that failed. The message is for operators, and holds no secret.</summary>
+internal sealed class PeerException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>The response was 404, as from a version without that route.</summary>
+    public bool IsNotFound { get; init; }
+
+    /// <summary>The response was 401.</summary>
+    public bool IsUnauthorized { get; init; }
+
+    /// <summary>The other cluster has rejected the request, and would reject a retry.</summary>
+    public bool IsPermanent { get; init; }
+}
+
+/// <summary>
+/// Calls to the nodes of other clusters. Their control plane is asked only when none of the known nodes responds, so it sleeps while
+/// mirroring runs. No proxy and no redirects: a token goes to the configured address and to the nodes that are named there.
+/// </summary>
+internal sealed class PeerClusters(TimeProvider time, Connector connector) : IPeerRoles, IDisposable
+{
+    /// <summary>What a small call may take.</summary>
+    public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>What a call that carries records or all metadata may take.</summary>
+    public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>An idle control plane in Azure takes up to this long to start.</summary>
+    private static readonly TimeSpan ControlPlaneTimeout = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan ControlPlaneBackoff = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<string, KnownNodes> _known = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, long> _respondedAt = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, MirrorPeer> _unauthorized = new(StringComparer.Ordinal);
+    private readonly PeerClient _client = new(connector.CreateHandler(new ConnectionOptions { ConnectTimeout = ShortTimeout }), time);
+
+    /// <summary>How long ago any node of a cluster responded, even with an error; null if none has.</summary>
+    public TimeSpan? SilenceOf(string clusterId) => _respondedAt.TryGetValue(clusterId, out var at) ? time.GetElapsedTime(at) : null;
+
+    /// <summary>Whether a call with this address and token got 401, and no node of that cluster has accepted one since.</summary>
+    public bool RejectsToken(MirrorPeer peer) => _unauthorized.GetValueOrDefault(peer.ClusterId) == peer;
+
+    /// <summary>Who leads what on <paramref name="peer"/>.</summary>
+    /// <param name="peer">The cluster.</param>
+    /// <param name="look">Has its node read the cluster's state first: the last route was wrong.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="PeerException">No node responds.</exception>
+    public async Task<MirrorRoute> RouteAsync(MirrorPeer peer, bool look, CancellationToken ct)
+    {
+        var route = await AskAnyNodeAsync<MirrorRoute>(peer, look ? "mirror/route?look=true" : "mirror/route", ct);
+        Of(peer).Learn(route.Nodes);
+        return route;
+    }
+
+    /// <summary>The metadata leader of <paramref name="peer"/>.</summary>
+    /// <exception cref="PeerException">It has none, or no node responds.</exception>
+    public async Task<Uri> MetadataLeaderAsync(MirrorPeer peer, CancellationToken ct)
+    {
+        var route = await RouteAsync(peer, look: true, ct);
+        return route.NodeAt(route.MetadataLeader) ?? throw new PeerException($"the metadata of cluster {peer.ClusterId} has no leader");
+    }
+
+    public async Task<MirrorRoleView> RoleAsync(MirrorPeer peer, TimeSpan timeout, CancellationToken ct)
+    {
+        using var limit = new Deadline(timeout, time, ct);
+        try
+        {
+            var leader = await MetadataLeaderAsync(peer, limit.Token);
+            return await CallAsync<MirrorRoleView>(peer, leader, "mirror/role", null, timeout, limit.Token);
+        }
+        catch (OperationCanceledException e) when (!ct.IsCancellationRequested)
+        {
+            throw new PeerException($"the metadata leader of cluster {peer.ClusterId} did not respond in time", e);
+        }
+    }
+
+    /// <summary>The response of the first node of <paramref name="peer"/> that gives one.</summary>
+    /// <exception cref="PeerException">None does.</exception>
+    public async Task<T> AskAnyNodeAsync<T>(MirrorPeer peer, string path, CancellationToken ct)
+    {
+        var known = Of(peer);
+        PeerException? failure = null;
+        for (var round = 0; round < 2; round++)
+        {
+            if (round > 0)
+            {
+                await known.RefreshAsync(() => NodesAsync(peer), ControlPlaneBackoff, time).WaitAsync(ct);
+            }
+
+            foreach (var node in known.Nodes)
+            {
+                try
+                {
+                    return await CallAsync<T>(peer, node, path, null, ShortTimeout, ct);
+                }
+                catch (PeerException e)
+                {
+                    failure = e;
+                    known.Demote(node);
+                }
+            }
+        }
+
+        throw failure ?? new PeerException($"cluster {peer.ClusterId} has no live node");
+    }
+
+    /// <summary>A call whose response is JSON; a GET where there is no <paramref name="body"/>.</summary>
+    /// <exception cref="PeerException">It failed.</exception>
+    public async Task<T> CallAsync<T>(MirrorPeer peer, Uri node, string path, object? body, TimeSpan timeout, CancellationToken ct) =>
+        Parse<T>(peer, (await SendAsync(peer, node, isNode: true, PeerRequest.Of(path, body, timeout), ct)).Span);
+
+    /// <summary>One fetch: its head, and the batches of all parts.</summary>
+    /// <exception cref="PeerException">It failed.</exception>
+    public async Task<(MirrorFetchHead Head, ReadOnlyMemory<byte> Batches)> FetchAsync(
+        MirrorPeer peer, Uri node, MirrorFetchRequest request, CancellationToken ct)
+    {
+        var response = await SendAsync(peer, node, isNode: true, PeerRequest.Post("mirror/fetch", request, LongTimeout), ct);
+        var batchesAt = sizeof(int) + System.Buffers.Binary.BinaryPrimitives.ReadInt32LittleEndian(response.Span);
+        return (Parse<MirrorFetchHead>(peer, response.Span[sizeof(int)..batchesAt]), response[batchesAt..]);
+    }
+
+    public void Dispose() => _client.Dispose();
+
+    private static T Parse<T>(MirrorPeer peer, ReadOnlySpan<byte> json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize<T>(json, BatonJson.Options) ?? throw new JsonException("it is null");
+        }
+        catch (JsonException e)
+        {
+            throw new PeerException($"the response of cluster {peer.ClusterId} cannot be read", e);
+        }
+    }
+
+    private KnownNodes Of(MirrorPeer peer) =>
+        _known.AddOrUpdate(
+            peer.ClusterId, _ => new KnownNodes(peer.Uri), (_, known) => known.Address == peer.Uri ? known : new KnownNodes(peer.Uri));
+
+    // Shared by all who wait for it, so no caller's token ends it.
+    private async Task<IReadOnlyList<Uri>> NodesAsync(MirrorPeer peer)
+    {
+        if (!Uri.TryCreate(ClusterAddress.Normal(peer.Uri), UriKind.Absolute, out var address) || !address.IsHttp())
+        {
+            throw new PeerException($"the uri of cluster {peer.ClusterId} is neither http nor https");
+        }
+
+        var request = PeerRequest.Get("api/replication/route", ControlPlaneTimeout);
+        var route = Parse<RouteView>(peer, (await SendAsync(peer, address, isNode: false, request, CancellationToken.None)).Span);
+        return [.. route.Channels.Values.Concat(route.Others ?? []).Select(e => e.Endpoint).Distinct()];
+    }
+
+    private async Task<ReadOnlyMemory<byte>> SendAsync(MirrorPeer peer, Uri address, bool isNode, PeerRequest request, CancellationToken ct)
+    {
+        PeerResponse response;
+        try
+        {
+            response = await _client.OtherCluster(address, peer.Token?.Trim()).CallAsync(request, ct);
+        }
+        catch (PeerCallException e)
+        {
+            throw new PeerException(e.Message, e);
+        }
+        catch (FormatException)
+        {
+            throw new PeerException($"the token of cluster {peer.ClusterId} cannot be sent in a header");
+        }
+
+        if (isNode)
+        {
+            if (!response.Node.StartsWith($"{peer.ClusterId}/", StringComparison.Ordinal))
+            {
+                throw new PeerException($"{address.Authority} is not a node of cluster {peer.ClusterId}");
+            }
+
+            _respondedAt[peer.ClusterId] = time.GetTimestamp();
+        }
+
+        if (response.Status == HttpStatusCode.Unauthorized)
+        {
+            _unauthorized[peer.ClusterId] = peer;
+        }
+        else if (isNode && response.IsSuccess)
+        {
+            _unauthorized.TryRemove(peer.ClusterId, out _);
+        }
+
+        if (!response.IsSuccess)
+        {
+            throw Refusal(peer, address, response);
+        }
+
+        return response.Body;
+    }
+
+    private static PeerException Refusal(MirrorPeer peer, Uri address, PeerResponse response)
+    {
+        var status = (int)response.Status;
+        if (status == StatusCodes.Status401Unauthorized)
+        {
+            return new PeerException($"the token of cluster {peer.ClusterId} in the configuration must be its Cluster:ReplicationSecret")
+            {
+                IsPermanent = true,
+                IsUnauthorized = true,
+            };
+        }
+
+        var isNotFound = status == StatusCodes.Status404NotFound;
+        if (response.ReadProblem() is not { } problem)
+        {
+            return new PeerException($"{address.Authority} responded {status}") { IsNotFound = isNotFound };
+        }
+
+        return new PeerException($"{address.Authority} responded {status}: {problem.Detail}")
+        {
+            IsNotFound = isNotFound,
+            IsPermanent = status is < 500 and not (StatusCodes.Status421MisdirectedRequest or StatusCodes.Status429TooManyRequests)
+                && problem.Code != nameof(ApiErrorCode.ReplicateViolation),
+        };
+    }
+
+    /// <summary>The nodes of one cluster, those that failed last.</summary>
+    private sealed class KnownNodes(string address)
+    {
+        private readonly Lock _gate = new();
+        private Task? _refresh;
+        private long _refreshedAt;
+
+        public string Address => address;
+
+        public IReadOnlyList<Uri> Nodes { get; private set; } = [];
+
+        public void Learn(IReadOnlyList<Uri> nodes)
+        {
+            lock (_gate)
+            {
+                Nodes = [.. Nodes.Intersect(nodes).Union(nodes.Where(n => n.IsAbsoluteUri && n.IsHttp()))];
+            }
+        }
+
+        public void Demote(Uri node)
+        {
+            lock (_gate)
+            {
+                Nodes = [.. Nodes.OrderBy(n => n == node)];
+            }
+        }
+
+        public Task RefreshAsync(Func<Task<IReadOnlyList<Uri>>> readAsync, TimeSpan backoff, TimeProvider time)
+        {
+            lock (_gate)
+            {
+                if (_refresh is null || (_refresh.IsCompleted && time.GetElapsedTime(_refreshedAt) >= backoff))
+                {
+                    (_refresh, _refreshedAt) = (Task.Run(async () => Learn(await readAsync())), time.GetTimestamp());
+                }
+
+                return _refresh;
+            }
+        }
+    }
+}

@@ -1,0 +1,28 @@
+using System.Net;
+using Baton.Edge.Peers;
+
+namespace Baton.Node.Cluster;
+
+/// <summary>Calls the status routes of other nodes. A failure is a result, because it belongs in the report.</summary>
+internal sealed class StatusCalls(OwnNodes nodes)
+{
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>A POST if there is a body. Returns neither a response nor a failure if the node is too old for the route.</summary>
+    public async Task<(T? Response, string? Failure)> CallAsync<T>(
+        string nodeId, Uri endpoint, string path, object? body, CancellationToken ct)
+        where T : class
+    {
+        var request = PeerRequest.Of(path, body, Timeout);
+        try
+        {
+            var response = await nodes.Node(nodeId, endpoint).CallAsync(request, ct);
+            return (response.Status == HttpStatusCode.NotFound ? null : response.Read<T>(), null);
+        }
+        catch (PeerCallException e)
+        {
+            // The report names the node already.
+            return (null, e.Fault == PeerFault.TimedOut ? "no response in time" : (e.InnerException ?? e).Message);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using Baton.Core.Status;
+using Baton.Core.Transactions;
+using Baton.Node.Coordination.Groups;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Coordination.Topics;
+using Baton.Node.Coordination.Transactions;
+using Baton.Node.Metadata;
+
+namespace Baton.Node.Coordination;
+
+/// <summary>
+/// The owner of topics, groups and transactions for one term of this node as the metadata leader. What it has in memory ends with the term.
+/// The next coordinator starts from the metadata alone.
+/// </summary>
+internal sealed class Coordinator
+{
+    public Coordinator(MetadataLog log, IServiceProvider services)
+    {
+        Log = log;
+        Sessions = Create<GroupSessions>();
+        Func<string, bool> isInUse = Sessions.IsInUse;
+        Store = Create<MetadataStore>(log, (MetadataStore store) => Create<IdleEviction>(store, isInUse));
+        var initializer = Create<TopicInitializer>(Store);
+        Commands = Create<CommandWriter>(Store, initializer);
+        Mirrored = Create<MirroredWriter>(Store, initializer);
+        Placement = Create<PlacementSync>(Store, initializer);
+        ClassicGroups = Create<ClassicGroups>(Store, Sessions);
+        ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);
+        Commits = Create<UnchangedCommits>();
+        Transactions = Create<TransactionDecisions>(Store);
+        Finisher = Create<TransactionFinisher>(Store, Transactions);
+
+        T Create<T>(params object[] ofThisTerm) => ActivatorUtilities.CreateInstance<T>(services, ofThisTerm);
+    }
+
+    /// <summary>For mirroring, which keeps its progress there. Writes go through <see cref="Store"/>.</summary>
+    public MetadataLog Log { get; }
+
+    /// <summary>Every write, and every read.</summary>
+    public MetadataStore Store { get; }
+
+    /// <summary>The commands of <c>POST /metadata/commands</c>: topics, users, ACLs.</summary>
+    public CommandWriter Commands { get; }
+
+    /// <summary>The commands that mirroring derives from the primary's metadata and from the cluster's role.</summary>
+    public MirroredWriter Mirrored { get; }
+
+    /// <summary>Keeps the nodes and leaders in the metadata equal to the cluster state.</summary>
+    public PlacementSync Placement { get; }
+
+    /// <summary>The groups in memory, of both protocols.</summary>
+    public GroupSessions Sessions { get; }
+
+    public ClassicGroups ClassicGroups { get; }
+
+    public ConsumerGroups ConsumerGroups { get; }
+
+    /// <summary>The offset commits that this term has acknowledged.</summary>
+    public UnchangedCommits Commits { get; }
+
+    public TransactionDecisions Transactions { get; }
+
+    /// <summary>Writes the markers of decided transactions.</summary>
+    public TransactionFinisher Finisher { get; }
+
+    public IEnumerable<ServiceProblem> Problems() => Store.Eviction.Problems().Concat(Sessions.Problems());
+
+    /// <summary>Expires idle groups and transactional ids. A secondary gets the deletions from its primary.</summary>
+    public async Task SweepAsync()
+    {
+        if (Store.CheckRole() is null && Store.Cached.IsRecovered())
+        {
+            await Store.Eviction.ExpireAsync();
+            ClassicGroups.Sweep();
+            ConsumerGroups.Sweep();
+        }
+    }
+
+    /// <summary>Sends the members that wait for a response to the next coordinator, once the term is over.</summary>
+    public async Task EndWithTermAsync()
+    {
+        await Log.Log.WaitEndAsync().ConfigureAwait(false);
+        Sessions.Present.End();
+    }
+}

@@ -1,0 +1,80 @@
+using System.Runtime.CompilerServices;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Retries;
+using Baton.Core.Status;
+using Baton.Edge.Jobs;
+using Baton.Edge.Status;
+using Baton.Node.Channels;
+using Baton.Node.Coordination.Topics;
+using Baton.Node.Metadata;
+
+namespace Baton.Node.Coordination;
+
+/// <summary>Creates the <see cref="Coordinator"/> of each term in which this node leads the metadata, and runs its jobs.</summary>
+internal sealed class Coordinators(ChannelTable channels, IServiceProvider services) : IJobSource, IProblemSource
+{
+    private const string Move = "Fix the cause, or try `baton move __metadata`.";
+    private const string PlacementFix = "Run `baton doctor`. Topics may lack leaders, and deleted ones keep their channels meanwhile.";
+    private const string CompletionFix = "Check the leaders of the transaction's partitions. Committed reads wait for it.";
+
+    private readonly Lock _gate = new();
+    private readonly ConditionalWeakTable<MetadataLog, Coordinator> _byTerm = [];
+
+    /// <summary>Null unless this node leads the metadata.</summary>
+    public Coordinator? Current => channels.Metadata is { } log ? Of(log) : null;
+
+    /// <exception cref="ApiException">NotLeader.</exception>
+    public Coordinator Require() => Of(channels.Led(MetadataChannel.Name).Metadata!);
+
+    public Coordinator Of(MetadataLog log)
+    {
+        lock (_gate)
+        {
+            if (!_byTerm.TryGetValue(log, out var coordinator))
+            {
+                coordinator = new Coordinator(log, services);
+                _byTerm.Add(log, coordinator);
+                _ = coordinator.EndWithTermAsync();
+            }
+
+            return coordinator;
+        }
+    }
+
+    /// <summary>A job that runs during each term of this node as the metadata leader.</summary>
+    public Job JobOfTerm(string name, string fix, Func<Coordinator, JobRun, Task> runAsync) =>
+        new(name, fix, run => Current is { } coordinator ? runAsync(coordinator, run) : Task.CompletedTask) { Scope = Term };
+
+    public IEnumerable<Job> Jobs() =>
+    [
+        JobOfTerm("metadata-sync", PlacementFix, (c, run) => c.Placement.RunAsync(run)) with
+        {
+            Interval = PlacementSync.Interval,
+            Backoff = new ExponentialBackoff(FirstMs: 200, MaxMs: 5_000),
+        },
+        JobOfTerm("idle-expiry", $"{Move} Idle groups and transactional ids stay meanwhile.", SweepAsync) with
+        {
+            Interval = TimeSpan.FromMinutes(1),
+            DelaysFirstRun = true,
+        },
+        JobOfTerm("member-expiry", $"{Move} Dead group members keep their partitions meanwhile.", ExpireMembersAsync) with
+        {
+            Interval = TimeSpan.FromMilliseconds(250),
+        },
+        JobOfTerm("transaction-completion", CompletionFix, (c, run) => c.Finisher.RunAsync(run)) with { Interval = TimeSpan.Zero },
+    ];
+
+    public IEnumerable<ServiceProblem> Problems() => Current?.Problems() ?? [];
+
+    private static Task SweepAsync(Coordinator coordinator, JobRun run) => coordinator.SweepAsync().WaitAsync(run.Token);
+
+    private static Task ExpireMembersAsync(Coordinator coordinator, JobRun run) =>
+        coordinator.ConsumerGroups.ExpireAsync(run.Token).WaitAsync(run.Token);
+
+    private JobScope Term()
+    {
+        var opened = channels.Opened;
+        return channels.Metadata is { } led ? new(IsActive: true, led.Log.WaitEndAsync()) : new(IsActive: false, opened);
+    }
+}

@@ -1,0 +1,49 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Core.Audit;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Edge.Audit;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Coordination.Forwarding;
+
+/// <summary>Brings a request to the coordinator, which may be this node's. No client ever gets <c>NotLeader</c> for it.</summary>
+internal sealed class MetadataForwarder(
+    ForwardingLoop loop, Coordinators coordinators, MetadataLeader leader, MetadataMetrics metrics, IOptions<ClusterSettings> cluster)
+{
+    private readonly ForwardTarget _target = new(MetadataChannel.Name, () => leader.Known, () => leader.Changed)
+    {
+        Missed = leader.Missed,
+        Title = "metadata leader",
+        Sending = metrics.Forwarded,
+    };
+
+    /// <summary>See <see cref="ForwardingLoop.AnswerAsync"/>.</summary>
+    public Task<IResult> AnswerAsync(
+        ForwardedRequest request, Func<Coordinator, string?, Task<IResult>> hereAsync, CancellationToken aborted) =>
+        loop.AnswerAsync(_target, request, (led, own) => hereAsync(coordinators.Of(led.Metadata!), own), loop.NewLimit(), aborted);
+
+    /// <summary>Has the coordinator write commands of this node's own. Returns the status of its response.</summary>
+    /// <exception cref="ApiException">No coordinator responds; or this node's rejects them.</exception>
+    public async Task<int> SubmitAsync(IReadOnlyList<MetadataCommand> commands, Author? author, CancellationToken ct)
+    {
+        var body = JsonSerializer.SerializeToUtf8Bytes(new MetadataCommandsRequest(commands), BatonJson.Options);
+        var request = new ForwardedRequest(
+            HttpMethod.Post, "/metadata/commands", $"Bearer {cluster.Value.Secret}", "application/json", body)
+        {
+            Author = author is null ? null : new AuthorHeaders(author.Principal, By: null, author.Reason),
+        };
+        var result = await AnswerAsync(request, WriteHereAsync, ct);
+        return result is ForwardedAnswer response ? response.Status : StatusCodes.Status200OK;
+
+        async Task<IResult> WriteHereAsync(Coordinator coordinator, string? own)
+        {
+            await coordinator.Commands.WriteAsync(commands, producer: null, author, ct);
+            return Results.Empty;
+        }
+    }
+}

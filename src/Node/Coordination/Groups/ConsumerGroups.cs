@@ -1,0 +1,260 @@
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.ModernGroups;
+using Baton.Core.Transactions;
+using Baton.Edge.Limits;
+using Baton.Kafka.Messages;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Coordination.Groups;
+
+/// <summary>
+/// One coordinator's groups of the consumer protocol (KIP-848). <see cref="Reconciler"/> has the rules and the crash
+/// table. A group's state is the metadata itself; only its members' deadlines are in memory.
+/// </summary>
+internal sealed partial class ConsumerGroups(
+    MetadataStore store,
+    GroupSessions sessions,
+    ClassicGroups classic,
+    TopicCatalogs catalogs,
+    MirrorRole role,
+    LimitMonitor limits,
+    IOptions<MetadataSettings> settings,
+    TimeProvider time,
+    ILogger<ConsumerGroups> log)
+{
+    private TimeSpan Now => time.GetElapsedTime(0);
+
+    private TimeSpan SessionTimeout => TimeSpan.FromMilliseconds(settings.Value.ConsumerSessionTimeoutMs);
+
+    /// <summary>Decides a valid heartbeat, and returns when what the member is told is durable.</summary>
+    /// <exception cref="ApiException">NotLeader or Unavailable: the gateway retries.</exception>
+    public async Task<HeartbeatResult> HeartbeatAsync(string name, MemberHeartbeat request, CancellationToken ct)
+    {
+        var (state, groupId) = (store.Cached, KafkaNames.GroupOf(name));
+        if (request is { Epoch: MemberHeartbeat.Join } && CheckJoin(name, state.Groups.GetValueOrDefault(groupId)) is { } refused)
+        {
+            return refused;
+        }
+
+        // Compiles a new pattern outside the log's lock.
+        if (request.Pattern is { Length: > 0 } pattern)
+        {
+            _ = catalogs.Current.CheckPattern(pattern);
+        }
+
+        var result = request.Epoch > 0 ? Decide(state, groupId, request) : null;
+        if (result is null or { Next: not null })
+        {
+            result = await WriteAsync(name, request, ct);
+        }
+        else if (result.Error == GroupError.None && (result.Epoch != request.Epoch || result.Assignment is not null))
+        {
+            // Another request wrote this, and may not have been confirmed yet.
+            await store.ReadConfirmedAsync(Confirmation.Replicated, ct);
+        }
+
+        // A leader that was replaced does not know the latest members and epochs, and must not fence them.
+        if (result.Error != GroupError.None)
+        {
+            await store.ReadConfirmedAsync(Confirmation.Leader, ct);
+        }
+
+        return result;
+    }
+
+    /// <summary>The group if it has members of the consumer protocol. Their timeouts run from now on, so that dead ones go.</summary>
+    public ModernGroup? Find(MetadataState state, string groupId)
+    {
+        if (state.Groups.GetValueOrDefault(groupId)?.Modern is not { Members.IsEmpty: false } group)
+        {
+            return null;
+        }
+
+        if (!role.IsCopy)
+        {
+            _ = SessionOf(groupId);
+        }
+
+        return group;
+    }
+
+    /// <summary>Whether a member may commit these offsets; null unless the group has members of the consumer protocol.</summary>
+    public GroupError? CheckCommit(
+        MetadataState state, string groupId, string memberId, int epoch, IEnumerable<OffsetCommitTopic> topics)
+    {
+        var partitions = from topic in topics
+                         let known = catalogs.Current.Find(topic.Name)
+                         where known is not null
+                         from partition in topic.Partitions
+                         select new PartitionId(known.Id, partition.Index);
+        return Find(state, groupId)?.CheckCommit(memberId, epoch, partitions);
+    }
+
+    /// <summary>Removes the members that <paramref name="choose"/> finds in the latest state of the group.</summary>
+    public async Task RemoveAsync(
+        string groupId, Func<ModernGroup, IReadOnlyList<(string MemberId, string Reason)>> choose, CancellationToken ct)
+    {
+        var (name, removed) = (groupId, (IReadOnlyList<(string MemberId, string Reason)>)[]);
+        await store.WriteAsync(MetadataWrite.Decided(Without), ct);
+        foreach (var (memberId, reason) in removed)
+        {
+            LogRemoved(log, Names.Shown(memberId), Names.Shown(name), reason);
+        }
+
+        IReadOnlyList<MetadataCommand> Without(MetadataState head)
+        {
+            if (head.Groups.GetValueOrDefault(groupId) is not { Modern: { } group } stored || (removed = choose(group)).Count == 0)
+            {
+                return [];
+            }
+
+            name = stored.Name!;
+            return IdleState.Dated(head, groupId, name, Rules(head).Remove(group, removed.Select(r => r.MemberId)));
+        }
+    }
+
+    /// <summary>Removes the members whose session or rebalance timeout has passed, and forgets the deadlines of empty groups.</summary>
+    public async Task ExpireAsync(CancellationToken ct)
+    {
+        if (store.CheckRole() is not null)
+        {
+            return;
+        }
+
+        var (present, removals) = (sessions.Present, new List<Task>());
+        foreach (var (groupId, session) in present.Modern)
+        {
+            if (store.Cached.Groups.GetValueOrDefault(groupId)?.Modern is not { Members.IsEmpty: false } group)
+            {
+                if (Now - session.LoadedAt > SessionTimeout)
+                {
+                    present.Modern.TryRemove(groupId, out _);
+                }
+            }
+            else if (session.Deadlines.Expired(group, Now).Count > 0)
+            {
+                removals.Add(RemoveAsync(groupId, latest => session.Deadlines.Expired(latest, Now), ct));
+            }
+        }
+
+        await Task.WhenAll(removals);
+    }
+
+    /// <summary>Starts the timeouts of all groups, as <see cref="ClassicGroups.Sweep"/> does for classic ones.</summary>
+    public void Sweep()
+    {
+        if (time.GetElapsedTime(sessions.Present.BeganAt) < ClassicGroups.LoadAllAfter)
+        {
+            return;
+        }
+
+        var state = store.Cached;
+        foreach (var groupId in state.Groups.Keys)
+        {
+            limits.Observe(GroupCaps.Members(settings.Value.GroupMaxSize), Find(state, groupId)?.Members.Count ?? 0);
+        }
+    }
+
+    private HeartbeatResult? CheckJoin(string name, ConsumerGroup? stored)
+    {
+        if (stored?.Modern is null && !role.ServesConsumerProtocol)
+        {
+            return new(GroupError.UnsupportedVersion, "Not every node of this cluster supports group.protocol=consumer. Upgrade them all.");
+        }
+
+        var count = classic.Find(name)?.Ask((g, _) => g.Count);
+        if (stored is { Modern.Members.IsEmpty: false } || (count is null or 0 && stored is null or { Members.IsEmpty: true }))
+        {
+            return null;
+        }
+
+        if (count == 0)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, "the last classic member is just leaving the group: retry");
+        }
+
+        return new(
+            GroupError.GroupIdNotFound,
+            $"Group '{Names.Shown(name)}' has members that use the classic protocol, and only an empty group can change its protocol. "
+                + "Stop them all first, or use group.protocol=classic.");
+    }
+
+    private async Task<HeartbeatResult> WriteAsync(string name, MemberHeartbeat request, CancellationToken ct)
+    {
+        var (groupId, wanted, result) = (KafkaNames.GroupOf(name), new List<MetadataCommand>(), (HeartbeatResult)null!);
+        try
+        {
+            await store.WriteAsync(MetadataWrite.Decided(Commands) with { RoomFor = wanted }, ct);
+            return result;
+        }
+        catch (ApiException e) when (e.Error.Limit is { } limit)
+        {
+            return HeartbeatResult.Exceeds(GroupError.GroupMaxSizeReached, limit);
+        }
+
+        IReadOnlyList<MetadataCommand> Commands(MetadataState head)
+        {
+            wanted.Clear();
+            result = Decide(head, groupId, request);
+            wanted.AddRange(result.Next is { } next ? IdleState.Dated(head, groupId, name, next) : []);
+            if (wanted.Count > 0 && head.Groups.GetValueOrDefault(groupId) is { Modern: null, Members.IsEmpty: false })
+            {
+                throw new ApiException(ApiErrorCode.Unavailable, "a classic member has just joined the group: retry");
+            }
+
+            return wanted;
+        }
+    }
+
+    private HeartbeatResult Decide(MetadataState state, string groupId, MemberHeartbeat request)
+    {
+        // A converted group continues from its classic generation.
+        var stored = state.Groups.GetValueOrDefault(groupId);
+        var group = stored?.Modern ?? ModernGroup.Empty with { Epoch = stored?.Membership?.Generation ?? 0 };
+        var session = request.Epoch == MemberHeartbeat.Join || !group.Members.IsEmpty ? SessionOf(groupId) : null;
+        var result = Rules(state, withholds: Now < session?.WithholdsUntil).Heartbeat(group, request);
+        if (result.Error == GroupError.None)
+        {
+            session!.Deadlines.Heard(request.MemberId, Now);
+        }
+
+        return result;
+    }
+
+    private Reconciler Rules(MetadataState state, bool withholds = false) => new(catalogs.Current, settings.Value.GroupMaxSize)
+    {
+        WithholdsPartitions = withholds,
+        MinEpoch = state.Mirror?.Sync is { Phase: SyncPhase.Unconfirmed } sync
+            ? GroupCoordination.GenerationAt(TransactionIds.TimeOf(sync.FenceId))
+            : 0,
+    };
+
+    private ModernSession SessionOf(string groupId)
+    {
+        var present = sessions.Present;
+        if (present.Modern.TryGetValue(groupId, out var known))
+        {
+            return known;
+        }
+
+        // Stored groups fill half of it at most. The rest is for groups that were just deleted or rejected.
+        if (present.Modern.Count >= 2 * GroupCaps.Groups.Max)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, "too many new groups within one session timeout: retry");
+        }
+
+        // A fenced member reads on until its next heartbeat, so the first to rejoin must not get its partitions at once.
+        var followsLoss = Now - present.PromotedAt < SessionTimeout && store.Cached.Mirror?.Promotion?.Mode != PromotionMode.Lossless;
+        var withholdsUntil = followsLoss ? Now + TimeSpan.FromMilliseconds(settings.Value.ConsumerHeartbeatIntervalMs) : TimeSpan.Zero;
+        return present.Modern.GetOrAdd(groupId, new ModernSession(new(SessionTimeout), Now, withholdsUntil));
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Removed member {Member} from group {Group}: {Reason}")]
+    private static partial void LogRemoved(ILogger log, string member, string group, string reason);
+}

@@ -1,0 +1,61 @@
+using System.Collections.Concurrent;
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.ModernGroups;
+
+namespace Baton.Node.Coordination.Groups;
+
+/// <summary>What a coordinator has in memory of a group of the consumer protocol. Times are of its monotonic clock.</summary>
+/// <param name="Deadlines">When each member expires.</param>
+/// <param name="LoadedAt">When the coordinator first met the group.</param>
+/// <param name="WithholdsUntil">No member gets a partition before this time.</param>
+internal sealed record ModernSession(MemberDeadlines Deadlines, TimeSpan LoadedAt, TimeSpan WithholdsUntil);
+
+/// <summary>The groups in memory during one term and role.</summary>
+/// <param name="beganAt">A timestamp of the clock.</param>
+internal sealed class LoadedGroups(long beganAt)
+{
+    public long BeganAt => beganAt;
+
+    public ConcurrentDictionary<string, GroupSession> Classic { get; } = new(StringComparer.Ordinal);
+
+    public ConcurrentDictionary<string, ModernSession> Modern { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>When a forced promotion made this cluster the primary, by the monotonic clock; null if none did.</summary>
+    public TimeSpan? PromotedAt { get; set; }
+
+    private bool IsFull => Classic.Count >= GroupCaps.Groups.Max;
+
+    /// <exception cref="ApiException">The table is full of groups with members.</exception>
+    public void MakeRoom()
+    {
+        if (IsFull)
+        {
+            Unload(_ => true);
+        }
+
+        if (IsFull)
+        {
+            throw new ApiException(ApiError.InvalidArgument("every group has members") with { Limit = GroupCaps.Groups });
+        }
+    }
+
+    /// <summary>Drops idle sessions. The metadata can bring them back.</summary>
+    public void Unload(Func<GroupSession, bool> filter)
+    {
+        var again = new ApiException(ApiErrorCode.Unavailable, "the idle group was just unloaded: retry");
+        foreach (var idle in Classic.Where(s => filter(s.Value) && s.Value.EndIfIdle(again)))
+        {
+            Classic.TryRemove(idle);
+        }
+    }
+
+    /// <summary>Fails the requests that wait, and all later ones.</summary>
+    public void End()
+    {
+        foreach (var session in Classic.Values)
+        {
+            session.End(new ApiException(ApiErrorCode.NotLeader, "this node is no longer the metadata leader"));
+        }
+    }
+}

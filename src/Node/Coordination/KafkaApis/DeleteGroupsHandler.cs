@@ -1,0 +1,50 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Node.Coordination.Groups;
+using Baton.Node.Coordination.Store;
+
+namespace Baton.Node.Coordination.KafkaApis;
+
+/// <summary>DeleteGroups. A group that has members stays.</summary>
+internal sealed class DeleteGroupsHandler : IKafkaHandler<DeleteGroupsRequest>
+{
+    public async Task<object> HandleAsync(
+        Coordinator coordinator, DeleteGroupsRequest request, RequestContext context, CancellationToken ct)
+    {
+        // Concurrently, so that they share storage writes.
+        var deletions = new Dictionary<string, Task<DeletedGroup>>(StringComparer.Ordinal);
+        foreach (var names in request.Groups.Distinct(StringComparer.Ordinal).Chunk(MetadataLimits.MaxCommandsPerRequest))
+        {
+            foreach (var name in names)
+            {
+                deletions[name] = DeleteAsync(coordinator, name, context.Producer, ct);
+            }
+
+            await Task.WhenAll(names.Select(name => deletions[name]));
+        }
+
+        return new DeleteGroupsResponse(0, await Task.WhenAll(request.Groups.Select(name => deletions[name])));
+    }
+
+    private static async Task<DeletedGroup> DeleteAsync(Coordinator coordinator, string name, ProducerStamp? producer, CancellationToken ct)
+    {
+        var (store, groupId) = (coordinator.Store, KafkaNames.GroupOf(name));
+        if (coordinator.ConsumerGroups.Find(store.Cached, groupId) is not null
+            || coordinator.ClassicGroups.Find(name)?.Ask((g, _) => g.Count) > 0)
+        {
+            return new DeletedGroup(name, KafkaError.NonEmptyGroup);
+        }
+
+        if (!store.Cached.Groups.ContainsKey(groupId))
+        {
+            // It may be the retry of a deletion that timed out.
+            await store.ReadConfirmedAsync(Confirmation.Replicated, ct);
+            return new DeletedGroup(name, KafkaError.GroupIdNotFound);
+        }
+
+        await store.WriteAsync(MetadataWrite.Of(new DeleteConsumerGroup(groupId)) with { Producer = producer.For(groupId) }, ct);
+        return new DeletedGroup(name, KafkaError.None);
+    }
+}

@@ -1,0 +1,55 @@
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Edge.Limits;
+using Baton.Kafka.Messages;
+
+namespace Baton.Node.Coordination.KafkaApis;
+
+/// <summary>JoinGroup. The response may wait for the other members, up to the rebalance timeout.</summary>
+internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<JoinGroupRequest>
+{
+    private const int MaxClientIdLength = 100;
+
+    public async Task<object> HandleAsync(Coordinator coordinator, JoinGroupRequest request, RequestContext context, CancellationToken ct)
+    {
+        var joined = await JoinAsync(coordinator, request, context, ct);
+        return new JoinGroupResponse(
+            0,
+            joined.Error.ToKafka(),
+            joined.Generation,
+            joined.ProtocolType,
+            joined.Protocol,
+            joined.Leader,
+            joined.MemberId,
+            [.. (joined.Members ?? []).Select(m => new JoinedMember(m.MemberId, m.InstanceId, m.Metadata))]);
+    }
+
+    private async Task<GroupJoined> JoinAsync(
+        Coordinator coordinator, JoinGroupRequest request, RequestContext client, CancellationToken ct)
+    {
+        if (request.GroupId.Length == 0)
+        {
+            return new GroupJoined(GroupError.InvalidGroupId, request.MemberId);
+        }
+
+        if (coordinator.ConsumerGroups.Find(coordinator.Store.Cached, KafkaNames.GroupOf(request.GroupId)) is not null)
+        {
+            return new GroupJoined(GroupError.InconsistentProtocol, request.MemberId);
+        }
+
+        // The protocols are copied, because the group keeps them beyond the request's buffer.
+        var join = new GroupJoin(
+            request.MemberId,
+            request.InstanceId,
+            client.ClientId,
+            client.ClientHost,
+            TimeSpan.FromMilliseconds(request.SessionTimeoutMs),
+            TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs > 0 ? request.RebalanceTimeoutMs : request.SessionTimeoutMs),
+            request.ProtocolType,
+            [.. request.Protocols.Select(p => new GroupProtocol(p.Name, p.Metadata.ToArray()))],
+            client.RequiresMemberId);
+        limits.Observe(GroupCaps.SessionTimeout, request.SessionTimeoutMs);
+        var newId = $"{client.ClientId[..Math.Min(client.ClientId.Length, MaxClientIdLength)]}-{Guid.NewGuid():N}";
+        return await coordinator.ClassicGroups.FindOrCreate(request.GroupId).JoinAsync(join, newId, ct);
+    }
+}

@@ -1,0 +1,13 @@
+using Baton.Core.Groups;
+using Baton.Core.Transactions;
+using Baton.Kafka;
+
+namespace Baton.Node.Coordination.KafkaApis;
+
+/// <summary>The errors of the coordinator's rules have Kafka's codes.</summary>
+internal static class KafkaErrors
+{
+    public static KafkaError ToKafka(this GroupError error) => (KafkaError)(short)error;
+
+    public static KafkaError ToKafka(this TransactionError error) => (KafkaError)(short)error;
+}

@@ -1,0 +1,60 @@
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Core.ModernGroups;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Node.Coordination.KafkaApis;
+
+/// <summary>LeaveGroup. Admin clients also remove members of the consumer protocol with it, static ones by their instance id.</summary>
+internal sealed class LeaveGroupHandler : IKafkaHandler<LeaveGroupRequest>
+{
+    public async Task<object> HandleAsync(Coordinator coordinator, LeaveGroupRequest request, RequestContext context, CancellationToken ct)
+    {
+        var groupId = KafkaNames.GroupOf(request.GroupId);
+        var left = new List<LeftMember>();
+        if (coordinator.ConsumerGroups.Find(coordinator.Store.Cached, groupId) is { } modern)
+        {
+            var removed = new List<string>();
+            foreach (var member in request.Members)
+            {
+                var (id, error) = Identify(modern, member.MemberId, member.InstanceId);
+                left.Add(new LeftMember(member.MemberId, member.InstanceId, error.ToKafka()));
+                if (id is not null)
+                {
+                    removed.Add(id);
+                }
+            }
+
+            await coordinator.ConsumerGroups.RemoveAsync(
+                groupId, latest => [.. removed.Where(latest.Members.ContainsKey).Select(id => (id, "LeaveGroup"))], ct);
+        }
+        else
+        {
+            var group = coordinator.ClassicGroups.Find(request.GroupId);
+            foreach (var member in request.Members)
+            {
+                var error = group?.Ask((g, now) => g.Leave(member.MemberId, member.InstanceId, now)) ?? GroupError.UnknownMember;
+                left.Add(new LeftMember(member.MemberId, member.InstanceId, error.ToKafka()));
+            }
+        }
+
+        return new LeaveGroupResponse(0, KafkaError.None, left);
+    }
+
+    private static (string? MemberId, GroupError Error) Identify(ModernGroup group, string memberId, string? instanceId)
+    {
+        var id = instanceId is null ? memberId : group.FindInstance(instanceId);
+        if (id is null || !group.Members.ContainsKey(id))
+        {
+            return (null, GroupError.UnknownMember);
+        }
+
+        if (memberId.Length > 0 && memberId != id)
+        {
+            return (null, GroupError.FencedInstanceId);
+        }
+
+        return (id, GroupError.None);
+    }
+}

@@ -1,0 +1,97 @@
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.Limits;
+using Baton.Core.Metadata;
+using Baton.Edge.Limits;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Node.Coordination.Groups;
+using Baton.Node.Coordination.Store;
+
+namespace Baton.Node.Coordination.KafkaApis;
+
+/// <summary>OffsetCommit. It writes the offsets of all partitions that exist.</summary>
+internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<OffsetCommitRequest>
+{
+    public async Task<object> HandleAsync(
+        Coordinator coordinator, OffsetCommitRequest request, RequestContext context, CancellationToken ct)
+    {
+        var (state, groupId) = (coordinator.Store.Cached, KafkaNames.GroupOf(request.GroupId));
+        if (request.GroupId.Length == 0)
+        {
+            return Failed(request, KafkaError.InvalidGroupId);
+        }
+
+        var ofModern = CheckModern(state);
+        var refusal = ofModern
+            ?? coordinator.ClassicGroups.CheckCommit(request.GroupId, request.MemberId, request.InstanceId, request.Generation);
+        if (refusal != GroupError.None)
+        {
+            return Failed(request, refusal.ToKafka());
+        }
+
+        var errors = new List<PartitionErrors>();
+        var commits = OffsetCommits.CommandsOf(state, request.GroupId, request.Topics, errors, limits);
+        if (commits.Count > GroupCaps.OffsetsPerGroup.Max)
+        {
+            return Rejected(request, commits.Count, GroupCaps.OffsetsPerGroup);
+        }
+
+        try
+        {
+            if (commits.Count > 0)
+            {
+                await WriteAsync(context.Producer.For(groupId));
+            }
+        }
+        catch (ApiException e) when (e.Error.Limit is { } limit)
+        {
+            return Rejected(request, commits.Count, limit);
+        }
+
+        limits.Observe(GroupCaps.OffsetsPerGroup, coordinator.Store.Cached.Groups.GetValueOrDefault(groupId)?.OffsetCount ?? 0);
+        return new OffsetCommitResponse(0, errors);
+
+        async Task WriteAsync(ProducerStamp? producer)
+        {
+            // Without members, only its commits keep a group from expiring, so those are always written.
+            var isOfMember = request.MemberId.Length > 0 && request.Generation >= 0;
+            if (!isOfMember || !coordinator.Commits.CanSkip(state, commits, producer))
+            {
+                MetadataCommand[] creation = state.Groups.ContainsKey(groupId) ? [] : [OffsetCommits.CreateGroup(request.GroupId)];
+                var write = MetadataWrite.Of([.. creation, .. commits]) with
+                {
+                    Producer = producer,
+                    IsRepeatable = true,
+                    Check = CheckAgain,
+                };
+                await coordinator.Store.WriteAsync(write, ct);
+            }
+            else if (coordinator.Store.IsMirrored(commits))
+            {
+                await coordinator.Store.ReadConfirmedAsync(Confirmation.Replicated, ct);
+            }
+
+            coordinator.Commits.Acknowledged(producer);
+        }
+
+        GroupError? CheckModern(MetadataState at) =>
+            coordinator.ConsumerGroups.CheckCommit(at, groupId, request.MemberId, request.Generation, request.Topics);
+
+        // Under the log's lock, so that no commit lands behind the record that gives its partition to another member.
+        ApiError? CheckAgain(MetadataState head) =>
+            CheckModern(head) == ofModern ? null : new(ApiErrorCode.Unavailable, "the group's members have just changed: retry");
+    }
+
+    private static OffsetCommitResponse Failed(OffsetCommitRequest request, KafkaError error)
+    {
+        var partitions = request.Topics.Select(t => new TopicPartitions(t.Name, [.. t.Partitions.Select(p => p.Index)]));
+        return new(0, TransactionResponses.Each(partitions, (_, _) => error));
+    }
+
+    private OffsetCommitResponse Rejected(OffsetCommitRequest request, int offsets, Limit limit)
+    {
+        limits.Rejected(limit, $"a commit of {offsets} offsets by group {Names.Shown(request.GroupId)}");
+        return Failed(request, IdleState.Tables.Contains(limit) ? KafkaError.PolicyViolation : KafkaError.InvalidCommitOffsetSize);
+    }
+}

@@ -1,0 +1,82 @@
+using Baton.Core.Api;
+using Baton.Core.Groups;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Transactions;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Groups;
+using Baton.Node.Coordination.Store;
+
+namespace Baton.Node.Coordination.KafkaApis;
+
+/// <summary>OffsetFetch. With RequireStable, an offset that an open transaction may change is UNSTABLE_OFFSET_COMMIT.</summary>
+internal sealed class OffsetFetchHandler(MirrorRole role) : IKafkaHandler<OffsetFetchRequest>
+{
+    public ValueTask<ApiError?> CheckRoleAsync(Coordinator coordinator, OffsetFetchRequest request, CancellationToken ct) =>
+        new(MirrorAccess.ServesOffsets(role.Mirror, role.Metadata.Mirror, request.RequireStable) ? null : coordinator.Store.CheckRole());
+
+    public async Task<object> HandleAsync(Coordinator coordinator, OffsetFetchRequest request, RequestContext context, CancellationToken ct)
+    {
+        // A replaced leader, or a replaced primary, would have the consumer process again what was committed since.
+        var hasTransactions = request.RequireStable && coordinator.Store.Cached.Transactions.LastId > 0;
+        var proof = request.RequireStable ? Confirmation.Primary : Confirmation.RecentlyPrimary;
+        if (hasTransactions)
+        {
+            proof |= Confirmation.Leader;
+        }
+
+        await coordinator.Store.ReadConfirmedAsync(proof, ct);
+        if (await CheckRoleAsync(coordinator, request, ct) is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        var state = hasTransactions ? await coordinator.Transactions.ReadCompletedAsync() : coordinator.Store.Cached;
+        var open = request.RequireStable ? state.Transactions.ById.Values.Where(t => t.Phase != TransactionPhase.Committed) : [];
+        var pending = open.SelectMany(t => t.Offsets)
+            .ToLookup(o => o.GroupId, o => new PartitionKey(o.Topic, o.Partition), StringComparer.Ordinal);
+        var groups = request.Groups.Select(g => Fetch(state, g, [.. pending[KafkaNames.GroupOf(g.GroupId)]]));
+        return new OffsetFetchResponse(0, [], KafkaError.None, [.. groups]);
+    }
+
+    private static FetchedGroup Fetch(MetadataState state, OffsetFetchGroup asked, HashSet<PartitionKey> pending)
+    {
+        var group = state.Groups.GetValueOrDefault(KafkaNames.GroupOf(asked.GroupId));
+        if (group?.Modern?.CheckFetch(asked.MemberId, asked.MemberEpoch) is { } error && error != GroupError.None)
+        {
+            return new FetchedGroup(asked.GroupId, [], error.ToKafka());
+        }
+
+        var topics = asked.Topics ?? Committed(state, group);
+        var offsets = topics.Select(t =>
+            new FetchedOffsets(t.Name, [.. t.Partitions.Select(p => OffsetOf(KafkaNames.TopicOf(t.Name), p))]));
+        return new FetchedGroup(asked.GroupId, [.. offsets], KafkaError.None);
+
+        FetchedOffset OffsetOf(string topic, int partition)
+        {
+            if (pending.Contains(new(topic, partition)))
+            {
+                return new FetchedOffset(partition, -1, -1, "", KafkaError.UnstableOffsetCommit);
+            }
+
+            var found = group?.OffsetOf(topic, partition);
+            var (lsn, note) = (found?.Offset ?? OffsetCommits.NoOffset, OffsetNote.Decode(found?.Note));
+            return new FetchedOffset(partition, lsn - 1, note.LeaderEpoch, note.Text ?? "", KafkaError.None);
+        }
+    }
+
+    private static IEnumerable<TopicPartitions> Committed(MetadataState state, ConsumerGroup? stored)
+    {
+        if (stored is null)
+        {
+            return [];
+        }
+
+        return from topic in stored.Offsets
+               let partitions = topic.Value.Where(p => p.Value.Offset != OffsetCommits.NoOffset).Select(p => p.Key).ToList()
+               where partitions.Count > 0
+               select new TopicPartitions(KafkaNames.Of(topic.Key, state.Topics[topic.Key].Config), partitions);
+    }
+}

@@ -1,0 +1,224 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Metadata;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Coordination.Store;
+
+/// <summary>
+/// The coordinator's one way to the metadata, for one term. <see cref="WriteAsync"/> is the only writer of metadata commands, and does all
+/// that makes a write safe. A read says in its name how current it is.
+/// </summary>
+/// <remarks>
+/// <code>
+/// read                    the state has                                  costs
+/// Cached                  what is durable, unless this node is replaced  nothing
+/// ReadConfirmedAsync      the same, with the proof that is asked for     see Confirmation
+/// Queued, ReadQueuedAsync also what may never become durable             nothing, or the log's lock
+/// FlushAsync              all that was queued, once it is durable        the wait for that write
+/// </code>
+/// </remarks>
+internal sealed class MetadataStore
+{
+    /// <summary>An idle secondary fetches once a second.</summary>
+    private static readonly TimeSpan Recently = TimeSpan.FromSeconds(2);
+
+    private readonly MetadataLog _log;
+    private readonly MetadataCopy _copy;
+    private readonly MirrorRole _role;
+    private readonly MetadataMetrics _metrics;
+    private readonly MetadataSettings _settings;
+    private readonly string _nodeId;
+
+    public MetadataStore(
+        MetadataLog log,
+        Func<MetadataStore, IdleEviction> createEviction,
+        MetadataCopy copy,
+        MirrorRole role,
+        MetadataMetrics metrics,
+        IOptions<MetadataSettings> settings,
+        IOptions<NodeSettings> node)
+    {
+        (_log, _copy, _role, _metrics, _settings, _nodeId) = (log, copy, role, metrics, settings.Value, node.Value.Id);
+        Eviction = createEviction(this);
+    }
+
+    public long Term => _log.Log.Term;
+
+    /// <summary>The term is over.</summary>
+    public bool Ended => _log.Log.Ended;
+
+    /// <summary>Deletes idle groups and transactional ids.</summary>
+    public IdleEviction Eviction { get; }
+
+    /// <summary>The durable state, from memory. A leader that has been replaced does not know that it is old.</summary>
+    public MetadataState Cached => _copy.State;
+
+    /// <summary>The state with every queued command. No response may rest on it.</summary>
+    public MetadataState Queued => _log.Head;
+
+    /// <summary>Null if this cluster coordinates groups and transactions; otherwise where clients belong.</summary>
+    public ApiError? CheckRole() => _role.CheckGroups();
+
+    /// <summary>Whether the commands have a client's change of something that a secondary mirrors.</summary>
+    public bool IsMirrored(IReadOnlyList<MetadataCommand> commands) =>
+        _role.Mirror is { } mirror && commands.Any(c => MirrorAccess.IsClientChange(c, Cached, mirror.Topics!));
+
+    /// <summary>Waits until <see cref="Cached"/> meets a condition. False if it does not within <paramref name="timeout"/>.</summary>
+    public Task<bool> WaitCachedAsync(Func<MetadataState, bool> condition, TimeSpan timeout, CancellationToken ct) =>
+        _copy.WaitAsync(condition, timeout, ct);
+
+    /// <summary><see cref="Queued"/>, after the writes that hold or await the log's lock.</summary>
+    /// <exception cref="ApiException">NotLeader.</exception>
+    public Task<MetadataState> ReadQueuedAsync() => _log.Log.LockedAsync(() => _log.Head);
+
+    /// <summary><see cref="Cached"/> as of the call, once <paramref name="proof"/> holds for it.</summary>
+    /// <exception cref="ApiException">NotLeader; Unavailable: a secondary is silent.</exception>
+    public async Task<MetadataState> ReadConfirmedAsync(Confirmation proof, CancellationToken ct)
+    {
+        var (state, checks) = (Cached, new List<Task>());
+        if (proof.HasFlag(Confirmation.Leader))
+        {
+            checks.Add(_log.Log.ConfirmTermAsync(ct));
+        }
+
+        if (proof.HasFlag(Confirmation.Replicated))
+        {
+            checks.Add(WaitForSecondariesAsync(state.LastLsn, _role.Mirror));
+        }
+
+        if (proof.HasFlag(Confirmation.Primary) || proof.HasFlag(Confirmation.RecentlyPrimary))
+        {
+            checks.Add(_log.RoundTrips.ConfirmPrimaryAsync(proof.HasFlag(Confirmation.Primary) ? TimeSpan.Zero : Recently));
+        }
+
+        await Task.WhenAll(checks);
+        return state;
+    }
+
+    /// <summary>Returns when everything that is queued is in <see cref="Cached"/>.</summary>
+    public Task FlushAsync() => WriteAsync(MetadataWrite.Decided(_ => []) with { Level = WriteLevel.Durable }, CancellationToken.None);
+
+    /// <summary>Writes commands, if the cluster's role and the state allow them.</summary>
+    /// <exception cref="ApiException">
+    /// The role or the state rejects a command; NotLeader; Unavailable: the log, the quorum or a secondary has failed, and the write may
+    /// have taken effect.
+    /// </exception>
+    public async Task<MetadataAppend> WriteAsync(MetadataWrite write, CancellationToken ct)
+    {
+        if (write.Level != WriteLevel.Confirmed)
+        {
+            return await AppendAsync(write, awaitedBy: null);
+        }
+
+        // A decision tells its client of the whole state, so it waits for the secondaries whatever it writes.
+        var awaitedBy = write.Commands is null || IsMirrored(write.Commands) ? _role.Mirror : null;
+
+        // Under RPO 0 the wait comes after the write. A client that belongs elsewhere is told so, not kept waiting.
+        if (write.WaitsForLag && awaitedBy is { MaxLagMs: > 0 } && CheckRole() is null)
+        {
+            await _log.Mirror.Secondaries.AdmitAsync();
+        }
+
+        var append = await Eviction.WithRoomAsync(write.RoomFor, () => AppendAsync(write, awaitedBy), ct);
+        _metrics.Written(append.Commands);
+        if (write.WhenDurable is { } whenDurable)
+        {
+            await whenDurable(append);
+        }
+
+        if (_settings.Commit == MetadataCommit.Quorum)
+        {
+            await WaitForQuorumAsync(append.LastLsn, ct);
+        }
+
+        await WaitForSecondariesAsync(append.LastLsn, awaitedBy);
+        return append;
+    }
+
+    /// <summary>Waits for a write of <see cref="WriteLevel.Queued"/>.</summary>
+    /// <exception cref="ApiException">NotLeader; Unavailable.</exception>
+    public Task SettledAsync(Task durable) => _log.Log.SettledAsync(durable);
+
+    /// <summary>
+    /// Queues the record of a new producer id, which is no command and needs no role. The id may be given out when that record, or a later
+    /// one, is durable.
+    /// </summary>
+    public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
+        _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true });
+
+    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, MirrorStanding? awaitedBy)
+    {
+        var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer, write.IsRepeatable) : null;
+        MetadataAppend append;
+        try
+        {
+            append = await _log.AppendAsync(Decide);
+        }
+        catch (ApiException e) when (awaitedBy is not null
+            && e.Error is { Code: ApiErrorCode.Conflict or ApiErrorCode.NotFound, Limit: null })
+        {
+            // To a client that retries, "exists" and "not found" say that its first attempt has succeeded.
+            await WaitForSecondariesAsync((await ReadQueuedAsync()).LastLsn, awaitedBy);
+            throw;
+        }
+
+        if (write.Level != WriteLevel.Queued)
+        {
+            await SettledAsync(append.Durable);
+        }
+
+        return append;
+
+        EncodedCommands? Decide(MetadataState head)
+        {
+            var commands = write.Decide(head);
+            if (commands.Count == 0)
+            {
+                return null;
+            }
+
+            if ((CheckRole(write, commands, head) ?? write.Check?.Invoke(head)) is { } refusal)
+            {
+                throw refusal.ToExceptionWithRetryAfter();
+            }
+
+            return encoded ?? new EncodedCommands(commands, write.Producer, write.IsRepeatable);
+        }
+    }
+
+    private ApiError? CheckRole(MetadataWrite write, IReadOnlyList<MetadataCommand> commands, MetadataState head)
+    {
+        if (write.MirroredUnder is { } version)
+        {
+            return _role.Standing?.Version == version ? null : MirrorAccess.Changing;
+        }
+
+        return _role.CheckCommands(commands, head);
+    }
+
+    private Task WaitForSecondariesAsync(long lsn, MirrorStanding? mirror) =>
+        mirror is null ? Task.CompletedTask : _log.Mirror.Secondaries.ConfirmAsync(lsn, mirror);
+
+    private async Task WaitForQuorumAsync(long lsn, CancellationToken ct)
+    {
+        // This node is one of the majority.
+        var nodes = Cached.Nodes;
+        var others = nodes.Count / 2;
+        var timeout = TimeSpan.FromMilliseconds(_settings.QuorumTimeoutMs);
+        if (!await _log.Replicas.WaitForFollowersAsync(lsn, others, n => n != _nodeId && nodes.ContainsKey(n), timeout, ct))
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                $"the commands are in the log, but {others} other nodes have not confirmed LSN {lsn} within "
+                + $"{_settings.QuorumTimeoutMs} ms (Metadata:QuorumTimeoutMs): check before you retry, or set Metadata:Commit to Wal")
+            {
+                RetryAfterSeconds = 1,
+            };
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using Baton.Core.Api;
+using Baton.Core.Audit;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Topics;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Coordination.Topics;
+
+/// <summary>Writes the commands of clients and other nodes. A new topic has leaders before its creator gets the response.</summary>
+internal sealed class CommandWriter(
+    MetadataStore store,
+    TopicInitializer initializer,
+    NewChannelCheck newChannels,
+    SecondaryTopicGuard secondary,
+    ClusterFeatures features,
+    DeletedTopics deletedTopics,
+    DeletedChannels deletedChannels,
+    TopicRestorer restorer,
+    AuditTrail audit,
+    IOptions<MetadataSettings> settings,
+    IOptions<NodeSettings> node)
+{
+    /// <summary>Writes commands, all or none.</summary>
+    /// <param name="commands">The commands.</param>
+    /// <param name="producer">Makes a retry get the first response.</param>
+    /// <param name="author">For the audit trail; null if no command changes a topic, user or ACL.</param>
+    /// <param name="ct">Ends the waits, not the write.</param>
+    /// <exception cref="ApiException">As <see cref="MetadataStore.WriteAsync"/>; or the control plane does not respond.</exception>
+    public async Task<MetadataCommandsResponse> WriteAsync(
+        IReadOnlyList<MetadataCommand> commands, ProducerStamp? producer, Author? author, CancellationToken ct)
+    {
+        var defaults = settings.Value;
+        commands = [.. commands.Select(c => MetadataRules.WithDefaults(c, defaults.DefaultPartitions, defaults.DefaultReplicationFactor))];
+        List<string> toPlace = [.. commands.Select(TopicToPlace).OfType<string>()];
+        await PrepareAsync(commands, placesTopics: toPlace.Count > 0, ct);
+        var toWrite = await deletedTopics.MakeRestorableAsync(commands, ct);
+        var written = await store.WriteAsync(MetadataWrite.Of(toWrite) with { Producer = producer, WhenDurable = CompleteAsync }, ct);
+        var created = MetadataViews.Created(store.Cached, commands, written.FirstLsn, written.LastLsn);
+        return new MetadataCommandsResponse(written.FirstLsn, written.LastLsn, store.Term, node.Value.Id, created);
+
+        async Task CompleteAsync(MetadataAppend append)
+        {
+            if (append.IsNew && author is not null)
+            {
+                audit.Record(append.Before, toWrite, author);
+            }
+
+            await initializer.InitializeAsync(toPlace, TimeSpan.FromMilliseconds(defaults.ForwardTimeoutMs), ct);
+
+            // Again, for a topic that this request or a concurrent one has deleted since.
+            await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
+        }
+    }
+
+    private static string? TopicToPlace(MetadataCommand command) => command switch
+    {
+        CreateTopic create => create.Name,
+        GrowTopic grow => grow.Name,
+        RestoreTopic restore => restore.Target(),
+        _ => null,
+    };
+
+    private static IEnumerable<string> NamesTakenBy(MetadataCommand command) => command switch
+    {
+        CreateTopic { Name: { } name } => [name],
+        RestoreTopic { Name: { } name } restore => [name, restore.Target()],
+        _ => [],
+    };
+
+    /// <summary>The checks and steps that need more than the metadata, and so cannot run under the log's lock.</summary>
+    private async Task PrepareAsync(IReadOnlyList<MetadataCommand> commands, bool placesTopics, CancellationToken ct)
+    {
+        if (TopicConfigRules.CheckCommands(store.Cached, commands) is { } invalid)
+        {
+            throw invalid.ToException();
+        }
+
+        if (commands.Any(c => c.ChangesUsers) && store.Cached.UsersLsn == 0
+            && await features.CheckAsync(Feature.Users, ct) is { } unsupported)
+        {
+            throw unsupported.ToExceptionWithRetryAfter();
+        }
+
+        if (placesTopics)
+        {
+            await newChannels.ThrowIfImpossibleAsync(commands, ct);
+            await restorer.PrepareAsync(store.Cached, commands, ct);
+        }
+
+        // Before the write, because a client takes "already exists" for the success of an attempt that timed out.
+        await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
+        var deleted = commands.OfType<DeleteTopic>().Select(c => store.Cached.Topics.GetValueOrDefault(c.Name ?? ""));
+        await secondary.CheckDeleteAsync([.. deleted.OfType<TopicState>()], ct);
+    }
+}

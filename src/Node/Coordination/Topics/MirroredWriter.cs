@@ -1,0 +1,58 @@
+using Baton.Core.Api;
+using Baton.Core.Audit;
+using Baton.Core.Metadata;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata;
+
+namespace Baton.Node.Coordination.Topics;
+
+/// <summary>Writes what mirroring decides: the primary's metadata on a secondary, and the start of an epoch on a primary.</summary>
+internal sealed class MirroredWriter(
+    MetadataStore store, TopicInitializer initializer, DeletedTopics deletedTopics, TopicRestorer restorer, AuditTrail audit)
+{
+    /// <summary>Applies the commands that make <paramref name="own"/> equal to the primary's metadata, and places the new topics.</summary>
+    /// <exception cref="ApiException">As <see cref="WriteAsync"/>.</exception>
+    public async Task CopyAsync(
+        MetadataState own, IReadOnlyList<MetadataCommand> commands, long version, string primary, CancellationToken ct)
+    {
+        var toWrite = await restorer.ReuseLogsAsync(own, await deletedTopics.MakeRestorableAsync(commands, ct), ct);
+        await WriteAsync(toWrite, version, Author.Mirroring(primary));
+        if (commands.Any(c => c is MirrorTopic))
+        {
+            initializer.Begin();
+        }
+    }
+
+    /// <summary>
+    /// Many commands take several appends, and none waits for the write of the one before. A failure leaves the first ones.
+    /// </summary>
+    /// <param name="commands">The commands.</param>
+    /// <param name="version">The configuration version under which they were made.</param>
+    /// <param name="author">For the audit trail.</param>
+    /// <exception cref="ApiException">As a metadata write; or the configuration is no longer of <paramref name="version"/>.</exception>
+    public async Task WriteAsync(IEnumerable<MetadataCommand> commands, long version, Author? author = null)
+    {
+        var queued = new List<(IReadOnlyList<MetadataCommand> Batch, MetadataAppend Append)>();
+        try
+        {
+            foreach (var batch in MetadataBatches.Of(commands))
+            {
+                var write = MetadataWrite.Of(batch) with { MirroredUnder = version, Level = WriteLevel.Queued };
+                var append = await store.WriteAsync(write, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+                queued.Add((batch, append));
+            }
+        }
+        finally
+        {
+            foreach (var (batch, append) in queued)
+            {
+                await store.SettledAsync(append.Durable);
+                if (author is not null)
+                {
+                    audit.Record(append.Before, batch, author);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Node.Cluster;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Coordination.Topics;
+
+/// <summary>
+/// Takes a topic's logs back from the sweep before the metadata leader restores it.
+/// <code>
+/// step                                     a crash behind it leaves
+/// 1 each log's deletion mark is removed    a deleted topic whose logs are retained for longer
+/// 2 the command is written                 a topic with its configs and offsets, without leaders; the next metadata leader goes on
+/// 3 TopicInitializer asks for channels     channels at terms above their logs'; asking again returns the same
+/// </code>
+/// Step 1 and the sweep change a manifest conditionally, so one of them wins. If the sweep has won any log, nothing is restored. Each
+/// attempt at step 3 repeats step 1, so the logs outlast a wait for room in the cluster.
+/// </summary>
+internal sealed class TopicRestorer(WalStore store, ICluster cluster)
+{
+    /// <summary>Step 1 for a client's commands. What the metadata rejects, or has done already, is left to it.</summary>
+    /// <exception cref="ApiException">Conflict: a log is gone. Unavailable: storage does not respond.</exception>
+    public async Task PrepareAsync(MetadataState state, IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
+    {
+        if (!commands.Any(c => c is RestoreTopic) || MetadataRules.CheckAll(state, commands) is not null)
+        {
+            return;
+        }
+
+        foreach (var restore in commands.OfType<RestoreTopic>())
+        {
+            if (state.Restorable.Find(restore.TopicId) is { } topic && await ReclaimAsync(topic, ct) is { } problem)
+            {
+                throw new ApiException(ApiErrorCode.Conflict, $"Topic '{topic.KafkaName()}' cannot be restored: {problem}.");
+            }
+        }
+    }
+
+    /// <summary>A secondary's commands, changed so that a restored topic is not copied again if its logs are still here.</summary>
+    /// <exception cref="ApiException">Unavailable: storage does not respond.</exception>
+    public async Task<IReadOnlyList<MetadataCommand>> ReuseLogsAsync(
+        MetadataState state, IReadOnlyList<MetadataCommand> commands, CancellationToken ct)
+    {
+        if (!commands.Any(c => c is MirrorTopic { Topic.RestoredFrom: not null }))
+        {
+            return commands;
+        }
+
+        var result = new List<MetadataCommand>();
+        foreach (var command in commands)
+        {
+            result.Add(
+                command is MirrorTopic { Topic: var topic } && !state.Topics.ContainsKey(topic.Name)
+                && state.Restorable.FindCopyOf(topic) is { } kept && await ReclaimAsync(kept, ct) is null
+                    ? new RestoreMirroredTopic(kept.TopicId, topic)
+                    : command);
+            state = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, result[^1]);
+        }
+
+        return result;
+    }
+
+    /// <summary>Why the logs cannot be had; null once they are safe.</summary>
+    private async Task<string?> ReclaimAsync(RestorableTopic topic, CancellationToken ct)
+    {
+        try
+        {
+            var channels = topic.Channels().ToHashSet(StringComparer.Ordinal);
+            var taken = (await cluster.TopologyAsync(ct)).Channels.FirstOrDefault(c => c.TopicId is null && channels.Contains(c.Name));
+            return taken is not null ? $"channel {taken.Name} now exists without a topic"
+                : await store.ReclaimAsync(channels, ct) is null ? "its logs were erased after Wal:RetainDeletedMs"
+                : null;
+        }
+        catch (Exception e) when (e is WalFaultedException or ControlPlaneException)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, $"Topic '{topic.KafkaName()}' was not restored: {e.Message}")
+            {
+                RetryAfterSeconds = 1,
+            };
+        }
+    }
+}

@@ -1,0 +1,52 @@
+using Baton.Edge.Access;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Hosting.Access;
+
+/// <summary>Who a caller may be. Who may do what is no matter of their order: <see cref="AccessCheck.MayPassFor"/>.</summary>
+internal enum Caller
+{
+    /// <summary>Nobody: anonymous paths only.</summary>
+    Anyone,
+
+    /// <summary>A client or the gateway.</summary>
+    Client,
+
+    /// <summary>Another cluster, which replicates to this one.</summary>
+    Replication,
+
+    /// <summary>This cluster's control plane, or another node of it.</summary>
+    Control,
+}
+
+/// <summary>Tells by the Authorization header who calls.</summary>
+internal sealed class NodeSecrets(IOptions<ClusterSettings> cluster)
+{
+    private readonly BearerSecret _control = new(cluster.Value.Secret, cluster.Value.AlternateSecret);
+    private readonly BearerSecret _gateway = new(cluster.Value.GatewaySecret, cluster.Value.AlternateGatewaySecret);
+    private readonly BearerSecret _client =
+        cluster.Value.AcceptClientSecret ? new(cluster.Value.ClientSecret, cluster.Value.AlternateClientSecret) : new(null);
+
+    private readonly BearerSecret _replication = new(cluster.Value.ReplicationSecret, cluster.Value.AlternateReplicationSecret);
+
+    /// <summary>Whom <paramref name="authorization"/> proves the caller to be. No two secrets are the same; all are looked at, so that the time does not say which it was.</summary>
+    public Caller Identify(string? authorization)
+    {
+        var given = BearerSecret.DigestOf(authorization);
+        var isControl = _control.Is(given);
+        var isClient = _client.Is(given) | _gateway.Is(given);
+        var isReplication = _replication.Is(given);
+        if (isControl)
+        {
+            return Caller.Control;
+        }
+
+        if (isClient)
+        {
+            return Caller.Client;
+        }
+
+        return isReplication ? Caller.Replication : Caller.Anyone;
+    }
+}

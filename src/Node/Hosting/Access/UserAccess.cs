@@ -1,0 +1,65 @@
+using Baton.Core.Users;
+using Baton.Edge.Access;
+using Baton.Edge.Compat;
+using Baton.Edge.Links;
+using Baton.Edge.Oidc;
+using Baton.Node.Cluster;
+
+namespace Baton.Node.Hosting.Access;
+
+/// <summary>Authenticates and authorizes the requests of named users and tokens, with this node's replica of the metadata.</summary>
+internal sealed class UserAccess(
+    BasicAuthenticator passwords, TokenAuthenticator tokens, MetadataCopy copy, MetadataCatchUp catchUp, ICluster cluster, MirrorRole role)
+{
+    /// <summary>Whether the request has a password or a token, valid or not.</summary>
+    public bool HasCredentials(HttpRequest request) =>
+        BasicAuthenticator.IsBasic(request.Headers.Authorization) || tokens.TokenIn(request.Headers.Authorization) is not null;
+
+    /// <summary>Makes <paramref name="identity"/> the request's caller.</summary>
+    public UserRequest Attach(HttpContext context, Identity identity)
+    {
+        var request = new UserRequest(identity, copy, catchUp, cluster, context.RequestAborted);
+        context.Features.Set(request);
+        return request;
+    }
+
+    /// <summary>Passes the request on to <paramref name="next"/> if its caller may use the route with this template.</summary>
+    public async Task ServeAsync(HttpContext context, string? route, Caller required, RequestDelegate next)
+    {
+        var (header, ct) = (context.Request.Headers.Authorization.ToString(), context.RequestAborted);
+        var identity = tokens.TokenIn(header) is { } token
+            ? await tokens.AuthenticateAsync(token, ct)
+            : (await passwords.AuthenticateAsync(header, copy.State.Users, CurrentUsersAsync, ct)).Identity;
+        var request = Attach(context, identity);
+
+        // A superuser's token opens what the client secret opens, except the gateways' streams, which would outlive it.
+        if (!identity.IsSuperuser || required != Caller.Client || route is LinkPool.Path or ProduceStreamFrames.Path)
+        {
+            await AuthorizeAsync(request, route, context);
+        }
+
+        await next(context);
+    }
+
+    private async Task AuthorizeAsync(UserRequest request, string? route, HttpContext context)
+    {
+        if (route != "/metadata/role" && role.CheckUsers() is { } superseded)
+        {
+            throw superseded.ToException();
+        }
+
+        if (catchUp.MayBeStalled)
+        {
+            // A replica that has stopped would accept a removed user for good.
+            await catchUp.WaitAsync(context.RequestAborted);
+        }
+
+        await RouteRights.CheckAsync(request, route, context.Request);
+    }
+
+    private async Task<UserDirectory> CurrentUsersAsync(CancellationToken ct)
+    {
+        await catchUp.WaitAsync(ct);
+        return copy.State.Users;
+    }
+}

@@ -1,0 +1,53 @@
+using Baton.Core.Api;
+using Baton.Core.Limits;
+using Baton.Edge.Limits;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+
+namespace Baton.Node.Hosting.ChannelApi;
+
+/// <summary>Messages that appear together or not at all.</summary>
+internal static class TransactionEndpoints
+{
+    public static void MapTransactions(this IEndpointRouteBuilder routes)
+    {
+        var transactions = routes.MapGroup("/channels/{channel}/transactions").Takes(Caller.Client).WithMetadata(PartitionPaths.Marker);
+        transactions.MapPost("", BeginAsync);
+        transactions.MapPost("/{id:long}/messages", AppendAsync);
+        transactions.MapPost("/{id:long}/commit", CommitAsync);
+        transactions.MapPost("/{id:long}/rollback", RollbackAsync);
+    }
+
+    private static async Task<IResult> BeginAsync(string channel, HttpRequest request, PartitionPaths paths, LimitMonitor limits)
+    {
+        ChannelNames.Check(channel);
+        var begin = await JsonBody.ReadAsync<BeginTransactionRequest>(request);
+        var led = await paths.LedAsync(request.HttpContext, channel);
+        var begun = await led.BeginAsync(begin);
+        limits.Observe(Caps.HttpTransactions, led.Partition.Log.OpenTransactions);
+        return Results.Json(begun, BatonJson.Options, statusCode: StatusCodes.Status201Created);
+    }
+
+    private static async Task<IResult> AppendAsync(string channel, long id, HttpRequest request, PartitionPaths paths, LimitMonitor limits)
+    {
+        ChannelNames.Check(channel);
+        var write = (await AppendBody.ReadAsync(request)).OfCaller(request.HttpContext);
+        limits.ObserveMessages(write);
+        var led = await paths.LedAsync(request.HttpContext, channel);
+        return Results.Json(await led.AppendToTransactionAsync(id, write, limits), BatonJson.Options);
+    }
+
+    private static async Task<IResult> CommitAsync(string channel, long id, HttpContext context, PartitionPaths paths)
+    {
+        ChannelNames.Check(channel);
+        var led = await paths.LedAsync(context, channel);
+        return Results.Json(await led.CommitAsync(id), BatonJson.Options);
+    }
+
+    private static async Task<IResult> RollbackAsync(string channel, long id, HttpContext context, PartitionPaths paths)
+    {
+        ChannelNames.Check(channel);
+        var led = await paths.LedAsync(context, channel);
+        return Results.Json(await led.RollbackAsync(id), BatonJson.Options);
+    }
+}

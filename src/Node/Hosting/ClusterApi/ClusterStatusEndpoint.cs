@@ -1,0 +1,39 @@
+using Azure;
+using Baton.Core.Api;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+using Baton.Node.Mirror;
+using Baton.Storage.Status;
+
+namespace Baton.Node.Hosting.ClusterApi;
+
+/// <summary>
+/// <c>GET /status/cluster</c>: the cluster on one page, for the status page of a gateway. A node reads it in the cluster's tables, so that
+/// the function app sleeps on while somebody looks.
+/// </summary>
+internal static class ClusterStatusEndpoint
+{
+    public static void MapClusterStatus(this IEndpointRouteBuilder routes) =>
+        routes.MapGet("/status/cluster", ReadAsync).Takes(Caller.Client);
+
+    private static Task<IResult> ReadAsync(
+        HttpContext context, StatusReader reader, MirrorSurveyor mirror, Drain drain) => drain.AnswerAsync(context, async ct =>
+    {
+        context.Response.Headers.CacheControl = "no-store";
+        try
+        {
+            var status = await reader.ReadAsync(ct);
+            return Results.Json(status with { Mirror = await mirror.ForPageAsync(ct) }, BatonJson.Options);
+        }
+        catch (Exception e) when (e is RequestFailedException or AggregateException
+            || (e is OperationCanceledException && !ct.IsCancellationRequested))
+        {
+            var reason = e.GetBaseException().Message.Split('\n')[0].Trim();
+            throw new ApiException(ApiErrorCode.Unavailable, $"the cluster's tables cannot be read now: {reason}")
+            {
+                RetryAfterSeconds = 1,
+            };
+        }
+    });
+}

@@ -1,0 +1,174 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Edge.Queries;
+using Baton.Node.Cluster;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.PartitionApi;
+using Baton.Node.Hosting.Query;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+using Baton.Node.Mirror;
+using Baton.Node.Mirror.Salvage;
+using Baton.Node.Replicas;
+using Baton.Node.Runtime;
+
+namespace Baton.Node.Hosting.ClusterApi;
+
+/// <summary>The routes of mirroring: for other clusters, for this cluster's control plane, and for its gateways.</summary>
+internal static class MirrorEndpoints
+{
+    /// <summary>JSON objects of a request that names every channel of a cluster, each with some epochs.</summary>
+    private const int MaxObjects = 16 * PartitionInitializer.MaxChannels;
+
+    public static void MapMirror(this IEndpointRouteBuilder routes)
+    {
+        routes.MapPost("/mirror/fetch", FetchAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/compare", CompareAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/metadata", MetadataAsync).Takes(Caller.Replication);
+        routes.MapPost("/mirror/topics", CreateTopicAsync).Takes(Caller.Replication);
+        routes.MapGet("/mirror/history", HistoryAsync).Takes(Caller.Replication).TakesQuery("version", "messages");
+        routes.MapPost("/mirror/cluster-history", ClusterHistoryAsync).Takes(Caller.Control);
+        routes.MapGet("/mirror/route", RouteAsync).Takes(Caller.Replication).TakesQuery("look");
+        routes.MapGet("/mirror/role", (MirrorRole role) => Json(role.View())).Takes(Caller.Replication);
+        routes.MapGet("/mirror/status", StatusAsync).Takes(Caller.Replication).TakesQuery("version", "partitions");
+        routes.MapGet("/mirror/node", NodeStatusAsync).Takes(Caller.Control).TakesQuery("version");
+        routes.MapPost("/mirror/barrier", BarrierAsync).Takes(Caller.Control);
+        routes.MapPost("/mirror/voids", VoidsAsync).Takes(Caller.Control);
+        routes.MapGet("/mirror/peer", PeerAsync).Takes(Caller.Control).TakesQuery("version");
+        routes.MapGet("/mirror/in-sync", InSyncAsync).Takes(Caller.Control).TakesQuery("version");
+        routes.MapGet("/mirror/salvage", SalvageAsync).Takes(Caller.Control);
+        routes.MapGet("/mirror/health", HealthAsync).Takes(Caller.Client);
+        routes.MapGet("/metadata/role", RoleAsync).Takes(Caller.Client);
+        routes.MapPost("/metadata/wanted-topics", WantTopicAsync).Takes(Caller.Client);
+    }
+
+    private static IResult Json<T>(T body) => Results.Json(body, BatonJson.Options);
+
+    private static long VersionIn(HttpContext context) => QueryNumber.Read(context.Request.Query, "version", 0, 0, long.MaxValue);
+
+    private static async Task<IResult> FetchAsync(HttpContext context, MirrorFetchHandler fetches, Drain drain)
+    {
+        var request = await JsonBody.ReadAsync<MirrorFetchRequest>(context.Request, MaxObjects);
+        CheckWait(request.WaitMs);
+        CheckPositions(request.Topics);
+        return await drain.AnswerAsync(context, async ct =>
+        {
+            var (head, batches) = await fetches.FetchAsync(request, ct);
+            return new FetchAnswer(head, [.. batches]);
+        });
+    }
+
+    private static async Task<IResult> CompareAsync(HttpRequest request, CompareHandler handler)
+    {
+        var compare = await JsonBody.ReadAsync<MirrorCompareRequest>(request, MaxObjects);
+        CheckPositions(compare.Topics);
+        return Json(await handler.CompareAsync(compare, request.HttpContext.RequestAborted));
+    }
+
+    private static async Task<IResult> MetadataAsync(HttpContext context, MirrorMetadataHandler metadata, Drain drain)
+    {
+        var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
+        CheckWait(request.WaitMs);
+        return await drain.AnswerAsync(context, async ct => Json(await metadata.FetchAsync(request, ct)));
+    }
+
+    private static async Task<IResult> BarrierAsync(HttpContext context, Barriers barriers, Drain drain)
+    {
+        var request = await JsonBody.ReadAsync<BarrierRequest>(context.Request);
+        return await drain.AnswerAsync(context, async ct => Json(await barriers.ServeAsync(request, ct)));
+    }
+
+    private static async Task<IResult> VoidsAsync(HttpRequest request, ReplicaVoids voids) =>
+        Json(voids.Serve(await JsonBody.ReadAsync<VoidsRequest>(request)));
+
+    private static async Task<IResult> CreateTopicAsync(HttpContext context, MirrorMetadataHandler metadata)
+    {
+        var request = await JsonBody.ReadAsync<WantedTopicRequest>(context.Request);
+        await metadata.CreateAsync(request, context.RequestAborted);
+        return Json(request);
+    }
+
+    private static async Task<IResult> HistoryAsync(HttpContext context, HistoryReader reader) =>
+        Json(await reader.OfThisNodeAsync(VersionIn(context), QueryFlag.Read(context.Request.Query, "messages"), context.RequestAborted));
+
+    private static async Task<IResult> ClusterHistoryAsync(HttpContext context, HistoryReader reader) =>
+        Json(await reader.OfClusterAsync(await JsonBody.ReadAsync<ClusterHistoryRequest>(context.Request), context.RequestAborted));
+
+    private static async Task<IResult> RouteAsync(HttpContext context, MirrorMetadataHandler metadata)
+    {
+        try
+        {
+            return Json(await metadata.RouteAsync(QueryFlag.Read(context.Request.Query, "look"), context.RequestAborted));
+        }
+        catch (ControlPlaneException e)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, e.Message) { RetryAfterSeconds = 1 };
+        }
+    }
+
+    private static async Task<IResult> StatusAsync(HttpContext context, MirrorSurveyor surveyor) =>
+        Json(
+            await surveyor.OfClusterAsync(VersionIn(context), QueryFlag.Read(context.Request.Query, "partitions"), context.RequestAborted));
+
+    private static async Task<IResult> NodeStatusAsync(HttpContext context, MirrorSurveyor surveyor) =>
+        Json(await surveyor.OfThisNodeAsync(VersionIn(context), context.RequestAborted));
+
+    private static async Task<IResult> PeerAsync(HttpContext context, WitnessWatch watch) =>
+        Json(await watch.ReportAsync(VersionIn(context), context.RequestAborted));
+
+    private static async Task<IResult> InSyncAsync(HttpContext context, SyncProver prover) =>
+        Json(await prover.ProveAsync(VersionIn(context), context.RequestAborted));
+
+    private static async Task<IResult> SalvageAsync(HttpContext context, SalvageFinder salvage) =>
+        Json(await salvage.FindAsync(context.RequestAborted));
+
+    private static async Task<IResult> HealthAsync(HttpContext context, LagWatch lag) =>
+        Json(await lag.HealthAsync(context.RequestAborted));
+
+    private static async Task<IResult> RoleAsync(HttpContext context, MirrorRole role) =>
+        Json(await role.CheckedViewAsync(context.RequestAborted));
+
+    /// <summary>
+    /// A Kafka client has asked this secondary for a topic that is not there. The primary creates it, and it is mirrored here.
+    /// </summary>
+    private static async Task<IResult> WantTopicAsync(HttpContext context, MirrorRole role, PeerClusters peers, MetadataCopy copy)
+    {
+        var (request, ct) = (await JsonBody.ReadAsync<WantedTopicRequest>(context.Request), context.RequestAborted);
+        var primary = role.Mirror?.Peer(role.Mirror.Source) ?? throw MirrorAccess.NotSecondary.ToException();
+        try
+        {
+            var leader = await peers.MetadataLeaderAsync(primary, ct);
+            var wanted = request with { Principal = context.AuthorOf().Principal };
+            await peers.CallAsync<WantedTopicRequest>(primary, leader, "mirror/topics", wanted, PeerClusters.LongTimeout, ct);
+
+            // The client asks here for the topic's metadata next. If the topic is late, it retries.
+            await copy.WaitAsync(s => s.Topics.ContainsKey(KafkaNames.TopicOf(request.Name)), TimeSpan.FromSeconds(1), ct);
+            return Json(request);
+        }
+        catch (PeerException e)
+        {
+            var code = e.IsPermanent ? ApiErrorCode.Conflict : ApiErrorCode.Unavailable;
+            throw new ApiException(code, $"cluster {primary.ClusterId} has not created the topic: {e.Message}");
+        }
+    }
+
+    private static void CheckWait(int waitMs)
+    {
+        if (waitMs is < 0 or > RequestLimits.WaitMs)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"waitMs must be 0 to {RequestLimits.WaitMs}");
+        }
+    }
+
+    private static void CheckPositions(IReadOnlyList<TopicPositions> topics)
+    {
+        if (topics.Any(
+            t => t is null || t.Partitions.Any(p => p is not { End.Lsn: >= 0 and < ExactNumbers.End } || p.End.Epochs.Contains(null))))
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, "each topic needs partitions, and each partition an end with an LSN and epochs");
+        }
+    }
+}

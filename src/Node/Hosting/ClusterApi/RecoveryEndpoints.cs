@@ -1,0 +1,151 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Edge.Queries;
+using Baton.Node.Channels;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+using Baton.Node.Replicas;
+using Baton.Node.Runtime;
+
+namespace Baton.Node.Hosting.ClusterApi;
+
+/// <summary>Steps of the control plane's recovery sessions. Each may come twice; one of a stale session changes nothing.</summary>
+internal static class RecoveryEndpoints
+{
+    private static readonly Step[] Steps =
+    [
+        Of<ReplicaConnectRequest>("connect", Check, async (f, r, ct) => await f.ConnectAsync(r, ct)),
+        Of<ReplicaSessionRequest>("handshake", r => CheckSession(r.SessionId), async (f, r, ct) => await f.HandshakeAsync(r.SessionId, ct)),
+        Of<ReplicaPositionRequest>("position", Check, async (f, r, ct) => await f.PositionAsync(r.SessionId, r.Lsn, ct)),
+        Of<ReplicaCatchUpRequest>("catch-up", Check, async (f, r, ct) => await f.CatchUpAsync(r, ct)),
+        Of<ReplicaTruncateRequest>("truncate", Check, async (f, r, ct) => await f.TruncateAsync(r.SessionId, r.Lsn, ct)),
+        Of<ReplicaRebuildRequest>("rebuild", Check, async (f, r, ct) => await f.RebuildAsync(r, ct)),
+        Of<ReplicaSessionRequest>("release", r => CheckSession(r.SessionId), async (f, r, ct) =>
+        {
+            await f.ReleaseAsync(r.SessionId, ct);
+            return f.Status();
+        }),
+    ];
+
+    public static void MapRecovery(this IEndpointRouteBuilder routes)
+    {
+        Array.ForEach(Steps, step => step.Map(routes));
+        routes.MapGet("/channels/{channel}/history", GetHistoryAsync).Takes(Caller.Control).TakesQuery("lsn", "verifySnapshot");
+        routes.MapBulkRecovery();
+    }
+
+    /// <summary>Runs a replica's step of a bulk request.</summary>
+    public static Task<object> RunAsync(ReplicaTable replicas, ReplicaStep step, CancellationToken ct) =>
+        Array.Find(Steps, s => s.Name == step.Step)?.RunAsync(replicas, step, ct) ?? throw new ApiException(
+            ApiErrorCode.InvalidArgument, $"step must be one of {string.Join(", ", Steps.Select(s => s.Name))}, {ReplicaStep.History}");
+
+    /// <summary>Runs a leader's step of a bulk request.</summary>
+    public static Task<ChannelHistoryResponse> HistoryAsync(
+        ChannelTable channels, string channel, ChannelHistoryRequest request, CancellationToken ct)
+    {
+        Require(request.Lsn is null or >= 1, $"lsn is {request.Lsn}: LSNs start at 1");
+        return channels.Led(channel).History.DescribeAsync(request.Lsn, request.VerifySnapshot, ct);
+    }
+
+    // A look at a leader's log: the other half of a handshake.
+    private static async Task<IResult> GetHistoryAsync(string channel, HttpContext context, ChannelTable channels, Drain drain)
+    {
+        ChannelNames.CheckAny(channel);
+        var query = context.Request.Query;
+        var lsn = query["lsn"].ToString();
+        var at = 0L;
+        Require(
+            lsn.Length == 0 || (long.TryParse(lsn, NumberStyles.None, CultureInfo.InvariantCulture, out at) && at >= 1),
+            "lsn must be a whole number, 1 or above");
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
+        var history = await channels.Led(channel).History.DescribeAsync(
+            lsn.Length == 0 ? null : at, query["verifySnapshot"] == "true", either.Token);
+        return Results.Json(history, BatonJson.Options);
+    }
+
+    private static Step Of<T>(string name, Action<T> check, Func<Follower, T, CancellationToken, Task<object>> run)
+        where T : class, IRequestBody => new(
+            name,
+            routes => Map(routes, name, check, run),
+            (replicas, step, ct) =>
+            {
+                var request = BulkRecoveryEndpoint.Parse<T>(step.Request);
+                check(request);
+                return run(replicas.Find(step.Channel) ?? throw Follower.NotFollowed(step.Channel), request, ct);
+            });
+
+    private static void Map<T>(IEndpointRouteBuilder routes, string step, Action<T> check, Func<Follower, T, CancellationToken, Task<object>> run)
+        where T : class, IRequestBody =>
+        routes.MapPost($"/replicas/{{channel}}/{step}", async (string channel, HttpContext context, ReplicaTable replicas, Drain drain) =>
+        {
+            ChannelNames.CheckAny(channel);
+            var request = await JsonBody.ReadAsync<T>(context.Request);
+            check(request);
+            var follower = replicas.Find(channel) ?? throw Follower.NotFollowed(channel);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, drain.Over);
+            try
+            {
+                return Results.Json(await run(follower, request, either.Token), BatonJson.Options);
+            }
+            catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
+            {
+                throw new ApiException(ApiErrorCode.Unavailable, "this node is stopping") { RetryAfterSeconds = 1 };
+            }
+        }).Takes(Caller.Control);
+
+    private static void Check(ReplicaConnectRequest request)
+    {
+        CheckSession(request.SessionId);
+        Require(request.Epoch >= 1, $"epoch is {request.Epoch}: terms start at 1");
+        Require(
+            request.LeaderEndpoint is null or { IsAbsoluteUri: true, Scheme: "http" or "https" },
+            "leaderEndpoint must be an absolute http(s) address");
+    }
+
+    private static void Check(ReplicaPositionRequest request)
+    {
+        CheckSession(request.SessionId);
+        Require(request.Lsn >= 1, $"lsn is {request.Lsn}: LSNs start at 1");
+    }
+
+    private static void Check(ReplicaCatchUpRequest request)
+    {
+        CheckSession(request.SessionId);
+        CheckPull(request.TargetLsn, request.WaitMs);
+    }
+
+    private static void Check(ReplicaTruncateRequest request)
+    {
+        CheckSession(request.SessionId);
+        Require(request.Lsn >= 0, $"lsn is {request.Lsn}: it must be 0 or above");
+    }
+
+    private static void Check(ReplicaRebuildRequest request)
+    {
+        CheckSession(request.SessionId);
+        CheckPull(request.TargetLsn, request.WaitMs);
+        Require(
+            request.Source is ReplicaRebuildRequest.SnapshotTail or ReplicaRebuildRequest.FullBase,
+            $"source must be {ReplicaRebuildRequest.SnapshotTail} or {ReplicaRebuildRequest.FullBase}");
+    }
+
+    private static void CheckSession(long sessionId) => Require(sessionId >= 1, $"sessionId is {sessionId}: it must be 1 or above");
+
+    private static void CheckPull(long targetLsn, int waitMs)
+    {
+        Require(targetLsn >= 0, $"targetLsn is {targetLsn}: it must be 0 or above");
+        Require(waitMs is >= 0 and <= RequestLimits.WaitMs, $"waitMs is {waitMs}: give 0 to {RequestLimits.WaitMs}");
+    }
+
+    private static void Require(bool holds, string otherwise)
+    {
+        if (!holds)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, otherwise);
+        }
+    }
+
+    private sealed record Step(
+        string Name, Action<IEndpointRouteBuilder> Map, Func<ReplicaTable, ReplicaStep, CancellationToken, Task<object>> RunAsync);
+}

@@ -1,0 +1,118 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Core.Repair;
+using Baton.Core.Wal;
+using Baton.Edge.Status;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Repair;
+using Baton.Node.Replicas;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Hosting.ClusterApi;
+
+/// <summary>The route that runs a repair, and those from which a repair gets its records.</summary>
+internal static class RepairEndpoints
+{
+    private const int PageBytes = 2 * 1024 * 1024;
+
+    public static void AddRepair(this IServiceCollection services) => services
+        .AddSingleton<IProblemSource, ChannelProblems>()
+        .AddSingleton<ScannedDamage>()
+        .AddSingleton<MemoryRescue>()
+        .AddSingleton<OpeningHolds>()
+        .AddSingleton<RecordSources>()
+        .AddSingleton<LogRepair>()
+        .AddSingleton<RepairJobs>();
+
+    public static void MapRepair(this IEndpointRouteBuilder routes)
+    {
+        routes.MapPost("/repair", RepairAsync).Takes(Caller.Control);
+        routes.MapPost("/replicas/{channel}/records", FromReplicaAsync).Takes(Caller.Control);
+        routes.MapPost("/mirror/records", FromMirrorAsync).Takes(Caller.Replication);
+    }
+
+    private static async Task<IResult> RepairAsync(HttpRequest http, RepairJobs jobs)
+    {
+        var request = await JsonBody.ReadAsync<RepairRequest>(http);
+        if (!Names.IsValidId(request.Id) || request.Scan?.Count > PartitionInitializer.MaxChannels + 1)
+        {
+            throw ApiError.InvalidArgument("id must match [a-z0-9][a-z0-9._-]{0,62}, and scan must name channels").ToException();
+        }
+
+        foreach (var channel in (request.Scan ?? []).Concat(request.Apply ?? []))
+        {
+            ChannelNames.CheckAny(channel ?? "");
+        }
+
+        return Results.Json(jobs.Serve(request), BatonJson.Options);
+    }
+
+    private static async Task<IResult> FromReplicaAsync(string channel, HttpRequest http, ReplicaTable replicas, CancellationToken ct)
+    {
+        ChannelNames.CheckAny(channel);
+        var (fromLsn, throughLsn) = await JsonBody.ReadAsync<ReplicaRecordsRequest>(http);
+
+        // Followed or not, and without a leader to verify it against.
+        await replicas.Store.OpenIfExistsAsync().WaitAsync(ct);
+        var log = replicas.Store.Find(channel);
+        return await PageAsync(log?.ReadAsync(Math.Max(fromLsn, log.FirstLsn), throughLsn, ct) ?? AsyncEnumerable.Empty<WalEntry>());
+    }
+
+    private static async Task<IResult> FromMirrorAsync(
+        HttpRequest http, ChannelTable channels, MetadataCopy copy, MirrorRole role, CancellationToken ct)
+    {
+        var request = await JsonBody.ReadAsync<MirrorRecordsRequest>(http);
+        if (!copy.State.Topics.TryGetValue(request.Topic, out var topic) || topic.OriginIn(role.ClusterId) != request.Origin
+            || request.Partition < 0 || request.Partition >= topic.PartitionCount || role.Mirror?.Topics?.Matches(topic) != true)
+        {
+            throw new ApiException(ApiErrorCode.NotFound, "this cluster does not mirror that partition");
+        }
+
+        if (request.Through.Epochs.Contains(null))
+        {
+            throw ApiError.InvalidArgument("an epoch is null").ToException();
+        }
+
+        var led = channels.Partition(topic.ChannelOf(request.Partition));
+        var fromLsn = Math.Max(request.FromLsn, led.Log.FirstLsn);
+        var throughLsn = Math.Min(request.Through.Lsn, led.Mirror.DurableEnd.CommonLsn(request.Through));
+
+        // Any gap but an epoch's stands for records that this cluster lacks too.
+        return await PageAsync(fromLsn > throughLsn
+            ? AsyncEnumerable.Empty<WalEntry>()
+            : led.Log.RecordsAsync(fromLsn, led.Log.LastDurableLsn, ct)
+                .TakeWhile(e => e.FirstLsn <= throughLsn)
+                .Where(e => e.Record.Type != WalRecordType.Gap || LogGap.Of(e.Record).Epochs.Any(epoch => epoch.Lsn == e.Lsn))
+                .Select(e => e.Record switch
+                {
+                    { Type: WalRecordType.Hole } when Math.Min(e.Lsn, throughLsn) is var lsn =>
+                        new WalEntry(lsn, e.Term, e.Record with { Positions = lsn - Math.Max(e.FirstLsn, fromLsn) + 1 }),
+                    { Type: WalRecordType.Broadcast or WalRecordType.AlterReplicateConfig } or { Source: not null } =>
+                        e with { Record = e.Record with { IsInert = true } },
+                    _ => e,
+                }));
+    }
+
+    private static async Task<IResult> PageAsync(IAsyncEnumerable<WalEntry> entries)
+    {
+        var (page, bytes) = (new List<CopiedRecord>(), 0);
+        try
+        {
+            await foreach (var entry in entries.TakeWhile(_ => bytes < PageBytes))
+            {
+                page.Add(new CopiedRecord(entry.Term, WalBatchCodec.Encode(entry.FirstLsn, [entry.Record])));
+                bytes += page[^1].Batch.Length;
+            }
+        }
+        catch (Exception e) when (e is WalDamagedException or IOException && page.Count > 0)
+        {
+            // The request for the next page fails with it.
+        }
+
+        return Results.Json(page, BatonJson.Options);
+    }
+}

@@ -1,0 +1,56 @@
+using Baton.Core.Wal;
+using static System.Buffers.Binary.BinaryPrimitives;
+
+namespace Baton.Node.Hosting.Compat;
+
+internal enum FeedFrameKind : byte
+{
+    Start = 1,
+    Batch = 2,
+    Durable = 3,
+    Idle = 4,
+    Trimmed = 5,
+}
+
+/// <summary>The frames of one channel's HTTP feed: docs/internals/replicas.md, "Nodes before 0.4.0".</summary>
+internal static class FeedFrame
+{
+    public const string MediaType = "application/x-baton-feed";
+
+    /// <summary>The header by which a replica asks for <see cref="FeedFrameKind.Trimmed"/>, which the first releases reject.</summary>
+    public const string TrimsHeader = "X-Baton-Feed-Trims";
+
+    public const int HeaderSizeBytes = 5;
+
+    public static byte[] Of(FeedFrameKind kind, params ReadOnlySpan<long> numbers)
+    {
+        var payload = new byte[numbers.Length * sizeof(long)];
+        for (var i = 0; i < numbers.Length; i++)
+        {
+            WriteInt64LittleEndian(payload.AsSpan(i * sizeof(long)), numbers[i]);
+        }
+
+        return WithPayload(kind, payload);
+    }
+
+    public static byte[] WithPayload(FeedFrameKind kind, ReadOnlySpan<byte> payload)
+    {
+        byte[] frame = [(byte)kind, 0, 0, 0, 0, .. payload];
+        WriteInt32LittleEndian(frame.AsSpan(1), payload.Length);
+        return frame;
+    }
+
+    /// <exception cref="IOException">No frame has this header.</exception>
+    public static (FeedFrameKind Kind, int LengthBytes) ReadHeader(ReadOnlySpan<byte> header)
+    {
+        var frame = ((FeedFrameKind)header[0], ReadInt32LittleEndian(header[1..]));
+        var isValid = frame is (FeedFrameKind.Start, 24) or (FeedFrameKind.Durable or FeedFrameKind.Trimmed, 8) or (FeedFrameKind.Idle, 0)
+            or (FeedFrameKind.Batch, >= WalBatchCodec.HeaderSizeBytes and <= WalBatchCodec.MaxSizeBytes);
+        if (!isValid)
+        {
+            throw new IOException($"the leader sent an invalid frame: {frame}");
+        }
+
+        return frame;
+    }
+}

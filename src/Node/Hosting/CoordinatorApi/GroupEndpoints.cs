@@ -1,0 +1,68 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Edge.Queries;
+using Baton.Kafka.Messages;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination;
+using Baton.Node.Coordination.KafkaApis;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Mirror;
+using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
+
+namespace Baton.Node.Hosting.CoordinatorApi;
+
+/// <summary>The routes of Kafka's group APIs, for gateways.</summary>
+internal static class GroupEndpoints
+{
+    private const int FirstVersionWithMemberIdRequired = 4;
+
+    public static void MapGroups(this IEndpointRouteBuilder routes)
+    {
+        CoordinatorRoutes.Map<JoinGroupRequest>(routes, "/groups/join", ClientOf).TakesQuery("clientId", "clientHost", "version");
+        CoordinatorRoutes.Map<SyncGroupRequest>(routes, "/groups/sync");
+        CoordinatorRoutes.Map<HeartbeatRequest>(routes, "/groups/heartbeat");
+        CoordinatorRoutes.Map<LeaveGroupRequest>(routes, "/groups/leave");
+        CoordinatorRoutes.Map<OffsetCommitRequest>(routes, "/groups/commit", ProducerOf);
+        CoordinatorRoutes.Map<OffsetFetchRequest>(routes, "/groups/offsets").TakesQuery("version");
+        CoordinatorRoutes.Map<OffsetDeleteRequest>(routes, "/groups/forget", ProducerOf);
+        CoordinatorRoutes.Map<DescribeGroupsRequest>(routes, "/groups/describe");
+        CoordinatorRoutes.Map<ListGroupsRequest>(routes, "/groups/list").TakesQuery("version");
+        CoordinatorRoutes.Map<DeleteGroupsRequest>(routes, "/groups/delete", ProducerOf);
+        CoordinatorRoutes.Map<ConsumerGroupHeartbeatRequest>(routes, "/groups/consumer-heartbeat", ClientOf)
+            .TakesQuery("clientId", "clientHost", "version", "principal");
+        CoordinatorRoutes.Map<ConsumerGroupDescribeRequest>(routes, "/groups/consumer-describe");
+        routes.MapPost("/mirror/commit", CommitRelayedAsync).Takes(Caller.Replication);
+    }
+
+    /// <summary>The other end of <see cref="CommitRelay"/>. It forwards nothing.</summary>
+    private static async Task<IResult> CommitRelayedAsync(
+        HttpContext http, IKafkaHandler<OffsetCommitRequest> handler, MirrorRole role, Coordinators coordinators)
+    {
+        var request = KafkaBodies.Read<OffsetCommitRequest>((await JsonBody.ReadAsync<RelayedCommit>(http.Request)).Kafka);
+        if (role.CheckGroups() is { } refusal)
+        {
+            throw refusal.ToException();
+        }
+
+        if (role.Mirror is null || request.MemberId.Length == 0)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "only a primary accepts a relayed commit, and only from a group member");
+        }
+
+        var response = await handler.HandleAsync(coordinators.Require(), request, RequestContext.None, http.RequestAborted);
+        var body = MessageCodec.WriteBody(KafkaApi.Of<OffsetCommitRequest>(), response);
+        return Results.Json(new RelayedCommit(body.ToArray()), BatonJson.Options);
+    }
+
+    private static RequestContext ProducerOf(HttpRequest request) => new() { Producer = ProducerHeader.Read(request) };
+
+    private static RequestContext ClientOf(HttpRequest request) => new()
+    {
+        ClientId = request.Query["clientId"].ToString(),
+        ClientHost = request.Query["clientHost"].ToString(),
+        RequiresMemberId = !int.TryParse(request.Query["version"], NumberStyles.None, CultureInfo.InvariantCulture, out var version)
+            || version >= FirstVersionWithMemberIdRequired,
+        Principals = [.. request.Query["principal"].OfType<string>()],
+    };
+}

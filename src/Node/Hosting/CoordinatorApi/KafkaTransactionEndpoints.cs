@@ -1,0 +1,87 @@
+using Baton.Core.Api;
+using Baton.Core.Producers;
+using Baton.Core.Transactions;
+using Baton.Edge.Bodies;
+using Baton.Edge.Queries;
+using Baton.Kafka.Messages;
+using Baton.Node.Channels;
+using Baton.Node.Coordination.KafkaApis;
+using Baton.Node.Coordination.Transactions;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Query;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+
+namespace Baton.Node.Hosting.CoordinatorApi;
+
+/// <summary>The routes of Kafka's transaction APIs, for gateways and for the coordinator.</summary>
+internal static class KafkaTransactionEndpoints
+{
+    public static void MapKafkaTransactions(this IEndpointRouteBuilder routes)
+    {
+        CoordinatorRoutes.Map<InitProducerIdRequest>(routes, "/transactions/init", VersionOf).TakesQuery("version");
+        CoordinatorRoutes.Map<AddPartitionsToTxnRequest>(routes, "/transactions/add-partitions", VersionOf).TakesQuery("version");
+        CoordinatorRoutes.Map<AddOffsetsToTxnRequest>(routes, "/transactions/add-offsets", VersionOf).TakesQuery("version");
+        CoordinatorRoutes.Map<TxnOffsetCommitRequest>(routes, "/transactions/commit-offsets", VersionOf).TakesQuery("version");
+        CoordinatorRoutes.Map<EndTxnRequest>(routes, "/transactions/end", VersionOf).TakesQuery("version");
+        CoordinatorRoutes.Map<DescribeTransactionsRequest>(routes, "/transactions/describe");
+        CoordinatorRoutes.Map<ListTransactionsRequest>(routes, "/transactions/list");
+        routes.MapPost("/transactions/lookup", LookUpAsync).Takes(Caller.Client);
+        routes.MapPost("/transactions/producer-id", IssueProducerIdAsync).Takes(Caller.Client);
+        routes.MapPost($"/{PartitionCalls.Path}", ServePartitionsAsync).Takes(Caller.Control);
+        routes.MapGet("/channels/{channel}/producers", ProducersAsync).Takes(Caller.Client);
+    }
+
+    private static RequestContext VersionOf(HttpRequest request) =>
+        new() { SeenVersion = QueryNumber.Read(request.Query, "version", 0, 0, ExactNumbers.End) };
+
+    private static async Task<IResult> LookUpAsync(HttpContext http, CoordinatorRoutes routes, TimeProvider time)
+    {
+        var body = await RequestBody.ReadAsync(http.Request);
+        var lookup = JsonBody.Parse<TransactionLookup>(body.Span);
+        if (lookup.Partitions?.Any(p => p.Topic is null) == true)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "a partition has no topic");
+        }
+
+        return await routes.AtCoordinatorAsync(http, body, async (coordinator, ct) =>
+        {
+            if (await coordinator.Transactions.CheckAsync(ct) is { } refusal)
+            {
+                throw refusal.ToException();
+            }
+
+            return Results.Json(await TransactionLookups.FindAsync(coordinator.Store, lookup, time.GetUtcNow(), ct), BatonJson.Options);
+        });
+    }
+
+    // A secondary issues ids too: a client that knows both clusters asks any broker.
+    private static Task<IResult> IssueProducerIdAsync(HttpContext http, CoordinatorRoutes routes) =>
+        routes.AtCoordinatorAsync(http, ReadOnlyMemory<byte>.Empty, async (coordinator, _) =>
+        {
+            var (producerId, durable) = await coordinator.Store.QueueProducerIdAsync();
+            await coordinator.Store.SettledAsync(durable);
+            return Results.Json(new ProducerIdResponse(producerId), BatonJson.Options);
+        });
+
+    private static async Task<IResult> ServePartitionsAsync(HttpContext http, PartitionCalls partitions, Drain drain)
+    {
+        var request = await JsonBody.ReadAsync<PartitionsRequest>(http.Request);
+        if (request.Channels.Count > PartitionCalls.MaxChannels || !request.Channels.All(Names.IsValidId)
+            || (request.Commit is not null && (!ExactNumbers.IsPosition(request.TxnId) || request.ProducerId < 0)))
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument,
+                $"channels must name at most {PartitionCalls.MaxChannels} partitions, and a marker needs a txnId and a producerId");
+        }
+
+        return await drain.AnswerAsync(http, async ct => Results.Json(await partitions.ServeAsync(request, ct), BatonJson.Options));
+    }
+
+    private static async Task<IResult> ProducersAsync(string channel, HttpRequest request, TopicGuard topics)
+    {
+        ChannelNames.Check(channel);
+        var partition = topics.Partition(channel, TopicIdHeader.Read(request));
+        return Results.Json(await partition.Transactions.ProducersAsync(), BatonJson.Options);
+    }
+}

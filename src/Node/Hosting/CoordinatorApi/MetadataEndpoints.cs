@@ -1,0 +1,163 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Limits;
+using Baton.Core.Metadata;
+using Baton.Core.Users;
+using Baton.Edge.Audit;
+using Baton.Edge.Bodies;
+using Baton.Edge.Limits;
+using Baton.Edge.Queries;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Forwarding;
+using Baton.Node.Coordination.Topics;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+using Baton.Node.Replicas;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Hosting.CoordinatorApi;
+
+/// <summary>The catalogue over HTTP: any node answers any of it.</summary>
+internal static class MetadataEndpoints
+{
+    public static void MapMetadata(this IEndpointRouteBuilder routes)
+    {
+        routes.MapPost("/metadata/commands", WriteAsync).Takes(Caller.Client);
+        routes.MapGet("/metadata/status", Status).Takes(Caller.Client).TakesQuery("hash");
+        routes.MapGet("/metadata/deleted-topics", ListDeletedAsync).Takes(Caller.Client).TakesQuery("local", "minLsn");
+        routes.MapUsers();
+        Lists(
+            routes,
+            "topics",
+            (s, page, rights, a) =>
+                MetadataViews.Topics(s, page.After, page.Max, rights) is var rows ? a with { Topics = rows.Rows, Next = rows.Next } : a,
+            (s, id, rights, a) => MetadataViews.Topic(s, KafkaNames.Meant(id), rights) is { } topic ? a with { Topic = topic } : null);
+        Lists(
+            routes,
+            "nodes",
+            (s, page, _, a) =>
+                MetadataViews.Nodes(s, page.After, page.Max) is var rows ? a with { Nodes = rows.Rows, Next = rows.Next } : a,
+            (s, id, _, a) => MetadataViews.Node(s, id) is { } node ? a with { Node = node } : null);
+        Lists(
+            routes,
+            "groups",
+            (s, page, rights, a) =>
+                MetadataViews.Groups(s, page.After, page.Max, rights) is var rows ? a with { Groups = rows.Rows, Next = rows.Next } : a,
+            (s, id, rights, a) => MetadataViews.Group(s, id, rights) is { } group ? a with { Group = group } : null);
+    }
+
+    private static void Lists(
+        IEndpointRouteBuilder routes,
+        string what,
+        Func<MetadataState, PageAsked, Rights, MetadataAnswer, MetadataAnswer> list,
+        Func<MetadataState, string, Rights, MetadataAnswer, MetadataAnswer?> one)
+    {
+        routes.MapGet($"/metadata/{what}", (HttpContext context, MetadataReader reader, Drain drain) =>
+        {
+            var page = PageAsked.Of(context.Request.Query);
+            return drain.AnswerAsync(context, ct => reader.ReadAsync(
+                context.Request, (state, answer) => list(state, page, context.UserOf().RightsIn(state), answer), ct));
+        }).Takes(Caller.Client).TakesQuery("after", "max", "local", "minLsn");
+        routes.MapGet($"/metadata/{what}/{{id}}", (string id, HttpContext context, MetadataReader reader, Drain drain) =>
+            drain.AnswerAsync(context, ct => reader.ReadAsync(
+                context.Request,
+                (state, answer) => one(state, id, context.UserOf().RightsIn(state), answer)
+                    ?? throw new ApiException(ApiErrorCode.NotFound, $"there is no {what[..^1]} {Names.Shown(id)}"),
+                ct))).Takes(Caller.Client).TakesQuery("local", "minLsn");
+    }
+
+    private static Task<IResult> ListDeletedAsync(HttpContext context, MetadataReader reader, DeletedTopics deleted, Drain drain) =>
+        drain.AnswerAsync(context, ct => reader.ReadAsync(
+            context.Request,
+            (state, response) => response with { DeletedTopics = deleted.List(state, context.UserOf().RightsIn(state)) },
+            ct));
+
+    private static async Task<IResult> WriteAsync(HttpContext context, MetadataForwarder forwarder, Drain drain)
+    {
+        var stamp = ProducerHeader.Read(context.Request);
+        if (!context.Request.HasJsonContentType())
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, "this path requires content type application/json");
+        }
+
+        var body = await RequestBody.ReadAsync(context.Request);
+        var request = JsonBody.Parse<MetadataCommandsRequest>(body.Span);
+        if (request.Commands is not { Count: >= 1 and <= MetadataLimits.MaxCommandsPerRequest } given || given.Any(c => c is null))
+        {
+            var detail = $"commands must be a list of 1 to {MetadataLimits.MaxCommandsPerRequest} commands, each an object with its type";
+            var exceeded = request.Commands?.Count > Caps.CommandsPerRequest.Max ? Caps.CommandsPerRequest : null;
+            throw new ApiException(ApiError.InvalidArgument(detail) with { Limit = exceeded });
+        }
+
+        var known = await context.UserOf().RequireAsync(state => given.SelectMany(command => RequiredRight.For(command, state)));
+        if (given.Select(command => TokenNames.CheckNewUser(command, known.Users)).FirstOrDefault(p => p is not null) is { } reserved)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, reserved);
+        }
+
+        context.RequestServices.GetRequiredService<LimitMonitor>().ObserveCommands(given);
+        IReadOnlyList<MetadataCommand> commands = [.. given.Select(KafkaNames.Meant)];
+        if (context.CallerOf() != Caller.Control && commands.FirstOrDefault(c => c.IsInternal) is { } inner)
+        {
+            throw new ApiException(
+                ApiErrorCode.Unauthorized,
+                $"{inner.GetType().Name} is an internal command, derived from the cluster state: "
+                + "it requires the cluster's control secret as a bearer token");
+        }
+
+        return await drain.AnswerAsync(context, ct => forwarder.AnswerAsync(
+            ForwardedRequest.Of(context.Request, body) with { Author = AuthorHeaders.Of(context.Request) },
+            async (coordinator, own) => Results.Json(
+                await coordinator.Commands.WriteAsync(
+                    commands, context.ProducerOf(own is null ? stamp : ProducerHeader.Parse(own)), context.AuthorOf(), ct),
+                BatonJson.Options),
+            ct));
+    }
+
+    private static IResult Status(HttpContext context, MetadataCopy copy, MetadataLeader leader, MetadataFollower follower, ChannelTable channels, IOptions<NodeSettings> node)
+    {
+        var state = copy.State;
+        var led = channels.Find(MetadataChannel.Name);
+        var hash = context.Request.Query["hash"].ToString() switch
+        {
+            "" or "false" => null,
+            "true" => copy.HashOf(state),
+            _ => throw new ApiException(ApiErrorCode.InvalidArgument, "hash must be true or false"),
+        };
+        return Results.Json(
+            new MetadataStatus(
+                node.Value.Id,
+                led is null ? "follower" : "leader",
+                state.LastLsn,
+                led?.Term ?? leader.Known?.Term ?? 0,
+                led is null ? (long?)copy.Age?.TotalMilliseconds : 0,
+                hash,
+                leader.Known,
+                led is null ? follower.Problem : null)
+            {
+                RecoveredMs = (long?)follower.RecoveredIn?.TotalMilliseconds,
+                RecoveredLsn = follower.RecoveredLsn,
+            },
+            BatonJson.Options);
+    }
+
+    /// <summary>A page of a list, as asked for.</summary>
+    private sealed record PageAsked(string? After, int Max)
+    {
+        public static PageAsked Of(IQueryCollection query)
+        {
+            var max = query["max"].ToString();
+            var rows = MetadataLimits.MaxPage;
+            if (max.Length > 0 && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out rows) || rows is < 1 or > MetadataLimits.MaxPage))
+            {
+                throw new ApiException(ApiErrorCode.InvalidArgument, $"max must be a whole number from 1 to {MetadataLimits.MaxPage}");
+            }
+
+            return new PageAsked(query["after"].ToString() is { Length: > 0 } after ? after : null, rows);
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using Baton.Core.Api;
+using Baton.Core.Lag;
+using Baton.Edge.Metrics;
+using Baton.Edge.Queries;
+using Baton.Node.Coordination.Forwarding;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+
+namespace Baton.Node.Hosting.Lag;
+
+/// <summary>Consumer lag over HTTP: docs/use/lag.md. Any node forwards the reads to the metadata leader.</summary>
+internal static class LagEndpoints
+{
+    public static void AddLag(this IServiceCollection services) =>
+        services.AddSingleton<LagMeter>().AddSingleton<LagSurveyor>().AddSingleton<LagMetrics>();
+
+    public static void MapLag(this IEndpointRouteBuilder routes)
+    {
+        routes.ServiceProvider.GetRequiredService<LagMetrics>().AddTo(routes.ServiceProvider.GetRequiredService<MetricRegistry>());
+        routes.MapGet("/status/lag", ReportAsync).Takes(Caller.Client).TakesQuery("group");
+        routes.MapGet("/metrics/lag", ScrapeAsync).Takes(Caller.Client);
+        routes.MapPost("/status/positions", MeasureAsync).Takes(Caller.Control);
+    }
+
+    private static Task<IResult> ReportAsync(HttpContext context, string? group, LagSurveyor surveyor) =>
+        AtLeaderAsync(context, async ct => Results.Json(await surveyor.ReadAsync(group, ct), BatonJson.Options));
+
+    private static Task<IResult> ScrapeAsync(HttpContext context, LagMetrics lag, MetricRegistry metrics) =>
+        AtLeaderAsync(context, async ct =>
+        {
+            await lag.RefreshAsync().WaitAsync(ct);
+            return metrics.ScrapeGauges(LagMetrics.Prefix, context.RequestAborted);
+        });
+
+    private static async Task<IResult> MeasureAsync(HttpRequest request, LagMeter meter, CancellationToken ct) =>
+        Results.Json(await meter.MeasureAsync(await JsonBody.ReadAsync<LagRequest>(request), ct), BatonJson.Options);
+
+    private static Task<IResult> AtLeaderAsync(HttpContext context, Func<CancellationToken, Task<IResult>> readAsync)
+    {
+        var (services, request) = (context.RequestServices, ForwardedRequest.Of(context.Request, ReadOnlyMemory<byte>.Empty));
+        return services.GetRequiredService<Drain>().AnswerAsync(
+            context, ct => services.GetRequiredService<MetadataForwarder>().AnswerAsync(request, (_, _) => readAsync(ct), ct));
+    }
+}

@@ -1,0 +1,82 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
+using Baton.Core.Api;
+using Baton.Core.Lag;
+using Baton.Core.Time;
+using Baton.Node.Channels;
+using Baton.Node.Leadership;
+using Baton.Node.Partitions;
+
+namespace Baton.Node.Hosting.Lag;
+
+/// <summary>Measures lag in the partitions that this node leads.</summary>
+/// <remarks>
+/// <code>
+/// when the request's time is over, a partition   then
+/// waits for an earlier request's measurement     it is left out, and this request's measurement never starts
+/// is being measured, or is queued for that       it is left out, and the measurement goes on: the next request finds the tail read
+/// </code>
+/// So each partition has at most one measurement that outlives its request.
+/// </remarks>
+[SuppressMessage("Design", "CA1001", Justification = "A semaphore without a wait handle holds nothing to dispose.")]
+internal sealed partial class LagMeter(ChannelTable channels, Drain drain, TimeProvider time, ILogger<LagMeter> log)
+{
+    private const int MaxReads = 8;
+    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromMinutes(1);
+
+    private readonly ConditionalWeakTable<Partition, Meter> _partitions = [];
+    private readonly SemaphoreSlim _reads = new(MaxReads);
+
+    public async Task<LagResponse> MeasureAsync(LagRequest request, CancellationToken ct)
+    {
+        using var limit = new Deadline(ResponseTimeout, time, ct);
+        var all = await Task.WhenAll(request.Channels.Select(async c => (c.Key, Lags: await TryAsync(c.Key, c.Value, limit.Token))));
+        return new LagResponse(all.Where(c => c.Lags is not null).ToDictionary(c => c.Key, c => c.Lags!, StringComparer.Ordinal));
+    }
+
+    private async Task<ConsumerLag[]?> TryAsync(string channel, long[]? positions, CancellationToken ct)
+    {
+        if (positions is not [_, ..] || channels.FindPartition(channel) is not { } led)
+        {
+            return null;
+        }
+
+        try
+        {
+            var partition = _partitions.GetValue(led, l => new Meter(l.Name, new TailReader(l), new SemaphoreSlim(1)));
+            await partition.Gate.WaitAsync(ct);
+            return await MeasureAndReleaseAsync(partition, positions).WaitAsync(ct);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private async Task<ConsumerLag[]?> MeasureAndReleaseAsync(Meter partition, long[] positions)
+    {
+        await _reads.WaitAsync(CancellationToken.None);
+        try
+        {
+            using var limit = new Deadline(ReadTimeout, time, drain.Over);
+            return await partition.Tail.MeasureAsync(positions, time, limit.Token);
+        }
+        catch (Exception e)
+        {
+            // One partition must not hide the others. The cause of an ApiException is already logged.
+            LogFailed(log, e is ApiException or OperationCanceledException ? LogLevel.Debug : LogLevel.Warning, e, partition.Channel);
+            return null;
+        }
+        finally
+        {
+            _reads.Release();
+            partition.Gate.Release();
+        }
+    }
+
+    [LoggerMessage(Message = "Failed to measure consumer lag in channel {Channel}; it is reported as unknown")]
+    private static partial void LogFailed(ILogger log, LogLevel level, Exception exception, string channel);
+
+    private sealed record Meter(string Channel, TailReader Tail, SemaphoreSlim Gate);
+}

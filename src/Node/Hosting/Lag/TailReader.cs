@@ -1,0 +1,61 @@
+using Baton.Core.Lag;
+using Baton.Core.Replication;
+using Baton.Core.Wal;
+using Baton.Kafka.Records;
+using Baton.Node.Log;
+using Baton.Node.Partitions;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Hosting.Lag;
+
+/// <summary>
+/// Keeps the <see cref="LogTail"/> of one led partition. It reads only what a position needs and it has not read before, so an idle
+/// partition costs no storage call. Not thread-safe.
+/// </summary>
+internal sealed class TailReader(Partition led)
+{
+    private LogTail _tail = LogTail.At(0);
+
+    // Compaction and a failback remove messages that the tail may have.
+    private (WalSegment? Compacted, IReadOnlyList<LsnRange> Voids) _rewrites;
+
+    /// <summary>The lag at each position. A call that fails keeps what it has read.</summary>
+    /// <exception cref="Core.Api.ApiException">The log cannot be read.</exception>
+    public async Task<ConsumerLag[]> MeasureAsync(long[] positions, TimeProvider time, CancellationToken ct)
+    {
+        var rewrites = (led.Log.Storage.Manifest.Compacted?.Segments[^1], led.Log.Voids);
+        var ends = await led.Kafka.EndsAsync(ct);
+        var (end, lowest) = (ends.StableLsn, Math.Max(positions.Min(), ends.FirstLsn));
+        var gaps = LogTail.GapsOf(led.Mirror.DurableEnd.Epochs, led.Log.Storage.Manifest.RepairGaps ?? []);
+        if (!rewrites.Equals(_rewrites) || lowest > _tail.EndLsn || end - _tail.EndLsn is < 0 or > LogTail.MaxRuns)
+        {
+            (_tail, _rewrites) = (LogTail.At(end), rewrites);
+        }
+        else if (end > _tail.EndLsn)
+        {
+            _tail = _tail.Join(await ReadAsync(_tail.EndLsn, end, ct));
+        }
+
+        while ((_tail = _tail.Over(gaps)).ReadBackFrom(lowest, gaps) is { } from)
+        {
+            _tail = (await ReadAsync(from, _tail.FromLsn, ct)).Join(_tail);
+        }
+
+        // Appends wait for the index's lock, so the positions are looked up in a copy.
+        var index = lowest < _tail.FromLsn ? led.Log.Index.Read(i => i.Ranges.ToArray()) : [];
+        var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
+        return [.. positions.Select(lsn => _tail.LagAt(Math.Max(lsn, ends.FirstLsn), gaps, index, nowMs))];
+    }
+
+    private static MessageRun RunOf(WalEntry entry)
+    {
+        var record = entry.Record;
+        var count = record.Type == WalRecordType.KafkaBatch ? RecordBatch.First(record.Payload).Count : 1;
+
+        // Compaction may have removed a batch's last messages.
+        return new MessageRun(count < record.Positions ? MessageTimes.Of(entry)[^1].Lsn : entry.Lsn, count, MessageTimes.AppendMs(record));
+    }
+
+    private async Task<LogTail> ReadAsync(long fromLsn, long endLsn, CancellationToken ct) =>
+        new(fromLsn, endLsn, [.. (await led.Kafka.SelectCommittedAsync(fromLsn, endLsn - 1, RunOf, ct)).Where(r => r.LastLsn >= fromLsn)]);
+}

@@ -1,0 +1,58 @@
+using Baton.Edge.Answers;
+using Baton.Edge.Channels;
+using Baton.Edge.Queries;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.ChannelApi;
+using Baton.Node.Hosting.ClusterApi;
+using Baton.Node.Hosting.Compat;
+using Baton.Node.Hosting.CoordinatorApi;
+using Baton.Node.Hosting.Lag;
+using Baton.Node.Hosting.PartitionApi;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Hosting.Status;
+using Baton.Node.Runtime.Metrics;
+
+namespace Baton.Node.Hosting;
+
+/// <summary>The request pipeline and every route of a node.</summary>
+internal static class NodeRoutes
+{
+    public static void Map(WebApplication app)
+    {
+        app.UseNamedAnswers();
+        app.UseLinks();
+        app.Use(app.Services.GetRequiredService<RequestMetrics>().CountAsync);
+        app.UseProblemAnswers();
+        app.UseRouting();
+        app.Use(app.Services.GetRequiredService<PartitionPaths>().ResolveAsync);
+        app.UseAccessCheck();
+        app.UseQueryCheck();
+        app.Use(PartitionPaths.RejectAsync);
+        app.UseChannelNames();
+        app.UseTermHeader();
+        app.MapStatus();
+        app.MapLeadership();
+        app.MapOutage();
+        NodeProbe.Map(app);
+        app.MapRoute();
+        app.MapProbe();
+        app.MapClusterStatus();
+        app.MapServiceCheck();
+        app.MapLag();
+        app.MapMessages();
+        app.MapProduceStream();
+        app.MapFetch();
+        app.MapOffsets();
+        app.MapDeleteRecords();
+        app.MapTransactions();
+        app.MapControl();
+        app.MapReplicate();
+        app.MapFeed();
+        app.MapRecovery();
+        app.MapRepair();
+        app.MapMetadata();
+        app.MapGroups();
+        app.MapKafkaTransactions();
+        app.MapMirror();
+    }
+}

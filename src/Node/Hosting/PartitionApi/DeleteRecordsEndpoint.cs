@@ -1,0 +1,62 @@
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination.Topics;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+
+namespace Baton.Node.Hosting.PartitionApi;
+
+/// <summary>
+/// Kafka's DeleteRecords. Only of partitions: clients may delete a whole topic anyway, and other channels are the operator's.
+/// </summary>
+internal static class DeleteRecordsEndpoint
+{
+    /// <summary>For this node's copy of the catalogue to hear of a topic that was created just now.</summary>
+    private static readonly TimeSpan CatalogueWait = TimeSpan.FromMilliseconds(500);
+
+    public static void MapDeleteRecords(this IEndpointRouteBuilder routes) =>
+        routes.MapPost("/channels/{channel}/messages/delete", DeleteAsync).Takes(Caller.Client).WithMetadata(PartitionPaths.Marker);
+
+    private static async Task<IResult> DeleteAsync(
+        string channel,
+        HttpRequest request,
+        PartitionPaths paths,
+        MetadataCopy copy,
+        SecondaryTopicGuard secondary,
+        SlowReads slowReads,
+        Drain drain)
+    {
+        ChannelNames.Check(channel);
+        var before = (await JsonBody.ReadAsync<DeleteMessagesRequest>(request)).BeforeLsn;
+        if (before != DeleteMessagesRequest.All && !ExactNumbers.IsPosition(before))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"beforeLsn is {before}: give an LSN, or -1 for all messages");
+        }
+
+        return await drain.AnswerAsync(request.HttpContext, async ct =>
+        {
+            var led = (await paths.LedAsync(request.HttpContext, channel)).Partition;
+            await copy.WaitAsync(s => s.FindPartition(channel) is not null, CatalogueWait, ct);
+            var topic = copy.State.FindPartition(channel)?.Topic
+                ?? throw new ApiException(
+                    ApiErrorCode.NotFound, $"channel {channel} is not a topic partition, so its messages cannot be deleted");
+            await secondary.CheckDeleteAsync([topic], ct);
+
+            // The search for the last deleted message may outlast this request.
+            while (true)
+            {
+                var (deleted, pending) = await slowReads.RunAsync<DeletedMessages>(
+                    (led, before), bytes: 0, (_, stop) => led.Kafka.DeleteMessagesAsync(before, stop), ct);
+                if (pending is null)
+                {
+                    return Results.Json(deleted, BatonJson.Options);
+                }
+
+                await pending.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                ct.ThrowIfCancellationRequested();
+            }
+        });
+    }
+}

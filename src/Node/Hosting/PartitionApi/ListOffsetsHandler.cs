@@ -1,0 +1,82 @@
+using Baton.Core.Api;
+using Baton.Core.Time;
+using Baton.Node.Channels;
+using Baton.Node.Partitions;
+
+namespace Baton.Node.Hosting.PartitionApi;
+
+/// <summary>One lookup of offsets in several channels. A channel whose lookup is slow is unavailable until that has finished.</summary>
+/// <param name="request">What is wanted.</param>
+/// <param name="ledOf">The channel, where it is led here at that term or a later one.</param>
+/// <param name="topics">Checks each channel's topic.</param>
+/// <param name="slowReads">Keeps slow lookups for the retry.</param>
+/// <param name="time">The clock of the timeout.</param>
+internal sealed class ListOffsetsHandler(
+    OffsetsRequest request, Func<string, long, Partition?> ledOf, TopicGuard topics, SlowReads slowReads, TimeProvider time)
+{
+    private const long Latest = -1;
+    private const long HighestTime = -3;
+    private const int AtOnce = 16;
+
+    public async Task<OffsetsAnswer> RunAsync(CancellationToken ct)
+    {
+        using var giveUp = new Deadline(slowReads.TimeoutFor(request.Channels![0].Term), time, ct);
+        var found = new FoundOffset[request.Channels.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ct };
+        await Parallel.ForAsync(0, found.Length, options, async (i, _) => found[i] = await FindAsync(request.Channels[i], giveUp.Token));
+        return new OffsetsAnswer(found);
+    }
+
+    private async Task<FoundOffset> FindAsync(ChannelTime wanted, CancellationToken giveUp)
+    {
+        var (channel, timestamp, term) = wanted;
+        var led = ledOf(channel, term);
+        if (topics.Check(channel, led, wanted.TopicId) is { } mismatch)
+        {
+            return new FoundOffset(channel, mismatch.Code);
+        }
+
+        if (led is null)
+        {
+            return new FoundOffset(channel, ApiErrorCode.NotLeader);
+        }
+
+        try
+        {
+            if (timestamp == ChannelTime.Earliest)
+            {
+                var start = led.Visible.StartLsn(led.Log.StartLsn);
+                return new FoundOffset(channel, null, start) { SizeBytes = led.Cleanup.SizeBytes, UpgradedAt = led.Cleanup.UpgradedAt };
+            }
+
+            if (giveUp.IsCancellationRequested && !(timestamp == Latest && led.Kafka.KnowsEnds))
+            {
+                return new FoundOffset(channel, ApiErrorCode.Unavailable);
+            }
+
+            var (lookup, _) = await slowReads.RunAsync<TimeLookup>(
+                (led, timestamp, request.Isolation), bytes: 0, (earlier, ct) => LookUpAsync(led.Kafka, timestamp, earlier, ct), giveUp);
+            return lookup?.Found is var (lsn, at)
+                ? new FoundOffset(channel, null, lsn, at)
+                : new FoundOffset(channel, lookup is null ? ApiErrorCode.Unavailable : null);
+        }
+        catch (ApiException e)
+        {
+            return new FoundOffset(channel, e.Error.Code);
+        }
+    }
+
+    private async Task<TimeLookup> LookUpAsync(KafkaLog log, long timestamp, TimeLookup? earlier, CancellationToken ct)
+    {
+        if (timestamp != Latest)
+        {
+            return timestamp == HighestTime
+                ? await log.LatestAsync(request.Isolation, earlier, ct)
+                : await log.FirstAtAsync(timestamp, request.Isolation, earlier, ct);
+        }
+
+        var ends = await log.EndsAsync(ct);
+        var end = request.Isolation == Isolation.All ? ends.EndLsn : ends.StableLsn;
+        return new TimeLookup((end, -1), end - 1);
+    }
+}

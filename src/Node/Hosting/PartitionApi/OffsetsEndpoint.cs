@@ -1,0 +1,38 @@
+using Baton.Core.Api;
+using Baton.Core.Users;
+using Baton.Edge.Bodies;
+using Baton.Node.Channels;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+
+namespace Baton.Node.Hosting.PartitionApi;
+
+/// <summary>Offsets by time, for Kafka's clients: several channels in one request, all led here.</summary>
+internal static class OffsetsEndpoint
+{
+    public static void MapOffsets(this IEndpointRouteBuilder routes) =>
+        routes.MapPost("/channels/offsets", OffsetsAsync).Takes(Caller.Client);
+
+    private static async Task<IResult> OffsetsAsync(
+        HttpContext context, ChannelTable channels, TopicGuard topics, SlowReads slowReads, TimeProvider time, Drain drain)
+    {
+        var body = await RequestBody.ReadAsync(context.Request);
+        var request = JsonBody.Parse<OffsetsRequest>(body.Span);
+        CheckChannels(request.Channels);
+        await context.UserOf().RequireOnChannelsAsync(AclOperation.Describe, [.. request.Channels!.Select(c => c.Channel)]);
+
+        var topicIds = TopicIdHeader.Read(context.Request, request.Channels!.Count);
+        request = request with { Channels = [.. request.Channels.Zip(topicIds, (channel, id) => channel with { TopicId = id })] };
+        var lookup = new ListOffsetsHandler(request, channels.FindPartition, topics, slowReads, time);
+        return await drain.AnswerAsync(context, async ct => Results.Json(await lookup.RunAsync(ct), BatonJson.Options));
+    }
+
+    public static void CheckChannels(IReadOnlyList<object?>? channels)
+    {
+        if (channels is not { Count: >= 1 and <= FetchRequest.MaxChannels } || channels.Contains(null))
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"channels must be a list of 1 to {FetchRequest.MaxChannels}");
+        }
+    }
+}

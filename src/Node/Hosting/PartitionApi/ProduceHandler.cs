@@ -1,0 +1,124 @@
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Edge.Bodies;
+using Baton.Edge.Limits;
+using Baton.Edge.Links;
+using Baton.Edge.Produce;
+using Baton.Node.Channels;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Runtime.Metrics;
+
+namespace Baton.Node.Hosting.PartitionApi;
+
+/// <summary>
+/// The Kafka batches of one gateway. A batch is validated, decided and queued for the journal's next block on the link's read loop, and
+/// gets its response when that block is durable. One that has to wait holds up only its own channel. The gateway does all retries.
+/// </summary>
+/// <remarks>
+/// <code>
+/// a batch is   until                                             if it is cancelled     if the node stops
+/// waiting      its channel is open, and its predecessor decided  dropped                503
+/// decided      it is durable, or the log has failed              written all the same   its response is sent
+/// </code>
+/// </remarks>
+internal sealed class ProduceHandler(
+    ChannelTable channels,
+    TopicGuard topics,
+    BatchValidator validator,
+    StateFollower follower,
+    RequestMetrics metrics,
+    LimitMonitor limits,
+    ILogger<ProduceHandler> log) : ILinkHandler
+{
+    /// <summary>Each channel's latest batch, until it is decided. Its result is the error of a channel that was not ready.</summary>
+    private readonly Dictionary<string, Task<ApiError?>> _undecided = new(StringComparer.Ordinal);
+    private readonly Lock _lock = new();
+
+    public void OnOverloaded(ReadOnlySpan<byte> start, ApiError error)
+    {
+        var channel = ProduceMessages.ReadHeader(start).Header.Channel;
+        limits.Report(error, channel);
+        metrics.BatchEnded(channel, error.Code.Status(), isAbandoned: false, metrics.BatchStarted());
+    }
+
+    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> HandleAsync(ReadOnlyMemory<byte> request, CancellationToken ct)
+    {
+        var (header, batchAt) = ProduceMessages.ReadHeader(request.Span);
+        var started = metrics.BatchStarted();
+        var decided = new TaskCompletionSource<ApiError?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        Task<ApiError?>? previous;
+        lock (_lock)
+        {
+            previous = _undecided.GetValueOrDefault(header.Channel);
+            _undecided[header.Channel] = decided.Task;
+        }
+
+        BatchResponse response;
+        try
+        {
+            var append = await ValidateAsync(header, request[batchAt..], ct);
+
+            // Otherwise each batch behind a full log would wait its own second, one after the other.
+            if (previous is not null && await previous is { } notReady)
+            {
+                throw notReady.ToException();
+            }
+
+            ct.ThrowIfCancellationRequested();
+            var led = topics.Partition(header.Channel, header.TopicId);
+            if (header.TxnId != 0)
+            {
+                limits.Observe(ChannelMachine.OpenTransactionsLimit, led.Log.OpenTransactions);
+            }
+
+            response = new BatchResponse(await led.AppendAsync(append, () => Decided(null)));
+        }
+        catch (Exception e)
+        {
+            var failure = LinkServer.Translate(e, log);
+            limits.Report(failure.Error, header.Channel);
+            if (previous is not null)
+            {
+                await previous;
+            }
+
+            var isNotReady = e is ApiException { Error: { Code: ApiErrorCode.Overloaded or ApiErrorCode.Unavailable, Limit: null } };
+            Decided(isNotReady ? failure.Error : null);
+            response = new BatchResponse(null, Problem.From(failure.Error, failure.Leader));
+        }
+
+        metrics.BatchEnded(header.Channel, response.Problem?.Status ?? StatusCodes.Status200OK, ct.IsCancellationRequested, started);
+        return ProduceMessages.Write(response);
+
+        void Decided(ApiError? error)
+        {
+            lock (_lock)
+            {
+                if (decided.TrySetResult(error) && _undecided.GetValueOrDefault(header.Channel) == decided.Task)
+                {
+                    _undecided.Remove(header.Channel);
+                }
+            }
+        }
+    }
+
+    private async ValueTask<AppendRequest> ValidateAsync(BatchHeader header, ReadOnlyMemory<byte> bytes, CancellationToken stop)
+    {
+        ChannelNames.Check(header.Channel);
+        if (follower.OnTerm(header.Channel, header.Term))
+        {
+            await channels.WaitForTermAsync(header.Channel, header.Term, stop);
+        }
+
+        // Only a leader waits for the topic's policy.
+        _ = topics.Partition(header.Channel, header.TopicId);
+        if (bytes.Length > BodyLimits.SmallBytes)
+        {
+            // Large batches are checked and decompressed in parallel, off the read loop.
+            await Task.Yield();
+        }
+
+        var request = KafkaBodies.Parse(bytes, header.Stamp, header.IsPipelined, header.TxnId);
+        return request with { Kafka = await validator.ValidateAsync(header.Channel, request.Kafka!, stop) };
+    }
+}

@@ -1,0 +1,26 @@
+using System.Globalization;
+using Baton.Core.Api;
+
+namespace Baton.Node.Hosting.Query;
+
+/// <summary>Whole numbers of a query.</summary>
+internal static class QueryNumber
+{
+    /// <summary>The number named <paramref name="name"/>; <paramref name="otherwise"/> where it is left out.</summary>
+    /// <exception cref="ApiException">It is none, or out of bounds.</exception>
+    public static long Read(IQueryCollection query, string name, long otherwise, long least, long most)
+    {
+        var text = query[name].ToString();
+        if (text.Length == 0)
+        {
+            return otherwise;
+        }
+
+        if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var value) || value < least || value > most)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"{name} must be a whole number from {least} to {most}");
+        }
+
+        return value;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text.Json;
+using Baton.Core.Api;
+using Baton.Edge.Bodies;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Runtime;
+
+namespace Baton.Node.Hosting.Requests;
+
+/// <summary>Reads a request's JSON within its limit and the node's.</summary>
+internal static class JsonBody
+{
+    /// <summary>The body as <typeparamref name="T"/>.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="maxObjects">JSON objects that the body may have.</param>
+    /// <exception cref="ApiException">
+    /// As of <see cref="RequestBody.ReadAsync"/> and <see cref="Parse"/>; 400 where it is not JSON by its content type.
+    /// </exception>
+    public static async Task<T> ReadAsync<T>(HttpRequest request, int maxObjects = RequestLimits.Objects)
+        where T : class, IRequestBody
+    {
+        if (!JsonText.IsJson(request.ContentType))
+        {
+            throw new ApiException(
+                ApiErrorCode.InvalidArgument, $"this path requires content type application/json, not '{request.ContentType}'");
+        }
+
+        return Parse<T>((await RequestBody.ReadAsync(request, urgent: request.HttpContext.CallerOf() == Caller.Control)).Span, maxObjects);
+    }
+
+    /// <summary>The body as <typeparamref name="T"/>.</summary>
+    /// <param name="body">The bytes.</param>
+    /// <param name="maxObjects">JSON objects that it may have.</param>
+    /// <exception cref="ApiException">
+    /// 400 as of <see cref="RequestJson.Parse"/>, or when it has more than <paramref name="maxObjects"/> objects.
+    /// </exception>
+    public static T Parse<T>(ReadOnlySpan<byte> body, int maxObjects = RequestLimits.Objects)
+        where T : class, IRequestBody
+    {
+        if (HasMoreObjects(body, maxObjects))
+        {
+            throw (RequestLimits.JsonObjects with { Max = maxObjects })
+                .Exceeded(ApiErrorCode.InvalidArgument, $"the body has more than {maxObjects} JSON objects").ToException();
+        }
+
+        return RequestJson.Parse<T>(body);
+    }
+
+    // An object takes three bytes in a body and some twenty times that in memory, which no budget of bodies counts. Few bodies have so
+    // many braces, be it in texts, that the objects are counted.
+    private static bool HasMoreObjects(ReadOnlySpan<byte> body, int maxObjects)
+    {
+        if (body.Count((byte)'{') <= maxObjects)
+        {
+            return false;
+        }
+
+        var reader = new Utf8JsonReader(body, new JsonReaderOptions { MaxDepth = BatonJson.RequestOptions.MaxDepth });
+        try
+        {
+            for (var objects = 0; reader.Read();)
+            {
+                if (reader.TokenType == JsonTokenType.StartObject && ++objects > maxObjects)
+                {
+                    return true;
+                }
+            }
+        }
+        catch (JsonException)
+        {
+            // Parsing ends at the same place, after as few objects, and says what is wrong there.
+        }
+
+        return false;
+    }
+}

@@ -1,0 +1,55 @@
+using Baton.Core.Api;
+using Baton.Core.Status;
+using Baton.Edge.Metrics;
+using Baton.Edge.Status;
+using Baton.Node.Cluster;
+using Baton.Node.Hosting.Access;
+using Baton.Node.Hosting.Requests;
+using Baton.Node.Leadership;
+using Baton.Node.Runtime.Settings;
+using Baton.Storage.Status;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Hosting.Status;
+
+/// <summary>What this node cannot serve, and what the cluster cannot.</summary>
+internal static class ServiceEndpoints
+{
+    /// <summary>Jobs have a metric of their own.</summary>
+    private static readonly string[] Kinds =
+        [ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Pending];
+
+    public static void AddServiceCheck(this IServiceCollection services) => services
+        .AddSingleton<StorageProblems>()
+        .AddSingleton<IProblemSource>(s => s.GetRequiredService<StorageProblems>())
+        .AddSingleton<IProblemSource, PendingProblems>()
+        .AddSingleton<StatusCalls>()
+        .AddSingleton(s => ActivatorUtilities.CreateInstance<ServiceReader>(s, s.GetRequiredService<IOptions<ClusterSettings>>().Value.Id));
+
+    public static void MapServiceCheck(this IEndpointRouteBuilder routes)
+    {
+        var sources = routes.ServiceProvider.GetServices<IProblemSource>().ToList();
+        routes.MapGet("/status/problems", () => Results.Json(Problems(), BatonJson.Options)).Takes(Caller.Client);
+        routes.MapGet("/status/service", CheckAsync).Takes(Caller.Client);
+        routes.ServiceProvider.GetRequiredService<MetricRegistry>().Gauge(
+            "baton_service_problems", "What this node knows that it cannot serve, by kind.", ["kind"], () => CountByKind(Problems()));
+
+        List<ServiceProblem> Problems() => [.. sources.SelectMany(s => s.Problems())];
+    }
+
+    private static IEnumerable<Sample> CountByKind(List<ServiceProblem> problems) =>
+        Kinds.Select(kind => new Sample(problems.Count(p => p.Kind == kind), kind));
+
+    private static Task<IResult> CheckAsync(HttpContext context, ServiceReader reader, StatusCalls calls, Drain drain) =>
+        drain.AnswerAsync(context, async ct =>
+        {
+            context.Response.Headers.CacheControl = "no-store";
+            return Results.Json(await reader.ReadAsync(AskAsync, ct), BatonJson.Options);
+
+            async Task<NodeProblems> AskAsync(string nodeId, Uri endpoint)
+            {
+                var (problems, failure) = await calls.CallAsync<ServiceProblem[]>(nodeId, endpoint, "status/problems", null, ct);
+                return new NodeProblems(nodeId, problems, failure);
+            }
+        });
+}

@@ -1,0 +1,107 @@
+using System.Runtime.InteropServices;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Core.Producers;
+using Baton.Core.Wal;
+using Baton.Node.Cluster;
+using Baton.Node.Log;
+using Baton.Node.Log.Feed;
+using Baton.Node.Replication;
+
+namespace Baton.Node.Metadata;
+
+/// <summary>Commands that are queued.</summary>
+/// <param name="FirstLsn">The first LSN of their last append.</param>
+/// <param name="LastLsn">Their last LSN. Without commands, that of <paramref name="Before"/>.</param>
+/// <param name="Commands">How many they are.</param>
+/// <param name="Before">The state that they were decided on.</param>
+/// <param name="Durable">Completes when readers see <paramref name="LastLsn"/>: see <see cref="ChannelLog.SettledAsync"/>.</param>
+internal sealed record MetadataAppend(long FirstLsn, long LastLsn, int Commands, MetadataState Before, Task Durable)
+{
+    /// <summary>False for a retry, which gets the LSNs of its first attempt, and where there were no commands.</summary>
+    public bool IsNew => LastLsn > Before.LastLsn;
+}
+
+/// <summary>
+/// The log of <c>__metadata</c> at its leader. Commands are checked under the log's lock against everything queued so far. A state is
+/// published to this node's <see cref="MetadataCopy"/> when it is durable. Only the coordinator's store appends.
+/// </summary>
+internal sealed class MetadataLog : IChannelObserver
+{
+    private readonly MetadataCopy _copy;
+    private readonly ProducerIdIssuer _producerIds = new();
+    private readonly PendingStates<(MetadataState State, List<(long Lsn, WalRecord Record)> Records)> _unpublished;
+    private List<(long Lsn, WalRecord Record)> _applied = [];
+
+    public MetadataLog(
+        ChannelLog log, ChannelMirror mirror, LeaderFeed replicas, RoundTripCheck roundTrips, MetadataState recovered, MetadataCopy copy)
+    {
+        (Log, Mirror, Replicas, RoundTrips, Head, _copy) = (log, mirror, replicas, roundTrips, recovered, copy);
+        _unpublished = new(append => copy.Publish(append.State, CollectionsMarshal.AsSpan(append.Records)));
+        copy.Load(recovered, log.Machine);
+    }
+
+    public ChannelLog Log { get; }
+
+    /// <summary>How far the other clusters have the metadata.</summary>
+    public ChannelMirror Mirror { get; }
+
+    /// <summary>The other nodes that follow it.</summary>
+    public LeaderFeed Replicas { get; }
+
+    public RoundTripCheck RoundTrips { get; }
+
+    /// <summary>The state with every command that is queued. It changes under the log's lock only.</summary>
+    public MetadataState Head { get; private set; }
+
+    /// <summary>
+    /// Queues the commands that <paramref name="decide"/> makes of <see cref="Head"/>, all or none, with nothing between.
+    /// </summary>
+    /// <exception cref="ApiException">The state rejects one; or what any append may fail with.</exception>
+    public Task<MetadataAppend> AppendAsync(Func<MetadataState, EncodedCommands?> decide) => Log.WriteLockedAsync(async () =>
+    {
+        var (before, machine) = (Head, Log.Machine);
+        if (decide(before) is not { } encoded)
+        {
+            return new MetadataAppend(before.LastLsn + 1, before.LastLsn, Commands: 0, before, Log.Tail);
+        }
+
+        var last = MetadataAppends.Prepare(machine, before, encoded.Commands, encoded.Last, Log.Now);
+        if (last.Records.Count > 0 && encoded.Leading.Count > 0)
+        {
+            foreach (var part in encoded.Leading)
+            {
+                _ = await Log.QueueAsync(machine.PrepareAppend(part, Log.Now));
+            }
+
+            last = machine.PrepareAppend(encoded.Last, Log.Now);
+        }
+
+        var durable = await Log.QueueAsync(last);
+        return new MetadataAppend(last.Answer!.FirstLsn, last.Answer.LastLsn, encoded.Commands.Count, before, durable);
+    });
+
+    /// <summary>Queues the record of a new producer id. The id may be given out when that record, or a later one, is durable.</summary>
+    public Task<(long ProducerId, Task Durable)> AppendProducerIdAsync(Func<bool> hasPeers) => Log.WriteLockedAsync(async () =>
+    {
+        var (producerId, record) = _producerIds.Prepare(Log.Machine, Head, hasPeers(), Log.Now);
+        return (producerId, await Log.QueueAsync(record));
+    });
+
+    public void OnApplied(in AppliedRecord applied)
+    {
+        Head = Head.Apply(applied.Lsn, applied.Record);
+        _applied.Add((applied.Lsn, applied.Record));
+    }
+
+    public void OnAppended(IReadOnlyList<WalRecord> records)
+    {
+        _unpublished.Add(Head.LastLsn, (Head, _applied));
+        _applied = [];
+    }
+
+    public void OnDurable(in DurableAppend append) => _unpublished.PublishThrough(append.LastLsn);
+
+    // Until now this node's copy was the leader's.
+    public void OnEnded(LeadershipEnd reason) => _copy.SeenLeaderAt(_copy.State.LastLsn);
+}

@@ -1,0 +1,37 @@
+using Baton.Core.Api;
+using Baton.Node.Cluster;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>The body of <c>POST /mirror/commit</c> and of its response.</summary>
+/// <param name="Kafka">An OffsetCommit request or response in the highest version that is served.</param>
+internal sealed record RelayedCommit(byte[] Kafka) : IRequestBody;
+
+/// <summary>
+/// Passes a member's commit from a secondary to the primary. After a switchover the last commit of each member arrives at the former
+/// primary. kafkajs drops a commit that gets NOT_COORDINATOR, rejoins, and would consume those messages again. Members still move to the
+/// primary, with their next heartbeat.
+/// </summary>
+internal sealed class CommitRelay(MirrorRole role, PeerClusters peers, ILogger<CommitRelay> log)
+{
+    /// <summary>The primary's response to <paramref name="request"/>; null where there is none, and the client is sent there.</summary>
+    public async Task<byte[]?> SendAsync(byte[] request, CancellationToken ct)
+    {
+        if (role.Mirror is not { } mirror || mirror.Peer(mirror.Source) is not { } primary)
+        {
+            return null;
+        }
+
+        try
+        {
+            var (leader, commit) = (await peers.MetadataLeaderAsync(primary, ct), new RelayedCommit(request));
+            return (await peers.CallAsync<RelayedCommit>(primary, leader, "mirror/commit", commit, PeerClusters.ShortTimeout, ct)).Kafka;
+        }
+        catch (PeerException e)
+        {
+            log.LogWarning(
+                "Failed to relay a commit to cluster {Primary}; redirecting the client there: {Reason}", primary.ClusterId, e.Message);
+            return null;
+        }
+    }
+}

@@ -1,0 +1,154 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using Baton.Core.Api;
+using Baton.Core.Audit;
+using Baton.Core.Cluster;
+using Baton.Core.Metadata;
+using Baton.Core.Mirror;
+using Baton.Core.Operations;
+using Baton.Edge.Audit;
+using Baton.Node.Cluster;
+using Baton.Node.Coordination;
+using Baton.Node.Coordination.Store;
+using Baton.Node.Metadata;
+using Baton.Node.Runtime;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>
+/// What a secondary asks of the primary's metadata: the mirrored part, who leads the partitions, and topics for its clients.
+/// </summary>
+internal sealed class MirrorMetadataHandler(
+    Coordinators coordinators, MetadataCopy copy, ICluster cluster, MirrorRole role, Barriers barriers, TimeProvider time)
+{
+    private readonly ConditionalWeakTable<MetadataLog, ConcurrentDictionary<string, CutSource>> _sources = [];
+
+    /// <summary>Whether <paramref name="secondary"/> has this very state durably, and not just an earlier one that is equal.</summary>
+    public bool Has(MetadataLog led, string secondary, MirrorState state) =>
+        ReferenceEquals(_sources.GetOrCreateValue(led).GetValueOrDefault(secondary)?.Known, state);
+
+    /// <summary>The last request of a secondary that <see cref="Has"/> the state; null for any other.</summary>
+    public MirrorMetadataRequest? RequestUnder(MetadataLog led, string secondary, MirrorState state) =>
+        Has(led, secondary, state) ? _sources.GetOrCreateValue(led)[secondary].Request : null;
+
+    /// <summary>What has changed since the state that the secondary has; waits while nothing has.</summary>
+    /// <exception cref="ApiException">
+    /// NotLeader; Unavailable where this cluster is not that secondary's primary under its filter.
+    /// </exception>
+    public async Task<PortableMetadata> FetchAsync(MirrorMetadataRequest request, CancellationToken ct)
+    {
+        var coordinator = coordinators.Require();
+        var trips = coordinator.Log.RoundTrips.Trips;
+        if (request.SinceLsn > 0)
+        {
+            trips.Continued(request.ClusterId);
+        }
+
+        var news = await WaitForNewsAsync(coordinator, request, ct);
+        trips.Responding(request.ClusterId, time.GetElapsedTime(0));
+        return news;
+    }
+
+    /// <summary>Who leads what.</summary>
+    /// <param name="look">Reads the cluster's state first, instead of going by the last heartbeat.</param>
+    /// <param name="ct">Gives up.</param>
+    public async Task<MirrorRoute> RouteAsync(bool look, CancellationToken ct)
+    {
+        var route = !look && cluster.Known is { } known ? Routes.Of(known) : await cluster.RouteAsync(ct);
+        List<Uri> nodes = [.. route.Channels.Values.Concat(route.Others ?? []).Select(e => e.Endpoint).Distinct()];
+        var filter = role.Mirror?.Topics;
+        return new MirrorRoute(
+            nodes,
+            LeaderOf(MetadataChannel.Name),
+            copy.State.Topics.Values.Where(t => filter?.Matches(t) == true).ToDictionary(
+                t => t.Name,
+                IReadOnlyList<int> (t) => [.. Enumerable.Range(0, t.PartitionCount).Select(p => LeaderOf(t.ChannelOf(p)))],
+                StringComparer.Ordinal));
+
+        int LeaderOf(string channel) => route.Channels.TryGetValue(channel, out var entry) ? nodes.IndexOf(entry.Endpoint) : -1;
+    }
+
+    /// <summary>Creates a topic, unless it is there.</summary>
+    /// <exception cref="ApiException">It is not one that is mirrored, or cannot be created.</exception>
+    public async Task CreateAsync(WantedTopicRequest request, CancellationToken ct)
+    {
+        if (!KafkaNames.IsValid(request.Name) || role.Mirror?.Topics!.Matches(request.Name) != true)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"'{Names.Shown(request.Name)}' is not the name of a mirrored topic");
+        }
+
+        var name = KafkaNames.TopicOf(request.Name);
+        var config = new Dictionary<string, string>(request.Config ?? ImmutableDictionary<string, string>.Empty, StringComparer.Ordinal);
+        if (name != request.Name)
+        {
+            config[KafkaNames.Setting] = request.Name;
+        }
+
+        if (!copy.State.Topics.ContainsKey(name))
+        {
+            var create = new CreateTopic(name, request.Partitions, request.ReplicationFactor, config.Count > 0 ? config : null);
+            var author = new Author($"a secondary, for {AuthorHeaders.Clean(request.Principal ?? "a Kafka client", OrderNote.MaxBy)}");
+            await coordinators.Require().Commands.WriteAsync([create], producer: null, author, ct);
+        }
+    }
+
+    private async Task<PortableMetadata> WaitForNewsAsync(Coordinator coordinator, MirrorMetadataRequest request, CancellationToken ct)
+    {
+        var (began, changed) = (time.GetTimestamp(), role.Changed);
+        var led = coordinator.Log;
+        var before = request.SinceLsn > 0 ? copy.At(request.SinceLsn) : null;
+        while (true)
+        {
+            var (moved, wanted, now) = (copy.Moved, led.RoundTrips.Wanted.Moved, copy.State);
+            var standing = MirrorFetchHandler.CheckPrimary(role.Standing, now, request.ClusterId);
+            if (request.Topics != now.Mirror!.Topics)
+            {
+                throw new ApiException(ApiErrorCode.Unavailable, "it mirrors other topics: its configuration has not arrived here yet");
+            }
+
+            var usesCuts = request.CutLsn is not null && now.Mirror.Sync is not null;
+            var news = usesCuts
+                ? PortableMetadata.AheadOfCut(before, now, role.ClusterId)
+                : PortableMetadata.Between(before, now, role.ClusterId, request.ReadsLargeGroups).ForEarlierVersion();
+            var sources = _sources.GetOrCreateValue(led);
+            if (news.IsComplete)
+            {
+                sources[request.ClusterId] = new CutSource(barriers, role.ClusterId, time) { CompleteLsn = news.Lsn };
+
+                // The secondary deletes whatever this does not list, so it must not come from a leader that has been replaced.
+                await coordinator.Store.ReadConfirmedAsync(Confirmation.Leader, ct);
+                return news;
+            }
+
+            led.Log.ThrowIfEnded();
+            var source = sources.GetOrAdd(request.ClusterId, _ => new CutSource(barriers, role.ClusterId, time));
+            (source.Request, source.Known) = (request, now.Mirror);
+            var (cut, round) = usesCuts ? source.Next(request, now, began) : (null, null);
+            news = news with { Cut = cut };
+            var ackedLsn = news.IsEmpty && round is null ? now.LastLsn : usesCuts ? request.CutLsn!.Value : before!.LastLsn;
+            Acknowledge(led, request, source, ackedLsn, standing.Version);
+            if (!news.IsEmpty || changed.IsCompleted || led.RoundTrips.Trips.IsWanted(request.ClusterId)
+                || TimeSpan.FromMilliseconds(request.WaitMs) - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
+            {
+                return news;
+            }
+
+            (before, request) = (now, request with { CutLsn = cut?.Changes.Lsn ?? request.CutLsn });
+            await Waits.ForAnyAsync([moved, changed, wanted, round ?? moved], left, time, ct);
+        }
+    }
+
+    // Until its first cut of this sync, a secondary has what it had or what the sync began with. Version 0 says that it is not equal.
+    private static void Acknowledge(MetadataLog led, MirrorMetadataRequest request, CutSource source, long lsn, long version)
+    {
+        if (lsn <= 0)
+        {
+            var hasWhatSyncBeganWith = request.Cut is null && request.SinceLsn == source.CompleteLsn;
+            lsn = hasWhatSyncBeganWith ? source.CompleteLsn : led.Mirror.Secondaries.Of(request.ClusterId)?.Lsn ?? 0;
+            version = 0;
+        }
+
+        led.Mirror.Secondaries.Acked(request.ClusterId, lsn, version, cut: request.Cut is null ? null : new(lsn, lsn));
+    }
+}

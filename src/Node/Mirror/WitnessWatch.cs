@@ -1,0 +1,222 @@
+using System.Runtime.ExceptionServices;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Retries;
+using Baton.Core.Witness;
+using Baton.Edge.Jobs;
+using Baton.Edge.Queues;
+using Baton.Node.Channels;
+using Baton.Node.Cluster;
+using Baton.Node.Runtime.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Mirror;
+
+/// <summary>
+/// In a pair with a witness, watches the other cluster and wakes the control plane when there is something to do. It makes no call of its
+/// own while the pair is protected: mirroring is the heartbeat.
+/// <code>
+/// node                           reports                                                          queue
+/// any of the primary             a record that the secondary has not confirmed for the timeout    urgent
+///                                writes that have kept timing out on it for as long               urgent
+/// the primary's metadata leader  a secondary that has not fetched for the timeout                 urgent
+///                                that the pair is unprotected                                     routine
+/// the secondary's metadata       a primary of which no node has responded for the delay, or       urgent
+/// leader                         that has not served it for much longer
+/// </code>
+/// </summary>
+internal sealed class WitnessWatch(
+    MirrorRole role,
+    ChannelTable channels,
+    PeerClusters peers,
+    FailureMessages messages,
+    IOptions<NodeSettings> self,
+    TimeProvider time,
+    Random random,
+    ILogger<WitnessWatch> log) : IJobSource
+{
+    private static readonly ExponentialBackoff Backoff = new(FirstMs: 1_000, MaxMs: 5_000);
+
+    /// <summary>Between two routine reports while the other cluster is away. They find an operator's promotion of that cluster.</summary>
+    private static readonly TimeSpan AwayInterval = TimeSpan.FromSeconds(30);
+
+    /// <summary>An idle secondary fetches the metadata once a second.</summary>
+    private static readonly TimeSpan HealthyWithin = TimeSpan.FromSeconds(2.5);
+
+    private volatile Observation _seen = new(null, null, default, default);
+    private Watch? _watch;
+
+    private enum Need
+    {
+        Nothing,
+        Waiting,
+        Routine,
+        Urgent,
+    }
+
+    /// <summary>See <see cref="MirrorHealth.MayBeReplaced"/>. Only the metadata leader says so.</summary>
+    public bool MayBeReplaced =>
+        role.Standing is { Superseded: null, Mirror: { Source: null, MaxLagMs: 0, Witness: { MayBeListed: true } witness } } standing
+        && _seen is var seen && seen.Role == RoleOf(standing) && seen.Silence.TotalMilliseconds >= witness.DelayMs / 3.0;
+
+    /// <summary>What this node observes, once it has heard configuration <paramref name="version"/>.</summary>
+    public async Task<PeerReport> ReportAsync(long version, CancellationToken ct)
+    {
+        var (standing, seen) = (await role.HeardAsync(version, ct), _seen);
+        var loss = seen.Role == RoleOf(standing) ? seen.Loss : null;
+        return new PeerReport(standing.Version, loss, role.Metadata.BestMode() == PromotionMode.Lossless) { Since = seen.Since };
+    }
+
+    public IEnumerable<Job> Jobs() =>
+    [
+        new("witness-reports", "Run `baton doctor`: without the control plane's queues, the witness is not asked to act.", SampleAsync)
+        {
+            Signals = () => [role.Changed],
+        },
+    ];
+
+    // Silence that was observed in one role says nothing in the next.
+    private static string? RoleOf(ReplicateStanding? standing) =>
+        standing?.Mirror is { Witness: not null, IsRedacted: false } mirror ? $"{mirror.Source}/{mirror.PrimarySince}" : null;
+
+    private Task SampleAsync(JobRun run)
+    {
+        if (role.Standing is not { } standing || RoleOf(standing) is not { } watched)
+        {
+            _watch = null;
+            return Task.CompletedTask;
+        }
+
+        var watch = _watch = _watch?.Role == watched ? _watch : new Watch(watched, time.GetTimestamp());
+        var elapsed = time.GetElapsedTime(watch.SampledAt);
+        (watch.SampledAt, run.NextAfter) = (time.GetTimestamp(), PeerSilence.Interval);
+        var (need, loss) = standing.Mirror!.Source is { } primary
+            ? SamplePrimary(standing.Mirror, primary, watch.Silence, watch.Stall, elapsed)
+            : SampleSecondary(standing, watch.Silence, watch.Stall, watch.Timeouts, elapsed);
+        _seen = new(watched, loss, _seen.Loss is null ? time.GetUtcNow() : _seen.Since, watch.Silence.Observed);
+        if (watch.Reported != (need, standing.Version))
+        {
+            (watch.Reported, watch.Reports, watch.DueAt) = ((need, standing.Version), 0, TimeSpan.Zero);
+        }
+
+        if (need == Need.Nothing)
+        {
+            watch.Failure = null;
+        }
+        else if (watch.Sending.IsCompleted && time.GetElapsedTime(0) >= watch.DueAt)
+        {
+            watch.DueAt = time.GetElapsedTime(0) + (need == Need.Waiting ? AwayInterval : Backoff.Delay(watch.Reports++, random));
+            watch.Sending = SendAsync(watch, loss, run.Token);
+        }
+
+        watch.Failure?.Throw();
+        return Task.CompletedTask;
+    }
+
+    private (Need, string?) SamplePrimary(MirrorStanding mirror, string primary, PeerSilence silence, PeerSilence stall, TimeSpan elapsed)
+    {
+        var (responded, served) = channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
+            ? (peers.SilenceOf(primary), copy.Follows(primary) ? time.GetElapsedTime(copy.HeardAt) : (TimeSpan?)null)
+            : (TimeSpan.Zero, TimeSpan.Zero);
+        var (silent, unserved) = (silence.Sample(responded, elapsed), stall.Sample(served, elapsed));
+        var delay = TimeSpan.FromMilliseconds(mirror.Witness!.DelayMs);
+        if (mirror.MaxLagMs != 0)
+        {
+            return (Need.Nothing, null);
+        }
+
+        if (silent >= delay)
+        {
+            return (Need.Urgent, $"no node of cluster {primary} has responded for {silent.TotalSeconds:0} s");
+        }
+
+        if (unserved >= delay + PeerSilence.DegradedGrace)
+        {
+            return (Need.Urgent, $"cluster {primary} has not served its metadata for {unserved.TotalSeconds:0} s");
+        }
+
+        return (Need.Nothing, null);
+    }
+
+    private (Need, string?) SampleSecondary(
+        ReplicateStanding standing, PeerSilence silence, PeerSilence stall, TimeoutStreak timeouts, TimeSpan elapsed)
+    {
+        var (mirror, witness) = (standing.Mirror!, standing.Mirror!.Witness!);
+        var secondary = mirror.Peers.ElementAtOrDefault(0)?.ClusterId;
+        var silent = secondary is null ? TimeSpan.Zero : SilenceOf(secondary);
+        var stalled = stall.Sample(secondary is null || silent is null ? silent : new[] { silent, StallOf(secondary) }.Max(), elapsed);
+        silence.Sample(silent, elapsed);
+        var timedOutAt = secondary is null ? null : channels.Held().Max(c => c.Mirror.Secondaries.TimedOutAt(secondary));
+        var (slow, delay) = (timeouts.Sample(timedOutAt, time.GetElapsedTime(0)), PeerSilence.PrimaryDelay(witness.DelayMs));
+        var loss = stalled >= delay ? $"cluster {secondary} has not kept up with node {self.Value.Id} for {stalled.TotalSeconds:0} s"
+            : slow >= delay ? $"cluster {secondary} has been too slow for the writes of node {self.Value.Id} for {slow.TotalSeconds:0} s"
+            : null;
+        if (loss is not null && mirror.MaxLagMs == 0 && !witness.HasLost && standing.Superseded is null)
+        {
+            return (Need.Urgent, loss);
+        }
+
+        var isSettled = witness.Phase == WitnessPhase.Diverged || !mirror.WantsRpoZero
+            || (witness.Phase == WitnessPhase.Protected && standing.Superseded is null);
+        return (isSettled || channels.Find(MetadataChannel.Name) is null ? Need.Nothing
+            : stalled < HealthyWithin || standing.Superseded is not null ? Need.Routine
+            : Need.Waiting, null);
+    }
+
+    // The metadata's silence shows a lost secondary before any write waits for it.
+    private TimeSpan? SilenceOf(string secondary) => channels.Find(MetadataChannel.Name) is not { } metadata ? TimeSpan.Zero
+        : metadata.Mirror.Secondaries.Of(secondary) is { } ack ? time.GetElapsedTime(ack.HeardAt)
+        : null;
+
+    // An idle partition that is not fetched holds up nobody.
+    private TimeSpan? StallOf(string secondary) => channels.Held()
+        .Where(c => MetadataChannel.Is(c.Name) || role.PlaceOf(c.Name).Kind == ChannelKind.Mirrored
+            || c.PChannel?.Cdc.Progress().Count > 0)
+        .Select(c => c.Mirror.Secondaries.LagOf(secondary)).DefaultIfEmpty().Max();
+
+    // Beside the samples, which must not wait for the queue.
+    private async Task SendAsync(Watch watch, string? loss, CancellationToken ct)
+    {
+        try
+        {
+            await messages.SendAsync(new WitnessReport(self.Value.Id, IsRoutine: loss is null), ct);
+            watch.Failure = null;
+            if (loss is not null)
+            {
+                log.LogWarning("Reported to the control plane that {Loss}", loss);
+            }
+        }
+        catch (Exception e)
+        {
+            watch.Failure = ExceptionDispatchInfo.Capture(e);
+        }
+    }
+
+    private sealed record Observation(string? Role, string? Loss, DateTimeOffset Since, TimeSpan Silence);
+
+    /// <summary>What was observed and reported in one role.</summary>
+    private sealed class Watch(string role, long beganAt)
+    {
+        public string Role => role;
+
+        public PeerSilence Silence { get; } = new();
+
+        public PeerSilence Stall { get; } = new();
+
+        public TimeoutStreak Timeouts { get; } = new();
+
+        public long SampledAt { get; set; } = beganAt;
+
+        public (Need Need, long Version) Reported { get; set; }
+
+        public int Reports { get; set; }
+
+        public TimeSpan DueAt { get; set; }
+
+        public Task Sending { get; set; } = Task.CompletedTask;
+
+        /// <summary>Of the last report.</summary>
+        public ExceptionDispatchInfo? Failure { get; set; }
+    }
+}

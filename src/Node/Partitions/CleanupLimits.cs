@@ -1,0 +1,34 @@
+using Baton.Node.Runtime.Settings;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Partitions;
+
+/// <summary>Bounds what the retention and compaction of all partitions take of a node and its storage account at the same time.</summary>
+internal sealed class CleanupLimits(IOptions<NodeSettings> node, IOptions<WalOptions> wal, IOptions<MirrorSettings> mirror) : IDisposable
+{
+    /// <summary>For moving a start, sealing and deleting: a few calls each.</summary>
+    public SemaphoreSlim Deletions { get; } = new(4);
+
+    /// <summary>For passes of compaction, each with its keys in memory. With two, a long one does not hold up all others.</summary>
+    public SemaphoreSlim Compactions { get; } = new(2);
+
+    /// <summary>For reading lost tails.</summary>
+    public SemaphoreSlim SalvageScans { get; } = new(8);
+
+    /// <summary>How long lost messages are kept at least.</summary>
+    public long RetainSalvageMs => mirror.Value.RetainRetiredMs;
+
+    /// <summary>Keys of one pass.</summary>
+    public int MaxKeys => node.Value.MaxCompactionKeys;
+
+    /// <summary>A full segment is worth a pass, however small the setting makes it.</summary>
+    public long MaxSegmentBytes => wal.Value.MaxSegmentBytes;
+
+    public void Dispose()
+    {
+        Deletions.Dispose();
+        Compactions.Dispose();
+        SalvageScans.Dispose();
+    }
+}

@@ -1,0 +1,142 @@
+using System.Runtime.InteropServices;
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Mirror;
+using Baton.Core.Producers;
+using Baton.Core.Time;
+using Baton.Kafka.Records;
+using Baton.Node.Cluster;
+using Baton.Node.Log;
+using Baton.Node.Replication;
+using Baton.Storage.Wal.Journals;
+
+namespace Baton.Node.Partitions;
+
+/// <summary>A channel as a Kafka partition: produce, fetch, transaction markers, retention and compaction.</summary>
+internal sealed class Partition
+{
+    private readonly MirrorRole _role;
+
+    /// <param name="log">Its log.</param>
+    /// <param name="mirror">Its role in mirroring.</param>
+    /// <param name="writes">The policy of its writes.</param>
+    /// <param name="recovered">What the stored records lead to.</param>
+    /// <param name="writeSnapshotAsync">Stores the channel's state, which lets cleanup delete the records before it.</param>
+    /// <param name="dependencies">What the cleanup of all partitions shares.</param>
+    public Partition(
+        ChannelLog log,
+        ChannelMirror mirror,
+        WritePolicy writes,
+        (ReadableEnds Ends, AbortIndex Aborts) recovered,
+        Func<CancellationToken, Task> writeSnapshotAsync,
+        CleanupDependencies dependencies)
+    {
+        (Log, Mirror, Writes, _role) = (log, mirror, writes, dependencies.Role);
+        Visible = new VisibleLog(log, mirror, _role);
+        Transactions = new PartitionTransactionLog(log, mirror, writes, recovered.Aborts, _role);
+        Kafka = new KafkaLog(log, mirror, Visible, Transactions, recovered.Ends, _role);
+        Salvage = new PartitionSalvage(log, mirror, Transactions, _role, dependencies.Limits.SalvageScans);
+        var hold = new SalvageHold(log, Salvage, dependencies);
+        var compaction = new PartitionCompaction(log, mirror, Kafka, Transactions, dependencies);
+        Cleanup = new PartitionCleanup(log, mirror, Kafka, compaction, hold, writeSnapshotAsync, dependencies);
+    }
+
+    /// <summary>The name of its channel.</summary>
+    public string Name => Log.Name;
+
+    public ChannelLog Log { get; }
+
+    /// <summary>Its role in mirroring.</summary>
+    public ChannelMirror Mirror { get; }
+
+    /// <summary>Every append passes this, also the batches that a secondary has fetched.</summary>
+    public WritePolicy Writes { get; }
+
+    /// <summary>How far clients may read it.</summary>
+    public VisibleLog Visible { get; }
+
+    /// <summary>Fetches and offset lookups.</summary>
+    public KafkaLog Kafka { get; }
+
+    /// <summary>Its part in Kafka transactions.</summary>
+    public PartitionTransactionLog Transactions { get; }
+
+    /// <summary>What forced promotions have taken from its readers.</summary>
+    public PartitionSalvage Salvage { get; }
+
+    /// <summary>Its retention and compaction.</summary>
+    public PartitionCleanup Cleanup { get; }
+
+    /// <summary>The parts that follow the log.</summary>
+    public IEnumerable<IChannelObserver> Observers => [Transactions, Kafka, Visible, Salvage, Cleanup];
+
+    /// <summary>Appends a batch, and completes when the producer may be acknowledged.</summary>
+    /// <param name="request">The append, with its <see cref="AppendRequest.Kafka"/> batch.</param>
+    /// <param name="deciding">Is called under the log's lock: an append that starts after it is decided after this one.</param>
+    public async Task<AppendResponse> AppendAsync(AppendRequest request, Action? deciding = null)
+    {
+        var (batch, before) = (request.Kafka!, _role.Mirror);
+        WriteAnswer written;
+        try
+        {
+            written = await Writes.WriteAsync(WriteKind.Client, now =>
+            {
+                deciding?.Invoke();
+                return Prepare(request, now);
+            });
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && !batch.IsPipelined)
+        {
+            // A replaced leader or primary lacks the batches that its successor has acknowledged, and the error is fatal to some clients.
+            await Writes.ConfirmCurrentAsync(before);
+            throw;
+        }
+
+        Writes.ThrowIfFenced(batch.TxnId, written.LastLsn);
+        return new AppendResponse(written.FirstLsn, written.LastLsn, written.TimeTick, Log.Term)
+        {
+            StartLsn = Log.StartLsn,
+            AppendTimeMs = batch.UsesAppendTime ? KafkaAppends.AppendTimeMs(written) : null,
+        };
+    }
+
+    /// <summary>Where it is, for a request to another cluster.</summary>
+    public Task<PartitionPosition> PositionAsync(int index) => Log.LockedAsync(() => new PartitionPosition(
+        index, Log.Machine.End, Log.LastDurableLsn, Log.Storage.WantedFromLsn, Cleanup.Compaction.ThroughLsn, Mirror.RemovedTombstoneLsn)
+    {
+        Cut = Mirror.Cut.Bounds(),
+    });
+
+    private Prepared<WriteAnswer> Prepare(AppendRequest request, Moment now)
+    {
+        // Under the lock, so that the metadata is no older than the gap of a promotion.
+        var (metadata, machine, batch) = (_role.Metadata, Log.Machine, request.Kafka!);
+        now = machine.ForgetProducersBeforeRestore(metadata, now);
+        if (batch.Stamp is { FirstSequence: > 0 } stamp && machine.IsNewProducer(metadata, stamp))
+        {
+            batch = batch with { IsOfNewProducer = true };
+            request = request with { Kafka = batch };
+        }
+
+        if (batch.TxnId != 0)
+        {
+            request = request with { Kafka = Transactions.Check(batch) };
+        }
+
+        var prepared = machine.PrepareAppend(request, now);
+        Writes.ThrowIfFenced(batch.TxnId, prepared.DurableLsn);
+        if (batch.UsesAppendTime && prepared.Records is [var record])
+        {
+            // In the request's own buffer, which the log has not copied yet.
+            var payload = MemoryMarshal.AsMemory(record.Payload).Span;
+            RecordBatch.SetMaxTimestamp(payload, KafkaAppends.AppendTimeMs(prepared.Answer!), isAppendTime: true);
+        }
+
+        if (Log.Storage is JournalledWriter journal && machine.FillsWindow(batch, journal.QueuedBytes, Log.LastDurableLsn))
+        {
+            journal.Hurry();
+        }
+
+        return prepared;
+    }
+}

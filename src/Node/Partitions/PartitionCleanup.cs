@@ -1,0 +1,290 @@
+using Baton.Core.Mirror;
+using Baton.Core.Status;
+using Baton.Core.Topics;
+using Baton.Core.Wal;
+using Baton.Node.Log;
+using Baton.Node.Replication;
+
+namespace Baton.Node.Partitions;
+
+/// <summary>How far a partition may be cleaned now.</summary>
+/// <param name="NeededFromLsn">The lowest LSN that an open transaction, a secondary or a write in flight needs.</param>
+/// <param name="Expires">It applies retention itself. A mirrored copy starts where its primary does instead.</param>
+/// <param name="Compacts">It may be compacted. A copy may have a tail to void until it has heard from its primary.</param>
+internal sealed record CleanupBounds(long NeededFromLsn, bool Expires, bool Compacts);
+
+/// <summary>
+/// Applies a topic's policy to one led partition. One caller at a time. Every step is worked out from the manifest and the time index, so
+/// a later leader continues wherever this one stops.
+/// <code>
+/// step                                    changes                                 a crash behind it leaves
+/// expire: move the start                  the manifest, as DeleteRecords does     records that no reader is shown
+/// roll a segment that is due              the manifest                            one more sealed segment
+/// compact                                 see WalCompaction                       segments that no reader is shown
+/// snapshot at the end, drop older ones    the manifest, then blobs                segments that nothing needs
+/// trim                                    the manifest, then blobs                blobs that the next sweep deletes
+/// </code>
+/// </summary>
+internal sealed partial class PartitionCleanup(
+    ChannelLog log,
+    ChannelMirror mirror,
+    KafkaLog kafka,
+    PartitionCompaction compaction,
+    SalvageHold salvage,
+    Func<CancellationToken, Task> writeSnapshotAsync,
+    CleanupDependencies shared) : IChannelObserver
+{
+    /// <summary>With a longer tolerance, topics that set a short one would always go first.</summary>
+    private const long MaxToleranceMs = 60 * 60 * 1_000;
+
+    /// <summary>
+    /// A sweep has followed the last change. An earlier leader may have died between the two, and a quiet partition takes no snapshot.
+    /// </summary>
+    private bool _isSwept = log.Storage.Manifest is { FirstLsn: 1, Compacted: null };
+
+    /// <summary>Since when erasure or compaction has been due without an attempt. A new leader counts anew.</summary>
+    private long? _dueAt;
+    private long _appendedBytes;
+
+    /// <summary>What the last <see cref="CheckAsync"/> has left for the node's budget.</summary>
+    public CleanupRequest? Waiting { get; private set; }
+
+    /// <summary>Kept by the node's log cleaner. A run may wait for the compactions of all other partitions.</summary>
+    public JobHealth Health { get; } = new(
+        "retention-compaction", "Check that the node may write and delete blobs. Expired and deleted records stay stored.", shared.Time)
+    {
+        Channel = log.Name,
+        HungAfter = TimeSpan.FromHours(6),
+    };
+
+    /// <summary>Its compaction.</summary>
+    public PartitionCompaction Compaction => compaction;
+
+    /// <summary>The opening is over: the manifest has the end of the previous leader's segment.</summary>
+    public bool IsReady => log.Storage.IsListed;
+
+    /// <summary>Its bytes in the storage account. A journalled log knows the size of its last segment only after a flush.</summary>
+    public long SizeBytes => Math.Max(log.Storage.SizeBytes, log.Storage.Manifest.IsJournalled ? log.Index.Read(i => i.Bytes) : 0);
+
+    /// <summary>When it was first opened after a version that did not apply topic configs had written it.</summary>
+    public DateTimeOffset? UpgradedAt => log.Storage.Manifest.UpgradedAt;
+
+    /// <summary>Null where nothing may be deleted now.</summary>
+    public Task<CleanupBounds?> BoundsAsync() => log.LockedAsync(() =>
+    {
+        var primary = shared.Role.PlaceOf(log.Name).Kind == ChannelKind.Mirrored ? shared.Role.Mirror?.Source : null;
+        if (log.NeededFromLsn() is not { } needed)
+        {
+            return null;
+        }
+
+        return new CleanupBounds(
+            needed, Expires: primary is null, Compacts: primary is null || mirror.Copy.LinkTo(primary).Problem is null);
+    });
+
+    public void OnAppended(IReadOnlyList<WalRecord> records) => Interlocked.Add(ref _appendedBytes, records.Sum(r => r.Payload.Length));
+
+    /// <summary>The payload that was appended since the last call.</summary>
+    public long TakeAppendedBytes() => Interlocked.Exchange(ref _appendedBytes, 0);
+
+    /// <summary>
+    /// Moves the start, which needs no blob write, and leaves the rest <see cref="Waiting"/>. Only <c>max.compaction.lag.ms</c> is
+    /// applied at once.
+    /// </summary>
+    public async Task CheckAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        if (await ReadAsync(currentPolicy) is not var (policy, bounds))
+        {
+            Waiting = null;
+            return;
+        }
+
+        var compacts = IsCompactionDue(policy, bounds);
+        if (compacts && Compaction.IsOverdue(policy))
+        {
+            await RunAsync(currentPolicy, ct);
+            return;
+        }
+
+        Waiting = Request(policy, bounds, compacts);
+        if (IsExpiryDue(policy, bounds))
+        {
+            await InSlotAsync(shared.Limits.Deletions, currentPolicy, IsExpiryDue, (p, b) => DeleteAsync(p, b, erases: false, ct), ct);
+        }
+    }
+
+    /// <summary>Does what is due. That costs no call where nothing is.</summary>
+    /// <param name="currentPolicy">The topic's policy; null while it is not known to be current.</param>
+    /// <param name="ct">Gives up.</param>
+    public async Task RunAsync(Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        Waiting = null;
+        await InSlotAsync(shared.Limits.Deletions, currentPolicy, IsDeletionDue, (p, b) => DeleteAsync(p, b, erases: true, ct), ct);
+        await InSlotAsync(shared.Limits.Compactions, currentPolicy, IsCompactionDue, CompactAsync, ct);
+
+        async Task CompactAsync(TopicPolicy policy, CleanupBounds bounds)
+        {
+            _dueAt = null;
+            if (Compaction.Plan(policy, bounds.NeededFromLsn).Rolls)
+            {
+                await log.Storage.RollAsync();
+            }
+
+            if (await BoundsAsync() is { Compacts: true } now
+                && Compaction.Plan(policy, now.NeededFromLsn).ThroughLsn is > 0 and var throughLsn)
+            {
+                var (began, before) = (shared.Time.GetTimestamp(), SizeBytes);
+                _isSwept = false;
+                await Compaction.CompactAsync(throughLsn, salvage, currentPolicy, ct);
+                _isSwept = true;
+                await EraseAsync(now.NeededFromLsn, ct);
+                var elapsedMs = (long)shared.Time.GetElapsedTime(began).TotalMilliseconds;
+                LogCompacted(shared.Logger, log.Name, log.Storage.Manifest.CompactedLsn, before, SizeBytes, elapsedMs);
+            }
+        }
+    }
+
+    /// <summary>The policy and the bounds are read again behind the wait, which may be long.</summary>
+    private async Task InSlotAsync(
+        SemaphoreSlim slots,
+        Func<TopicPolicy?> currentPolicy,
+        Func<TopicPolicy, CleanupBounds, bool> isDue,
+        Func<TopicPolicy, CleanupBounds, Task> workAsync,
+        CancellationToken ct)
+    {
+        if (await DueAsync() is null)
+        {
+            return;
+        }
+
+        await slots.WaitAsync(ct);
+        try
+        {
+            if (await DueAsync() is var (policy, bounds))
+            {
+                await workAsync(policy, bounds);
+            }
+        }
+        finally
+        {
+            slots.Release();
+        }
+
+        async Task<(TopicPolicy, CleanupBounds)?> DueAsync() =>
+            await ReadAsync(currentPolicy) is { } now && isDue(now.Policy, now.Bounds) ? now : null;
+    }
+
+    private async Task<(TopicPolicy Policy, CleanupBounds Bounds)?> ReadAsync(Func<TopicPolicy?> currentPolicy) =>
+        IsReady && await BoundsAsync() is { } bounds && currentPolicy() is { } policy ? (policy, bounds) : null;
+
+    private CleanupRequest? Request(TopicPolicy policy, CleanupBounds bounds, bool compacts)
+    {
+        var runs = (IsErasureDue(bounds) ? 1 : 0) + (compacts ? 1 : 0);
+        if (runs == 0 && _isSwept)
+        {
+            _dueAt = null;
+            return null;
+        }
+
+        _dueAt ??= shared.Time.GetTimestamp();
+        var throughLsn = compacts ? long.MaxValue : log.Storage.ObsoleteThroughLsn(bounds.NeededFromLsn, KeptFromLsn);
+        var sealedBytes = log.Storage.Manifest.Segments.Where(s => s.LastLsn <= throughLsn).Sum(s => s.LengthBytes ?? 0);
+        return new CleanupRequest(
+            Math.Max(runs * CleanupBudget.RunWrites, CleanupBudget.SweepWrites),
+            sealedBytes + (compacts || OpenSegmentHasDeleted ? log.Storage.OpenSegment.LengthBytes ?? 0 : 0),
+            shared.Time.GetElapsedTime(_dueAt.Value),
+            TimeSpan.FromMilliseconds(Math.Min(MaxToleranceMs, Math.Min(policy.SegmentMs, policy.RetentionMs ?? long.MaxValue))));
+    }
+
+    private bool IsDeletionDue(TopicPolicy policy, CleanupBounds bounds) =>
+        !_isSwept || IsErasureDue(bounds) || IsExpiryDue(policy, bounds);
+
+    private bool IsErasureDue(CleanupBounds bounds) => OpenSegmentHasDeleted || HasObsolete(bounds.NeededFromLsn, KeptFromLsn);
+
+    private bool IsExpiryDue(TopicPolicy policy, CleanupBounds bounds) =>
+        PlanRetention(policy, bounds) is var plan && (plan.StartLsn > log.StartLsn || plan.ToRefine is not null);
+
+    private bool IsCompactionDue(TopicPolicy policy, CleanupBounds bounds) =>
+        policy.Compacts && bounds.Compacts && Compaction.Plan(policy, bounds.NeededFromLsn) is { Rolls: true } or { ThroughLsn: > 0 };
+
+    private RetentionPlan PlanRetention(TopicPolicy policy, CleanupBounds bounds)
+    {
+        var (upgradedAtMs, nowMs) = (UpgradedAt?.ToUnixTimeMilliseconds() ?? 0, shared.Time.GetUtcNow().ToUnixTimeMilliseconds());
+        return bounds.Expires
+            ? log.Index.Read(index => RetentionPlan.Of(index, policy, log.StartLsn, bounds.NeededFromLsn, upgradedAtMs, nowMs))
+            : new RetentionPlan(log.StartLsn, null);
+    }
+
+    private long KeptFromLsn => Math.Min(log.Storage.WantedFromLsn, salvage.FromLsn);
+
+    private bool OpenSegmentHasDeleted => log.Storage.OpenSegment.FirstLsn < KeptFromLsn;
+
+    private bool HasObsolete(long neededFromLsn, long keptFromLsn) => log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > 0
+        || log.Storage.Manifest.Compacted?.Segments[0].LastLsn < Math.Min(neededFromLsn, keptFromLsn);
+
+    private async Task DeleteAsync(TopicPolicy policy, CleanupBounds bounds, bool erases, CancellationToken ct)
+    {
+        if (erases)
+        {
+            _dueAt = null;
+        }
+
+        var plan = PlanRetention(policy, bounds);
+        if (plan.StartLsn > log.StartLsn)
+        {
+            await kafka.MoveStartAsync(plan.StartLsn, ct);
+            LogExpired(shared.Logger, log.Name, plan.StartLsn);
+        }
+
+        if (erases)
+        {
+            await EraseAsync(bounds.NeededFromLsn, ct);
+        }
+
+        if (plan.ToRefine is { } coarse)
+        {
+            await log.Index.RefineAsync(coarse, ct);
+        }
+    }
+
+    /// <summary>Deletes the bytes of what is expired, deleted by a client, or compacted.</summary>
+    private async Task EraseAsync(long neededFromLsn, CancellationToken ct)
+    {
+        // Read first: a later start may have come with a void tail that the hold has not seen.
+        var startLsn = log.Storage.WantedFromLsn;
+        await salvage.RefreshAsync(ct);
+        var keptFromLsn = Math.Min(startLsn, salvage.FromLsn);
+        if (OpenSegmentHasDeleted)
+        {
+            await log.Storage.RollAsync();
+        }
+
+        var wasSwept = _isSwept;
+        _isSwept = false;
+        if (log.Storage.ObsoleteThroughLsn(neededFromLsn, keptFromLsn) > log.Storage.Manifest.SnapshotLsn)
+        {
+            await writeSnapshotAsync(ct);
+        }
+
+        if (HasObsolete(neededFromLsn, keptFromLsn))
+        {
+            await log.Storage.EraseAsync(neededFromLsn, keptFromLsn, ct);
+            log.Index.ForgetTrimmed();
+        }
+
+        if (!wasSwept)
+        {
+            await shared.Store.SweepAsync(log.Name, ct);
+        }
+
+        _isSwept = true;
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Retention moved the start of channel {Channel} to LSN {StartLsn}")]
+    private static partial void LogExpired(ILogger log, string channel, long startLsn);
+
+    [LoggerMessage(
+        Level = LogLevel.Information,
+        Message = "Compacted channel {Channel} through LSN {Lsn}, from {BytesBefore} to {BytesAfter} bytes, in {ElapsedMs} ms")]
+    private static partial void LogCompacted(ILogger log, string channel, long lsn, long bytesBefore, long bytesAfter, long elapsedMs);
+}

@@ -1,0 +1,144 @@
+using System.Runtime.CompilerServices;
+using Baton.Core.Topics;
+using Baton.Node.Log;
+using Baton.Node.Partitions.Compaction;
+using Baton.Node.Replication;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Partitions;
+
+/// <summary>Compacts one led partition by its <see cref="CompactionPlan"/>. <see cref="WalCompaction"/> has the crash table.</summary>
+internal sealed class PartitionCompaction(
+    ChannelLog log, ChannelMirror mirror, KafkaLog kafka, PartitionTransactionLog transactions, CleanupDependencies shared)
+{
+    private long _attemptedLsn;
+
+    /// <summary>How far the secondaries were when a pass stopped at a transaction whose marker they lacked.</summary>
+    private long? _stalledAtLsn;
+
+    /// <summary>The last LSN that is compacted, or may be by a pass in flight.</summary>
+    public long ThroughLsn => Math.Max(Volatile.Read(ref _attemptedLsn), log.Storage.Manifest.CompactedLsn);
+
+    private long NowMs => shared.Time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    private long DirtyFromLsn => Math.Max(log.Storage.Manifest.CompactedLsn + 1, log.StartLsn);
+
+    /// <summary>Whether a record that is not compacted has reached <c>max.compaction.lag.ms</c>.</summary>
+    public bool IsOverdue(TopicPolicy policy) =>
+        DirtyFromLsn <= log.LastDurableLsn && NowMs - AppendMs(DirtyFromLsn) >= policy.MaxCompactionLagMs;
+
+    /// <summary>What is due now. It costs no call.</summary>
+    public CompactionPlan Plan(TopicPolicy policy, long neededFromLsn)
+    {
+        if (neededFromLsn - 1 <= _stalledAtLsn)
+        {
+            return new CompactionPlan(Rolls: false, 0);
+        }
+
+        var (open, manifest, fromLsn) = (log.Storage.OpenSegment, log.Storage.Manifest, DirtyFromLsn);
+        var dirty = manifest.Segments.Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
+            .Where(s => s.LastLsn >= Math.Max(fromLsn, s.FirstLsn))
+            .Select(s => new DirtySegment(s.LastLsn!.Value, s.LengthBytes ?? 0, s.SealedAt?.ToUnixTimeMilliseconds()));
+        var state = new CompactionState(
+            manifest.CompactedLsn,
+            manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0,
+            manifest.Compacted?.Tombstones ?? [],
+            [.. dirty],
+            AppendMs(fromLsn),
+            neededFromLsn);
+        return CompactionPlan.Of(state, policy, Math.Min(CompactionPlan.MinDirtyBytes, shared.Limits.MaxSegmentBytes), NowMs);
+    }
+
+    /// <summary>Compacts through an LSN, in as many passes as its keys need. Stops where the topic's policy changes meanwhile.</summary>
+    public async Task CompactAsync(long throughLsn, SalvageHold salvage, Func<TopicPolicy?> currentPolicy, CancellationToken ct)
+    {
+        Volatile.Write(ref _attemptedLsn, throughLsn);
+        var hasListed = true;
+        while (hasListed && currentPolicy() is { Compacts: true } policy && log.StartLsn <= throughLsn)
+        {
+            var output = await log.Storage.BeginCompactionAsync(ct);
+            try
+            {
+                hasListed = await PassAsync(output, Math.Max(throughLsn, output.From.CompactedLsn), salvage, policy, currentPolicy, ct);
+            }
+            finally
+            {
+                log.Index.FollowCompaction();
+                if (!log.Ended && !ct.IsCancellationRequested)
+                {
+                    await output.AbandonAsync(ct);
+                }
+            }
+
+            await shared.Store.SweepAsync(log.Name, ct);
+            if (log.Storage.Manifest.CompactedLsn >= throughLsn)
+            {
+                return;
+            }
+        }
+    }
+
+    private long AppendMs(long lsn) => log.Index.Read(i => i.Ranges.FirstOrDefault(r => r.LastLsn >= lsn).FirstAppendMs);
+
+    private async Task<bool> PassAsync(
+        WalCompaction output, long wantedLsn, SalvageHold salvage, TopicPolicy policy, Func<TopicPolicy?> currentPolicy,
+        CancellationToken ct)
+    {
+        var (startLsn, cleanLsn, nowMs) = (log.StartLsn, output.From.CompactedLsn, NowMs);
+        var kept = await KeptRecordsAsync(salvage, ct);
+        var pass = new CompactionPass(ReadAsync, log.LastDurableLsn, kept, transactions.Outcomes);
+        var throughLsn = await pass.CollectAsync(Math.Max(cleanLsn + 1, startLsn), wantedLsn, shared.Limits.MaxKeys, ct);
+        if (throughLsn < wantedLsn && throughLsn < Math.Max(cleanLsn + 1, startLsn))
+        {
+            _stalledAtLsn = Math.Min(kept.MirroredLsn, log.LastDurableLsn);
+            return false;
+        }
+
+        TombstoneMark[] marks = [.. (output.From.Compacted?.Tombstones ?? []).SkipWhile(m => m.IsExpired(policy, nowMs))];
+        var (expiredThroughLsn, hasOutput) = (marks is [var oldest, ..] ? oldest.FirstLsn - 1 : cleanLsn, false);
+        await foreach (var (lsn, _, record) in pass.RewriteAsync(startLsn, throughLsn, expiredThroughLsn, ct))
+        {
+            await output.AddAsync(lsn, record, MessageTimes.Max(record), ct);
+            hasOutput = true;
+        }
+
+        if (!hasOutput || currentPolicy() != policy)
+        {
+            return false;
+        }
+
+        var tombstones = pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks;
+        await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, ct);
+        shared.Metrics.Compacted(log.Storage.Manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0);
+        return true;
+    }
+
+    /// <summary>What a pass of compaction that begins now must keep.</summary>
+    private async Task<KeptRecords> KeptRecordsAsync(SalvageHold salvage, CancellationToken ct)
+    {
+        var ends = await kafka.DurableEndsAsync(ct);
+        var (kept, durable) = await log.LockedAsync(
+            () => (new KeptRecords((ends.EndLsn - 1, ends.StableLsn - 1), log.Machine.ProducerLsns(), log.Voids), log.Tail),
+            ct: CancellationToken.None);
+
+        // A producer's earlier batch may go only when its last is durable.
+        await log.SettledAsync(durable);
+        await salvage.RefreshAsync(ct);
+        return kept with
+        {
+            IsClusterAway = shared.Role.PlaceOf(log.Name).State?.Slots.Count > shared.Role.Mirror?.Peers.Count + 1,
+            MirroredLsn = mirror.NeededFromLsn() - 1 ?? 0,
+            SalvagedFromLsn = salvage.FromLsn,
+            SalvagedTxnIds = salvage.TxnIds.ToHashSet(),
+        };
+    }
+
+    private async IAsyncEnumerable<WalEntry> ReadAsync(long fromLsn, long throughLsn, [EnumeratorCancellation] CancellationToken ct)
+    {
+        await foreach (var entry in shared.Store.ReadCompactedAsync(log.Name, fromLsn, throughLsn, ct))
+        {
+            log.ThrowIfEnded();
+            yield return entry;
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using Baton.Core.Cluster;
+using Baton.Core.Time;
+using Baton.Node.Channels;
+using Baton.Node.Runtime.Settings;
+using Baton.Storage.Wal;
+using Baton.Storage.Wal.Journals;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Repair;
+
+/// <summary>Reads back what this node's successors would need. Where that is damaged, it writes it again from memory.</summary>
+internal sealed partial class MemoryRescue(
+    NodeJournal journal, ChannelTable channels, WalStore store, IOptions<NodeSettings> node, TimeProvider time, ILogger<MemoryRescue> log)
+{
+    /// <summary>Returns the blobs that were damaged.</summary>
+    /// <exception cref="WalFaultedException">The storage did not respond.</exception>
+    public async Task<IReadOnlyList<string>> RunAsync(CancellationToken ct) =>
+        [.. (await Task.WhenAll(journal.RescueAsync(ct), RescueMetadataAsync(ct))).OfType<WalDamagedException>().Select(d => d.Segment)];
+
+    /// <summary>Runs for half of <c>Node:DrainTimeoutMs</c> at most. No failure keeps the node from stopping.</summary>
+    public async Task BeforeStopAsync(CancellationToken ct)
+    {
+        using var limit = new Deadline(TimeSpan.FromMilliseconds(node.Value.DrainTimeoutMs / 2), time, ct);
+        try
+        {
+            await RunAsync(limit.Token).WaitAsync(limit.Token);
+        }
+        catch (Exception e)
+        {
+            LogUnchecked(log, e.Message);
+        }
+    }
+
+    private async Task<WalDamagedException?> RescueMetadataAsync(CancellationToken ct)
+    {
+        if (channels.Find(MetadataChannel.Name) is not { } led)
+        {
+            return null;
+        }
+
+        try
+        {
+            await store.ReplayAsync(led.Name, new WalReplay(_ => ValueTask.CompletedTask, _ => ValueTask.FromResult(true)), ct);
+            return null;
+        }
+        catch (WalDamagedException damage)
+        {
+            LogMetadataDamaged(log, damage);
+            await led.Snapshots.SaveStateAsync(ct);
+            return damage;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Stopping without having checked the journal for damage: {Reason}")]
+    private static partial void LogUnchecked(ILogger log, string reason);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "The metadata log is damaged; writing a snapshot from memory")]
+    private static partial void LogMetadataDamaged(ILogger log, Exception exception);
+}

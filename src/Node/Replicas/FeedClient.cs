@@ -1,0 +1,116 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Edge.Links;
+using Baton.Node.Log.Feed;
+using Baton.Node.Runtime.Settings;
+using Baton.Storage;
+using Baton.Storage.Wal;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Node.Replicas;
+
+/// <summary>Connects to a leader that has declined the link. The result works until <paramref name="ct"/> is cancelled.</summary>
+internal delegate Task<ILink> LinkFallback(Uri leader, CancellationToken ct);
+
+/// <summary>Opens sessions at leaders.</summary>
+internal sealed class FeedConnector(ILinks links, LinkFallback fallback, IOptions<NodeSettings> node, IOptions<FollowSettings> settings)
+{
+    /// <summary>Replaces this node's session of an API at a leader. The caller cancels <paramref name="ct"/> when it is done.</summary>
+    /// <exception cref="FeedException">The leader cannot be reached.</exception>
+    public async Task<FeedClient> OpenAsync(Uri leader, LinkApi api, CancellationToken ct)
+    {
+        try
+        {
+            // An assignment does not name the leader's id. Any node of the cluster serves only the channels that it leads.
+            return await new FeedClient(links.To(new LinkPeer(NodeId: "", leader)), api, settings.Value).OpenAsync(node.Value.Id, ct);
+        }
+        catch (FeedException e) when (e.InnerException is LinkException { Fault: LinkFault.Declined })
+        {
+            return await new FeedClient(await fallback(leader, ct), api, settings.Value).OpenAsync(node.Value.Id, ct);
+        }
+    }
+}
+
+/// <summary>
+/// A follower's calls to its <see cref="FeedSession"/> at one leader. They fail with <see cref="FeedException"/>, or with
+/// <see cref="WalTrimmedException"/> if they need a record that the log no longer retains.
+/// </summary>
+internal sealed class FeedClient(ILink link, LinkApi api, FollowSettings settings)
+{
+    private long _sessionId;
+
+    public async Task<FeedClient> OpenAsync(string nodeId, CancellationToken ct)
+    {
+        using var response = await CallAsync(FeedCall.Open, writer => writer.Write(nodeId), default, ct);
+        _sessionId = response.Number();
+        return this;
+    }
+
+    /// <inheritdoc cref="ILeaderLogs.QueryAsync"/>
+    public async Task<LogResult> QueryAsync(LogQuery query, CancellationToken ct)
+    {
+        using var response = await CallAsync(query.Call, Write, (query.Channel, query.Lsn), ct);
+        return new(response.Number(), response.Number(), new LogPosition(response.Number(), response.Number(), (uint)response.Number()))
+        {
+            Batches = response.Rest(response.Batch),
+        };
+
+        void Write(FeedWriter writer)
+        {
+            writer.Write(query.Channel);
+            writer.Numbers(query.Term, query.Lsn, query.ThroughLsn);
+        }
+    }
+
+    /// <inheritdoc cref="FeedSession.SubscribeAsync"/>
+    public async Task SubscribeAsync(FeedRequest request, CancellationToken ct)
+    {
+        using var response = await CallAsync(FeedCall.Subscribe, Write, (request.Channel, request.LastLsn + 1), ct);
+
+        void Write(FeedWriter writer)
+        {
+            writer.Write(request.Channel);
+            writer.Write(request.Mode == ReplicaMode.Async);
+            writer.Numbers(request.Id, request.Term, request.LastLsn);
+        }
+    }
+
+    /// <summary>Reports progress, and waits for entries. A failed poll may lose some: open a new session.</summary>
+    public async Task<List<FeedEntry>> PollAsync(IEnumerable<(long Id, long Lsn)> progress, CancellationToken ct)
+    {
+        using var response = await CallAsync(FeedCall.Poll, Write, default, ct);
+        return response.Rest(() =>
+        {
+            var entry = new FeedEntry(response.Number(), (FeedEvent)response.Number(), response.Number());
+            return entry.Event == FeedEvent.Batch ? entry with { Batch = response.Batch() } : entry;
+        });
+
+        void Write(FeedWriter writer)
+        {
+            writer.Numbers(settings.HeldBytes);
+            foreach (var (id, lsn) in progress)
+            {
+                writer.Numbers(id, lsn);
+            }
+        }
+    }
+
+    private async Task<FeedReader> CallAsync(FeedCall call, Action<FeedWriter> write, (string Channel, long Lsn) from, CancellationToken ct)
+    {
+        await using var request = new FeedWriter();
+        request.Numbers((long)call, _sessionId);
+        write(request);
+        try
+        {
+            return new FeedReader(await link.CallAsync(api, request.Pieces(), ct));
+        }
+        catch (ApiException e) when (e.FirstAvailable is { } firstLsn)
+        {
+            throw new WalTrimmedException(from.Channel, from.Lsn, firstLsn);
+        }
+        catch (Exception e) when (e is ApiException or LinkException)
+        {
+            throw new FeedException(e.Message, e);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+using System.Diagnostics.CodeAnalysis;
+using Baton.Core.Api;
+using Baton.Node.Channels;
+using Baton.Node.Log.Feed;
+using Baton.Node.Runtime;
+using Baton.Storage.Wal;
+
+namespace Baton.Node.Replicas;
+
+/// <summary>This node's logs, for one <see cref="FeedHandler"/>.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "The semaphore holds no handle.")]
+internal sealed partial class LeaderLogs(ChannelTable channels, WalStore store, ILogger<LeaderLogs> log) : ILeaderLogs
+{
+    private const int MaxLogReads = 16;
+
+    private readonly SemaphoreSlim _logReads = new(MaxLogReads);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<TaskCompletionSource<LedChannel>, LogQuery> _waiting = [];
+    private readonly Signal _noneWaits = new();
+    private bool _isWatching;
+
+    public Task<IFeed> SubscribeAsync(FeedSession.Subscription subscription, CancellationToken ct) =>
+        Task.FromResult(channels.Led(subscription.Request.Channel).Replicas.Subscribe(subscription));
+
+    public async Task<LogResult> QueryAsync(LogQuery query, CancellationToken ct)
+    {
+        if (query is not { Call: >= FeedCall.Position and <= FeedCall.Read, Term: > 0, Lsn: > 0 })
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"call {query.Call} at term {query.Term} and LSN {query.Lsn} is invalid");
+        }
+
+        // A read holds one of the follower's few slots, so it must not wait.
+        var led = Find(query);
+        if (led is null && query.Call == FeedCall.Read)
+        {
+            throw new ApiException(ApiErrorCode.NotLeader, $"the node does not lead it at term {query.Term}");
+        }
+
+        led ??= await OpenedAsync(query, ct);
+        var bounds = led.History.Bounds;
+        var throughLsn = Math.Min(query.ThroughLsn, bounds.CommittedLsn);
+        return query.Call switch
+        {
+            FeedCall.Bounds => new(bounds.FirstLsn, bounds.CommittedLsn),
+            FeedCall.Read when query.Lsn > throughLsn => new(LastLsn: throughLsn),
+            FeedCall.Position when query.Lsn > bounds.HeadLsn => new(),
+
+            // The follower may have read it from storage before this node has seen its own write succeed.
+            FeedCall.Position when query.Lsn > bounds.CommittedLsn =>
+                throw new ApiException(ApiErrorCode.Unavailable, $"LSN {query.Lsn} is not durable yet"),
+            FeedCall.Position when led.Replicas.KnownPosition(query.Lsn) is { } known => new(Position: known),
+            _ => await ReadAsync(query with { ThroughLsn = throughLsn }, ct),
+        };
+    }
+
+    private async Task<LogResult> ReadAsync(LogQuery query, CancellationToken ct)
+    {
+        await _logReads.WaitAsync(ct).ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            return query.Call switch
+            {
+                FeedCall.Position => new(Position: await store.ReadPositionAsync(query.Channel, query.Lsn, ct) ?? default),
+                FeedCall.Snapshot => new(LastLsn: await store.FindSnapshotAsync(query.Channel, ct) ?? 0),
+                _ => await LogResult.ReadAsync(store.ReadBatchesAsync(query.Channel, query.Lsn, query.ThroughLsn, ct), query.ThroughLsn),
+            };
+        }
+        catch (Exception e) when (e is not (WalTrimmedException or OperationCanceledException))
+        {
+            LogReadFailed(log, e, query.Channel);
+            throw new ApiException(ApiErrorCode.Unavailable, "the leader cannot read its log; the leader's log has the details");
+        }
+        finally
+        {
+            _logReads.Release();
+        }
+    }
+
+    private LedChannel? Find(LogQuery query) => channels.Find(query.Channel, query.Term);
+
+    /// <summary>A follower may hear of a new leader before that node has opened the channel. It waits here, so it need not poll.</summary>
+    private async Task<LedChannel> OpenedAsync(LogQuery query, CancellationToken ct)
+    {
+        var opened = new TaskCompletionSource<LedChannel>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            _waiting.Add(opened, query);
+            if (!_isWatching)
+            {
+                _ = WatchOpeningsAsync();
+            }
+        }
+
+        try
+        {
+            return Find(query) ?? await opened.Task.WaitAsync(ct);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                if (_waiting.Remove(opened) && _waiting.Count == 0)
+                {
+                    _noneWaits.Pulse();
+                }
+            }
+        }
+    }
+
+    // One loop: if each query waited for the next opening itself, every opening would wake all of them. Never fails.
+    private async Task WatchOpeningsAsync()
+    {
+        while (true)
+        {
+            Task changed;
+            lock (_gate)
+            {
+                _isWatching = _waiting.Count > 0;
+                if (!_isWatching)
+                {
+                    return;
+                }
+
+                changed = Task.WhenAny(channels.Opened, _noneWaits.Moved);
+                foreach (var (opened, query) in _waiting)
+                {
+                    if (Find(query) is { } led)
+                    {
+                        opened.TrySetResult(led);
+                    }
+                }
+            }
+
+            await changed;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Failed to read channel {Channel} for a follower, which will retry")]
+    private static partial void LogReadFailed(ILogger log, Exception exception, string channel);
+}

@@ -1,0 +1,238 @@
+using Baton.Core.Api;
+using Baton.Core.Cluster;
+using Baton.Core.Mirror;
+using Baton.Core.Witness;
+using Baton.Node.Cluster;
+using Baton.Node.Log;
+using Baton.Node.Runtime;
+
+namespace Baton.Node.Replication;
+
+/// <summary>What a secondary last said of one channel.</summary>
+/// <param name="Lsn">It has the log durably through here.</param>
+/// <param name="Version">The configuration version under which it said so.</param>
+/// <param name="HeardAt">When, as a timestamp of the node's clock.</param>
+/// <param name="StartLsn">Where a partition begins for its readers.</param>
+/// <param name="Problem">Why its log does not continue yet.</param>
+/// <param name="Cut">See <see cref="PartitionPosition.Cut"/>.</param>
+internal sealed record SecondaryAck(long Lsn, long Version, long HeardAt, long StartLsn = 1, string? Problem = null, CutBounds? Cut = null);
+
+/// <summary>
+/// How far the secondaries have one led channel, and the waits that <c>maxLagMs</c> asks for. It is kept in memory only: a new leader knows
+/// nothing until each secondary has asked it once, and until then deletes nothing.
+/// </summary>
+internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRoles peers, TimeProvider time)
+{
+    /// <summary>Silence after which the other cluster counts as away. A secondary asks twice a second.</summary>
+    public static readonly TimeSpan AwayAfter = TimeSpan.FromSeconds(5);
+
+    /// <summary>A healthy idle secondary is silent for as long as its fetch waits here.</summary>
+    private static readonly TimeSpan FetchWait = TimeSpan.FromMilliseconds(500);
+
+    private readonly Lock _gate = new();
+    private readonly long _openedLsn = log.LastDurableLsn;
+    private readonly long? _createdAt = log is { Term: 1, LastDurableLsn: 0 } ? time.GetTimestamp() : null;
+    private readonly Dictionary<string, SecondaryAck> _acks = new(StringComparer.Ordinal);
+    private readonly WriteTimes _written = new(time.GetElapsedTime(0));
+    private readonly Signal _moved = new();
+    private volatile TimedOut? _timedOut;
+
+    /// <summary>Completes when a secondary is heard. Take it before <see cref="Of"/>.</summary>
+    public Task Moved => _moved.Moved;
+
+    /// <summary>Every secondary is known to have the log through here.</summary>
+    public long AckedLsn => role.Mirror?.Secondaries.Min(s => (long?)(Of(s.ClusterId)?.Lsn ?? 0)) ?? long.MaxValue;
+
+    /// <summary>A channel without a topic is pushed to the secondaries, and hears nothing of them while it is idle.</summary>
+    private bool IsFetched => MetadataChannel.Is(log.Name) || role.PlaceOf(log.Name).Kind != ChannelKind.Plain;
+
+    /// <summary>Records from <paramref name="firstLsn"/> on have become durable here.</summary>
+    public void Written(long firstLsn)
+    {
+        lock (_gate)
+        {
+            _written.Add(firstLsn, time.GetElapsedTime(0));
+        }
+    }
+
+    /// <summary>A secondary has the log through <paramref name="lsn"/>.</summary>
+    public void Acked(string secondary, long lsn, long version, long startLsn = 1, string? problem = null, CutBounds? cut = null)
+    {
+        lock (_gate)
+        {
+            // No write waits while the primary is alone, so only this tells whether the secondary is still slow.
+            if (role.Mirror?.Witness?.Phase == WitnessPhase.Alone
+                && _acks.GetValueOrDefault(secondary) is { } last && lsn > last.Lsn && AgeAfter(last.Lsn) > TimeoutStreak.Wait)
+            {
+                _timedOut = new TimedOut(secondary, time.GetElapsedTime(0));
+            }
+
+            _acks[secondary] = new SecondaryAck(lsn, version, time.GetTimestamp(), startLsn, problem, cut);
+        }
+
+        _moved.Pulse();
+    }
+
+    /// <summary>The channel's log is a copy for now: what secondaries had of it before says nothing any more.</summary>
+    public void Forget()
+    {
+        lock (_gate)
+        {
+            _acks.Clear();
+        }
+    }
+
+    /// <summary>What <paramref name="secondary"/> last said; null where it has not.</summary>
+    public SecondaryAck? Of(string secondary)
+    {
+        lock (_gate)
+        {
+            return _acks.GetValueOrDefault(secondary);
+        }
+    }
+
+    /// <summary>The age of the oldest durable record that <paramref name="secondary"/> is not known to have.</summary>
+    public TimeSpan LagOf(string secondary) => AgeAfter(Of(secondary)?.Lsn ?? 0);
+
+    /// <summary>When a write last timed out on <paramref name="secondary"/>, or would have; null if none has.</summary>
+    public TimeSpan? TimedOutAt(string secondary) => _timedOut is { } last && last.Secondary == secondary ? last.At : null;
+
+    /// <summary>See <see cref="ChannelLink.TimeoutAgeMs"/>.</summary>
+    public long? TimeoutAgeMs(string secondary) =>
+        TimedOutAt(secondary) is { } at ? (long)(time.GetElapsedTime(0) - at).TotalMilliseconds : null;
+
+    /// <summary>Why the channel is not being mirrored to <paramref name="secondary"/>; null where it is.</summary>
+    public string? ProblemOf(string secondary) => Of(secondary) is { } ack && time.GetElapsedTime(ack.HeardAt) <= AwayAfter
+        ? ack.Problem
+        : $"it has not fetched in the last {AwayAfter.TotalSeconds} s";
+
+    /// <summary>The link to <paramref name="secondary"/> of a log that begins and ends so.</summary>
+    public ChannelLink LinkTo(string secondary, long version, long startLsn, long lastLsn)
+    {
+        var (problem, ack) = (ProblemOf(secondary), Of(secondary));
+        var isEqual = problem is null && ack is not null && ack.Lsn >= lastLsn && ack.StartLsn == startLsn && ack.Version == version;
+        return new ChannelLink(secondary, isEqual, (long)LagOf(secondary).TotalMilliseconds, problem)
+        {
+            TimeoutAgeMs = TimeoutAgeMs(secondary),
+        };
+    }
+
+    /// <summary>
+    /// Waits until no secondary is further behind than the bound. With a bound of 0 it waits only for a secondary that seems to be away, so
+    /// that writes which cannot be acknowledged do not pile up in the log.
+    /// </summary>
+    /// <exception cref="ApiException">Unavailable: one still is. Nothing was written.</exception>
+    public Task AdmitAsync() => WaitAsync(
+        mirror => mirror.MaxLagMs is { } bound ? mirror.Secondaries.FirstOrDefault(s => IsBehind(Of(s.ClusterId), bound)) : null,
+        "is too far behind or silent, so nothing was written");
+
+    /// <summary>Waits until every secondary has <paramref name="lsn"/>, or RPO 0 has ended. Call it when that is durable.</summary>
+    /// <param name="lsn">The write's last LSN.</param>
+    /// <param name="before">The standing before the write. A cluster that has stopped being primary since still owes the wait.</param>
+    /// <exception cref="ApiException">Unavailable: one does not have it yet.</exception>
+    public Task ConfirmAsync(long lsn, MirrorStanding before) => WaitAsync(
+        now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn)),
+        "has not confirmed the write, which may still take effect");
+
+    /// <summary>
+    /// Under RPO 0, asks every secondary whether it still follows. Its next fetch would show nothing: that may have waited in a socket
+    /// while this node was frozen.
+    /// </summary>
+    /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
+    /// <exception cref="ApiException">Unavailable: one does not follow, or does not respond.</exception>
+    public async Task ConfirmPrimaryAsync(MirrorStanding before)
+    {
+        if (!IsFetched || role.Mirror is not { } now)
+        {
+            return;
+        }
+
+        foreach (var secondary in Synchronous(now, before))
+        {
+            MirrorRoleView view;
+            try
+            {
+                view = await peers.RoleAsync(secondary, TimeoutStreak.Wait, CancellationToken.None);
+            }
+            catch (PeerException e)
+            {
+                throw Unconfirmed(secondary, e.Message);
+            }
+
+            // A new metadata leader may have the epoch of a promotion before it hears the role.
+            if (view.Primary != role.ClusterId || view.Epoch > role.Metadata.Mirror?.Epoch)
+            {
+                throw Unconfirmed(secondary, $"it names {view.Primary} as the primary, in epoch {view.Epoch}");
+            }
+        }
+
+        ApiException Unconfirmed(MirrorPeer secondary, string why) => new(
+            ApiErrorCode.Unavailable,
+            $"channel {log.Name}: cluster {secondary.ClusterId} may have been promoted, so nothing was written: {why}")
+        {
+            RetryAfterSeconds = 1,
+        };
+    }
+
+    /// <summary>Waits until <paramref name="findLate"/> finds no secondary. It is asked again whenever one is heard.</summary>
+    /// <exception cref="ApiException">Unavailable: it still finds one, of which the error says <paramref name="what"/>.</exception>
+    public async Task WaitAsync(Func<MirrorStanding, MirrorPeer?> findLate, string what)
+    {
+        var began = time.GetTimestamp();
+        while (true)
+        {
+            var (moved, changed, metadata) = (_moved.Moved, role.Changed, role.MetadataMoved);
+            if (role.Mirror is not { } mirror || findLate(mirror) is not { } late)
+            {
+                return;
+            }
+
+            if (TimeoutStreak.Wait - time.GetElapsedTime(began) is not { Ticks: > 0 } left)
+            {
+                _timedOut = new TimedOut(late.ClusterId, time.GetElapsedTime(0));
+                throw new ApiException(
+                    ApiErrorCode.Unavailable,
+                    $"channel {log.Name}: cluster {late.ClusterId} {what} (maxLagMs is {mirror.MaxLagMs ?? 0}). "
+                    + "If that cluster is gone, an operator runs `baton rpo off`")
+                {
+                    RetryAfterSeconds = 1,
+                };
+            }
+
+            // While the configuration has RPO 0, no change of the metadata ends a wait.
+            await Waits.ForAnyAsync(mirror.MaxLagMs == 0 ? [moved, changed] : [moved, changed, metadata], left, time, default);
+        }
+    }
+
+    /// <summary>The secondaries that a write waits for.</summary>
+    private IEnumerable<MirrorPeer> Synchronous(MirrorStanding now, MirrorStanding before) =>
+        (now.Source is null ? now : before) is var mirror && (mirror.MaxLagMs == 0 || (role.Sync is { Waits: true } && IsFetched))
+            ? mirror.Secondaries
+            : [];
+
+    private TimeSpan AgeAfter(long lsn)
+    {
+        lock (_gate)
+        {
+            return lsn >= log.LastDurableLsn ? TimeSpan.Zero : time.GetElapsedTime(0) - _written.Of(lsn + 1);
+        }
+    }
+
+    private bool IsBehind(SecondaryAck? ack, long boundMs)
+    {
+        var (bound, lsn) = (TimeSpan.FromMilliseconds(boundMs), ack?.Lsn ?? 0);
+        if (boundMs == 0 || !IsFetched)
+        {
+            return AgeAfter(lsn) > (boundMs == 0 ? AwayAfter : bound);
+        }
+
+        // A new leader knows neither the silence nor the age of its log. A new partition gives the secondary time to create its own.
+        var silence = ack is not null ? time.GetElapsedTime(ack.HeardAt) - (MetadataChannel.Is(log.Name) ? 2 * FetchWait : FetchWait)
+            : _createdAt is { } createdAt ? time.GetElapsedTime(createdAt) - AwayAfter
+            : TimeSpan.MaxValue;
+        var keptLsn = Math.Min(lsn, ack?.Cut?.KeptLsn ?? lsn);
+        return silence > bound || keptLsn < _openedLsn || AgeAfter(keptLsn) > bound;
+    }
+
+    private sealed record TimedOut(string Secondary, TimeSpan At);
+}

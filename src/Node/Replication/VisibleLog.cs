@@ -1,0 +1,163 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Core.Wal;
+using Baton.Node.Cluster;
+using Baton.Node.Log;
+
+namespace Baton.Node.Replication;
+
+/// <summary>How far clients may read a log.</summary>
+/// <param name="Lsn">The last LSN for readers of everything.</param>
+/// <param name="CommittedLsn">The last LSN for committed HTTP readers, who pass open transactions of the HTTP API.</param>
+/// <param name="StableLsn">Every transaction with a record through here has an outcome that no promotion changes.</param>
+internal sealed record ReadLimits(long Lsn, long CommittedLsn, long StableLsn);
+
+/// <summary>
+/// The part of a led channel that clients may read. Nothing is stored.
+/// <code>
+/// a mirrored partition             readers stop at                        which moves with
+/// on a primary under RPO 0         what every secondary has               their fetches, and the end of RPO 0
+/// on a secondary that has a cut    committed ones: the cut's stable LSN   the metadata
+/// on a secondary, with a tail      nothing: they wait                     the gap, or a fetch that finds no tail
+/// promoted, before its gap         that, and all at what the cut keeps    the gap
+/// otherwise, and other channels    what is durable                        the log
+/// </code>
+/// </summary>
+internal sealed class VisibleLog(ChannelLog log, ChannelMirror mirror, MirrorRole role) : IChannelObserver
+{
+    private readonly Lock _gate = new();
+    private readonly ReadWatermark _watermark = new(log.Machine.LastLsn, log.Machine.LastConfirmedLsn);
+    private bool _isWatching;
+
+    /// <summary>Durable records are held back. Their producer may hear of their release before readers are woken.</summary>
+    public bool HoldsBack => Volatile.Read(ref _isWatching);
+
+    public void OnAppended(IReadOnlyList<WalRecord> records)
+    {
+        lock (_gate)
+        {
+            _watermark.Appended(log.Machine.LastLsn, log.Machine.LastConfirmedLsn);
+        }
+    }
+
+    // Without readers, nothing else would move the watermark.
+    public void OnDurable(in DurableAppend append)
+    {
+        lock (_gate)
+        {
+            _watermark.Advance(SafeLsn());
+        }
+    }
+
+    /// <summary>Null while nothing may be read. <see cref="ChannelLog.Progress"/> is pulsed when they change.</summary>
+    public ReadLimits? Limits()
+    {
+        lock (_gate)
+        {
+            var (limits, isHeld) = Evaluate();
+            if (isHeld && !_isWatching)
+            {
+                _isWatching = true;
+                _ = WatchAsync(limits);
+            }
+
+            return limits;
+        }
+    }
+
+    /// <summary>The limits, for a reader that cannot wait.</summary>
+    /// <exception cref="ApiException">Unavailable: there are none yet. NotFound: the topic is retired.</exception>
+    public ReadLimits RequireLimits()
+    {
+        if (Limits() is { } limits)
+        {
+            return limits;
+        }
+
+        var refusal = mirror.CheckRead() ?? new ApiError(
+            ApiErrorCode.Unavailable,
+            $"channel {log.Name} has a new leader, which serves reads under RPO 0 once every secondary has confirmed its log. "
+            + "If a secondary is gone, an operator runs `baton rpo off`");
+        throw refusal.ToExceptionWithRetryAfter();
+    }
+
+    /// <summary>The start that Kafka clients are told: see <see cref="LogEnd.LeadingGapLsn"/>.</summary>
+    /// <param name="storedLsn">The start that retention and DeleteRecords have set.</param>
+    /// <exception cref="ApiException">Unavailable: this node does not know the topic of a new partition yet.</exception>
+    public long StartLsn(long storedLsn)
+    {
+        if (role.Metadata.Mirror is not { Epoch: > 0 })
+        {
+            return storedLsn;
+        }
+
+        var (place, end) = (role.PlaceOf(log.Name), mirror.DurableEnd);
+        var nextEpoch = EpochChange.HasSmallGap(place.State, place.Topic, end.Epoch) ? end.Epoch : place.Epoch;
+        if (place.Kind == ChannelKind.Unknown && end.Lsn == 0)
+        {
+            throw MirrorAccess.Changing.ToException();
+        }
+
+        return Math.Max(storedLsn, end.LeadingGapLsn(nextEpoch) + 1);
+    }
+
+    private long SafeLsn() => Math.Min(
+        log.LastDurableLsn, role.IsSynchronous && role.LimitsReads(log.Name, Isolation.All) ? mirror.Secondaries.AckedLsn : long.MaxValue);
+
+    private (ReadLimits? Limits, bool IsHeld) Evaluate()
+    {
+        // In this order: the configuration that makes a primary the secondary also lifts the limit that kept readers from its tail.
+        var found = FindLimits();
+        return mirror.CheckRead() is { } refusal ? (null, refusal.Code == ApiErrorCode.Unavailable) : found;
+    }
+
+    private (ReadLimits? Limits, bool IsHeld) FindLimits()
+    {
+        var (confirmedLsn, durableLsn) = (log.ConfirmedLsn, log.LastDurableLsn);
+        if (_watermark.Advance(SafeLsn()) is not var (lsn, stableLsn))
+        {
+            return (null, true);
+        }
+
+        if (!role.LimitsReads(log.Name, Isolation.Committed))
+        {
+            return (new(durableLsn, durableLsn, confirmedLsn), false);
+        }
+
+        // A promotion's gap lowers the confirmed LSN before it lifts the cut, so they are read in the other order.
+        var cut = mirror.Cut.Bounds();
+        if (cut is not null && role.Metadata.IsCutting())
+        {
+            lsn = Math.Min(lsn, cut.KeptLsn);
+        }
+
+        var committedLsn = Math.Min(lsn, cut?.StableLsn ?? lsn);
+        stableLsn = Math.Min(Math.Min(stableLsn, committedLsn), log.ConfirmedLsn);
+        return (new(lsn, committedLsn, stableLsn), committedLsn < durableLsn);
+    }
+
+    // Runs only while durable records are held back, so that a change of the metadata does not wake the readers of every partition.
+    private async Task WatchAsync(ReadLimits? seen)
+    {
+        while (true)
+        {
+            Task[] signals = [mirror.Secondaries.Moved, mirror.Copy.MatchChanged, role.Changed, role.MetadataMoved, log.WaitEndAsync()];
+            lock (_gate)
+            {
+                var (limits, isHeld) = Evaluate();
+                if (limits != seen)
+                {
+                    log.Progress.Pulse();
+                }
+
+                (seen, _isWatching) = (limits, isHeld && !log.Ended);
+                if (!_isWatching)
+                {
+                    return;
+                }
+            }
+
+            await Task.WhenAny(signals);
+        }
+    }
+}

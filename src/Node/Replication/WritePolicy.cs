@@ -1,0 +1,203 @@
+using Baton.Core.Api;
+using Baton.Core.Channels;
+using Baton.Core.Mirror;
+using Baton.Core.Time;
+using Baton.Core.Wal;
+using Baton.Node.Cluster;
+using Baton.Node.Log;
+
+namespace Baton.Node.Replication;
+
+/// <summary>Who writes to a channel. That decides what the write is checked against, and what it waits for.</summary>
+internal enum WriteKind
+{
+    /// <summary>A client's messages.</summary>
+    Client,
+
+    /// <summary>The marker of a decided Kafka transaction. Neither lag nor pchannel replication may keep it from completing.</summary>
+    Marker,
+
+    /// <summary>The control plane's record of a broadcast.</summary>
+    Broadcast,
+
+    /// <summary>A replicate configuration, which every role accepts.</summary>
+    Configuration,
+}
+
+/// <summary>
+/// What replication asks of each write to a partition or pchannel. <see cref="WriteAsync"/> enforces all of it, so no caller can forget a
+/// step. The rules are in <see cref="MirrorAccess"/>, <see cref="SmallGapBound"/> and <see cref="UnconfirmedSync"/>.
+/// </summary>
+/// <remarks>
+/// <code>
+/// step                                                        Client   Marker   Broadcast   Configuration
+/// wait while a secondary exceeds maxLagMs                     yes
+/// check the role, and write the epoch's gap if it is due      yes      yes      yes
+/// stay within the small gap of a promotion under RPO 0        yes      yes      yes         yes
+/// append, and wait for storage                                yes      yes      yes         yes
+/// under RPO 0, wait for the secondaries                       yes      yes
+/// </code>
+/// A retry that writes nothing is checked and waits as well, so that no client is told too early that its write is safe.
+/// </remarks>
+internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, MirrorRole role, ILogger logger)
+{
+    private readonly SmallGapBound _gapBound = new();
+
+    private bool IsExcluded => role.PlaceOf(log.Name).Kind == ChannelKind.Excluded;
+
+    /// <summary>How far every cluster that may rely on RPO 0 is known to have the log.</summary>
+    private long ReplicatedLsn => UnconfirmedSync.IsDetached(role.Sync, role.Mirror) ? 0 : mirror.Secondaries.AckedLsn;
+
+    /// <summary>Appends what <paramref name="prepare"/> decides under the log's lock. Returns when the response is safe to send.</summary>
+    /// <exception cref="ApiException">The role or the decision rejects it; the log or a secondary fails.</exception>
+    public async Task<TAnswer> WriteAsync<TAnswer>(WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare)
+        where TAnswer : class
+    {
+        var before = role.Mirror;
+        if (kind == WriteKind.Marker && before is null)
+        {
+            kind = WriteKind.Broadcast;
+        }
+
+        // A client that belongs elsewhere is told so, not kept waiting.
+        if (kind == WriteKind.Client && before is { MaxLagMs: not null } && !IsExcluded
+            && mirror.CheckRole() is null && role.Standing?.Superseded is null)
+        {
+            await mirror.Secondaries.AdmitAsync();
+        }
+
+        var (prepared, durable) = await log.WriteLockedAsync(() => QueueAsync(kind, prepare));
+        await log.SettledAsync(durable);
+        if (kind is WriteKind.Client or WriteKind.Marker && (before ?? role.Mirror) is { } standing && !IsExcluded)
+        {
+            await mirror.Secondaries.ConfirmAsync(prepared.DurableLsn, standing);
+        }
+
+        return prepared.Answer!;
+    }
+
+    /// <summary>Writes the gap of the cluster's epoch, if the log lacks it.</summary>
+    /// <exception cref="ApiException">The partition accepts no writes now.</exception>
+    public async Task BeginEpochAsync()
+    {
+        var durable = await log.WriteLockedAsync(async () =>
+        {
+            await EnterEpochAsync();
+            return log.Tail;
+        });
+        await log.SettledAsync(durable);
+    }
+
+    /// <summary>Under the lock, before this node appends up to <paramref name="count"/> records that no request waits for.</summary>
+    /// <exception cref="ApiException">The channel accepts no writes now.</exception>
+    public async Task AdmitOwnRecordsAsync(int count)
+    {
+        await EnterEpochAsync();
+        await JumpIfDueAsync(log.Machine.LastLsn + count);
+    }
+
+    /// <summary>Appends a batch of the primary. Returns when it is queued, with the task that completes when it is durable.</summary>
+    /// <param name="batch">The batch.</param>
+    /// <param name="version">The configuration version under which it was fetched.</param>
+    /// <exception cref="ApiException">It does not continue the log, or the configuration has changed since.</exception>
+    public Task<Task> AppendMirroredAsync(WalBatch batch, long version) => log.WriteLockedAsync(async () =>
+    {
+        mirror.ThrowUnlessSecondary(version);
+        mirror.Secondaries.Forget();
+        return log.SettledAsync(await log.QueueAsync(log.Machine.PrepareMirrored(batch)));
+    });
+
+    /// <summary>Returns if neither another leader nor, under RPO 0, a promoted secondary has records that this log lacks.</summary>
+    /// <param name="before">The role when the request began.</param>
+    /// <exception cref="ApiException">NotLeader; Unavailable.</exception>
+    public async Task ConfirmCurrentAsync(MirrorStanding? before)
+    {
+        await log.SettledAsync(log.ConfirmTermAsync(CancellationToken.None));
+        if (before is not null && !IsExcluded)
+        {
+            await mirror.Secondaries.ConfirmPrimaryAsync(before);
+        }
+    }
+
+    /// <summary>Rejects a batch that a secondary lacks, and without which that secondary would let its transaction commit.</summary>
+    /// <exception cref="ApiException">ReplicateViolation.</exception>
+    public void ThrowIfFenced(long txnId, long lsn)
+    {
+        if (role.Sync?.Fences(txnId) == true && !IsExcluded && ReplicatedLsn < lsn)
+        {
+            throw UnconfirmedSync.Fenced(txnId, role.ClusterId).ToException();
+        }
+    }
+
+    private async Task<(Prepared<TAnswer> Prepared, Task Durable)> QueueAsync<TAnswer>(
+        WriteKind kind, Func<Moment, Prepared<TAnswer>> prepare)
+        where TAnswer : class
+    {
+        if (kind != WriteKind.Configuration)
+        {
+            var isPlain = await EnterEpochAsync() == ChannelKind.Plain;
+            if (isPlain && kind != WriteKind.Broadcast && log.Machine.CheckClient(role.Standing) is { } violation)
+            {
+                throw violation.ToException();
+            }
+        }
+
+        var prepared = prepare(log.Now);
+        if (prepared.Records.Count > 0 && await JumpIfDueAsync(prepared.DurableLsn))
+        {
+            prepared = prepare(log.Now);
+        }
+
+        return (prepared, await log.QueueAsync(prepared));
+    }
+
+    /// <summary>Under the lock: checks the role, and writes the epoch's gap if it is due.</summary>
+    private async ValueTask<ChannelKind> EnterEpochAsync()
+    {
+        var (machine, place) = (log.Machine, role.PlaceOf(log.Name));
+        if (role.CheckWrite(log.Name, place, machine.Epoch) is { } refusal)
+        {
+            throw refusal.ToExceptionWithRetryAfter();
+        }
+
+        if (place.Epoch > machine.Epoch)
+        {
+            var isSmall = EpochChange.HasSmallGap(place.State, place.Topic, machine.Epoch);
+            var gap = machine.PrepareEpoch(place.Epoch, await mirror.Cut.FindAsync(), isSmall)!;
+            mirror.RolledBackByGap = machine.OpenTransactionCount - machine.OpenKafkaTransactions.Count;
+            _ = await log.QueueAsync(gap);
+        }
+
+        return place.Kind;
+    }
+
+    /// <summary>Under the lock, before the log grows to <paramref name="lsn"/>. After a jump the caller must decide again.</summary>
+    /// <exception cref="ApiException">Unavailable: the secondaries must catch up first.</exception>
+    private async ValueTask<bool> JumpIfDueAsync(long lsn)
+    {
+        if (role.Sync is not { MayBeReliedOn: true } sync || role.PlaceOf(log.Name).Topic is not { } topic
+            || UnconfirmedSync.IsOutOfReach(sync, role.Mirror, topic, log.Machine.HasJumped))
+        {
+            return false;
+        }
+
+        switch (_gapBound.Next(sync, log.Machine.LastLsn, lsn, Math.Min(ReplicatedLsn, lsn)))
+        {
+            case GapStep.Wait:
+                var why = $"channel {log.Name}: a secondary is too many offsets behind for RPO 0, so nothing was written";
+                throw new ApiException(ApiErrorCode.Unavailable, why) { RetryAfterSeconds = 1 };
+            case GapStep.Jump:
+                _ = await log.QueueAsync(log.Machine.PrepareJump());
+                _gapBound.Jumped(sync, log.Machine.LastLsn);
+                LogJumped(logger, log.Name, log.Machine.LastLsn);
+                return true;
+            default:
+                return false;
+        }
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "Channel {Channel} skips to offset {Offset}, because a secondary has not heard that RPO 0 is off")]
+    private static partial void LogJumped(ILogger log, string channel, long offset);
+}
