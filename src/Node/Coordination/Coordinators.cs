@@ -57,6 +57,9 @@ internal sealed class Coordinators(ChannelTable channels, IServiceProvider servi
         {
             Interval = TimeSpan.FromMinutes(1),
             DelaysFirstRun = true,
+
+            // By the process's clock: a scan of all groups and ids at the start of a term would compete with the failover.
+            Scope = null,
         },
         JobOfTerm("member-expiry", $"{Move} Dead group members keep their partitions meanwhile.", ExpireMembersAsync) with
         {
