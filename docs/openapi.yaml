@@ -3540,6 +3540,7 @@ components:
             so it was wrongly suspected. A new id shows that it restarted.'}
         knowsJournal: {type: boolean, default: false, description: It can lead journalled channels.}
         knowsConsumerProtocol: {type: boolean, description: It supports Kafka's consumer protocol (KIP-848).}
+        level: {type: integer, format: int32, description: 'Its feature level: 5 for 0.5.0. Earlier versions omit it.'}
     JoinNodeResponse:
       description: The node's incarnation, its current assignments, and the cluster's replication status.
       type: object
@@ -3554,6 +3555,7 @@ components:
             release omits it.'}
         usesJournal: {type: boolean, description: Every node of the cluster knows the journal.}
         servesConsumerProtocol: {type: boolean, description: Every node of the cluster supports Kafka's consumer protocol.}
+        level: {type: integer, format: int32, description: The lowest feature level among the nodes of the cluster.}
         retainDeletedMs: {type: integer, format: int64, description: How long the logs of deleted topics are retained.}
     KafkaAddress:
       type: object

@@ -226,6 +226,11 @@ public sealed record JoinNodeRequest(
 {
     /// <summary>It can coordinate and store groups of Kafka's consumer protocol (KIP-848).</summary>
     public bool KnowsConsumerProtocol { get; init; }
+
+    /// <summary>
+    /// The number of its <see cref="FeatureLevel"/>; null before 0.5.0. An older program would reject a later name of the enum.
+    /// </summary>
+    public int? Level { get; init; }
 }
 
 /// <summary>A join: the node's incarnation, what it owns now, and how its cluster replicates.</summary>
@@ -246,10 +251,14 @@ public sealed record JoinNodeResponse(string NodeId, long Incarnation, IReadOnly
     /// <summary>The cluster has reached the level of <see cref="Feature.ConsumerProtocol"/>.</summary>
     public bool ServesConsumerProtocol { get; init; }
 
-    /// <summary>The cluster has at least this level, by the two flags.</summary>
+    /// <summary>The number of <see cref="ClusterState.FeatureLevel"/>; null from a control plane before 0.5.0.</summary>
+    public int? Level { get; init; }
+
+    /// <summary>The cluster has at least this level.</summary>
     [JsonIgnore]
     public FeatureLevel FeatureLevel => this switch
     {
+        { Level: { } level } => (FeatureLevel)level,
         { ServesConsumerProtocol: true } => FeatureLevel.Version04,
         { UsesJournal: true } => FeatureLevel.Version03,
         _ => FeatureLevel.Initial,

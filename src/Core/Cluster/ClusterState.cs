@@ -86,10 +86,14 @@ public sealed record NodeState(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KnowsConsumerProtocol { get; init; }
 
-    /// <summary>Each flag of the join came with one release, and so stands for all features of that release.</summary>
+    /// <summary>The <see cref="JoinNodeRequest.Level"/> of its last join. A control plane before 0.5.0 drops it.</summary>
+    public int? Level { get; init; }
+
+    /// <summary>Without a <see cref="Level"/>, each flag stands for all features of the release that added it.</summary>
     [JsonIgnore]
     public FeatureLevel FeatureLevel => this switch
     {
+        { Level: { } level } => (FeatureLevel)level,
         { KnowsConsumerProtocol: true } => FeatureLevel.Version04,
         { KnowsJournal: true } => FeatureLevel.Version03,
         _ => FeatureLevel.Initial,

@@ -9,6 +9,9 @@ namespace Baton.Core.Cluster;
 /// <param name="Level">The level that it needs.</param>
 public sealed record Feature(string Name, FeatureLevel Level)
 {
+    /// <summary>The level with which a node of this version joins.</summary>
+    public const FeatureLevel LatestLevel = FeatureLevel.Version05;
+
     /// <summary>Metadata commands for users and ACLs.</summary>
     public static Feature Users { get; } = new("users and ACLs", FeatureLevel.Version03);
 

@@ -1,17 +1,20 @@
 namespace Baton.Core.Cluster;
 
 /// <summary>
-/// What a node can read and lead, named after the release that added it. Each level includes the lower ones. It is derived from the flags
-/// of the node's last join, and is neither stored nor sent.
+/// What a node can read and lead, named after the release that added it. Each level includes the lower ones. A node sends its number
+/// when it joins, and the cluster state keeps it, so the numbers never change. A number above the last one here is a later release's.
 /// </summary>
 public enum FeatureLevel
 {
     /// <summary>0.1.0 and 0.2.0.</summary>
-    Initial,
+    Initial = 0,
 
     /// <summary>0.3.0.</summary>
-    Version03,
+    Version03 = 3,
 
-    /// <summary>0.4.0 and later.</summary>
-    Version04,
+    /// <summary>0.4.0.</summary>
+    Version04 = 4,
+
+    /// <summary>0.5.0, the first release that sends its number. Flags of the join tell the earlier ones apart.</summary>
+    Version05 = 5,
 }

@@ -87,7 +87,8 @@ internal sealed class NodeJoin(
                     join.Instance,
                     placement.LeaderPolicy,
                     join.KnowsJournal,
-                    join.KnowsConsumerProtocol);
+                    join.KnowsConsumerProtocol,
+                    join.Level);
                 var joined = result.Error is { } error
                     ? throw error.ToException()
                     : ClusterRestart.Apply(s, result.State, nodeId, beating, time.GetUtcNow(), placement.LeaderPolicy);
@@ -103,6 +104,7 @@ internal sealed class NodeJoin(
             Metadata = MetadataChannel.LeaderIn(state),
             UsesJournal = state.UsesJournal,
             ServesConsumerProtocol = state.FeatureLevel >= Feature.ConsumerProtocol.Level,
+            Level = (int)state.FeatureLevel,
             RetainDeletedMs = (long)deletedLogs.Retention.TotalMilliseconds,
             Watch = new WatchRules((int)failover.HeartbeatTimeout.TotalMilliseconds, recovery.ReadyLag, placement.LeaderPolicy)
             {

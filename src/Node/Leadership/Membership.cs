@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Retries;
 using Baton.Core.Time;
 using Baton.Edge.Jobs;
@@ -194,6 +195,7 @@ internal sealed partial class Membership(
                 var join = new JoinNodeRequest(endpoint, settings.Value.Zone, settings.Value.Capacity, Instance, settings.Value.UseJournal)
                 {
                     KnowsConsumerProtocol = true,
+                    Level = (int)Feature.LatestLevel,
                 };
                 _heartbeatBeganAt = time.GetTimestamp();
                 var joined = await channels.JoinAsync(() => controlPlane.JoinAsync(join, ct));

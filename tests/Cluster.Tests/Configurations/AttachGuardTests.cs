@@ -79,7 +79,7 @@ public sealed class AttachGuardTests
                     Version = state.Version + 1,
                     Nodes = new Dictionary<string, NodeState>(state.Nodes, StringComparer.Ordinal)
                     {
-                        ["a-node2"] = state.Nodes["a-node2"] with { KnowsJournal = false, KnowsConsumerProtocol = false },
+                        ["a-node2"] = state.Nodes["a-node2"] with { KnowsJournal = false, KnowsConsumerProtocol = false, Level = null },
                     },
                 },
                 CancellationToken.None);

@@ -137,7 +137,7 @@ public sealed class ConsumerProtocolTests
     {
         var join = await JsonSerializer.DeserializeAsync<JoinNodeRequest>(http.Request.Body, BatonJson.Options, http.RequestAborted);
         using var body = new MemoryStream(
-            JsonSerializer.SerializeToUtf8Bytes(join! with { KnowsConsumerProtocol = false }, BatonJson.Options));
+            JsonSerializer.SerializeToUtf8Bytes(join! with { KnowsConsumerProtocol = false, Level = null }, BatonJson.Options));
         (http.Request.Body, http.Request.ContentLength) = (body, body.Length);
         await next(http);
     }

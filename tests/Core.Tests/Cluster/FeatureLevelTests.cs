@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 
@@ -20,6 +21,31 @@ public sealed class FeatureLevelTests
         Assert.Equal(level >= FeatureLevel.Version03, Feature.Users.Check(state) is null);
         Assert.Equal(level >= FeatureLevel.Version04, Feature.Repairs.Check(state) is null);
     }
+
+    [Theory]
+    [InlineData(null, FeatureLevel.Version04)]
+    [InlineData(5, FeatureLevel.Version05)]
+    [InlineData(6, (FeatureLevel)6)]
+    public void The_stored_state_keeps_the_level_of_the_last_join_even_if_it_is_of_a_later_release(int? level, FeatureLevel expected)
+    {
+        var first = Join(ClusterState.Empty("a"), "n", journal: true, consumerProtocol: true, level: 5);
+        var stored = JsonSerializer.Serialize(Join(first, "n", journal: true, consumerProtocol: true, level), BatonJson.Options);
+
+        Assert.Equal(expected, JsonSerializer.Deserialize<ClusterState>(stored, BatonJson.Options)!.FeatureLevel);
+    }
+
+    [Theory]
+    [InlineData("", FeatureLevel.Version04)]
+    [InlineData(""","level":5""", FeatureLevel.Version05)]
+    public void A_join_response_without_a_level_counts_by_its_flags(string level, FeatureLevel expected)
+    {
+        var json = $$"""{"nodeId":"n","incarnation":1,"assignments":[],"servesConsumerProtocol":true{{level}}}""";
+
+        Assert.Equal(expected, JsonSerializer.Deserialize<JoinNodeResponse>(json, BatonJson.Options)!.FeatureLevel);
+    }
+
+    [Fact]
+    public void Nodes_join_with_the_highest_level() => Assert.Equal(Feature.LatestLevel, Enum.GetValues<FeatureLevel>().Max());
 
     [Fact]
     public void A_cluster_without_nodes_has_the_initial_level() => Assert.Equal(FeatureLevel.Initial, ClusterState.Empty("a").FeatureLevel);
@@ -61,6 +87,7 @@ public sealed class FeatureLevelTests
     private static ClusterState WithOld(Func<NodeState, NodeState> change) =>
         Mixed with { Nodes = new Dictionary<string, NodeState>(Mixed.Nodes) { ["old"] = change(Mixed.Nodes["old"]) } };
 
-    private static ClusterState Join(ClusterState state, string nodeId, bool journal, bool consumerProtocol) => ClusterMembership.Join(
-        state, nodeId, new Uri($"http://{nodeId}"), null, null, knowsJournal: journal, knowsConsumerProtocol: consumerProtocol).State;
+    private static ClusterState Join(ClusterState state, string nodeId, bool journal, bool consumerProtocol, int? level = null) =>
+        ClusterMembership.Join(
+            state, nodeId, new Uri($"http://{nodeId}"), null, null, null, default, journal, consumerProtocol, level).State;
 }

@@ -176,7 +176,13 @@ internal sealed class ControlPlane : IAsyncDisposable
     /// <summary><c>PUT /api/nodes/{nodeId}</c>.</summary>
     public Task<Answer> ApplyAsync(string nodeId, Uri endpoint, string? instance = null) =>
         CallAsync<Functions.Nodes.NodeJoin>(
-            (f, r) => f.RunAsync(r, default), new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true), ("nodeId", nodeId));
+            (f, r) => f.RunAsync(r, default),
+            new JoinNodeRequest(endpoint, Instance: instance, KnowsJournal: true)
+            {
+                KnowsConsumerProtocol = true,
+                Level = (int)Feature.LatestLevel,
+            },
+            ("nodeId", nodeId));
 
     /// <summary><c>POST /api/nodes/{nodeId}/heartbeat</c>, with what the node leads.</summary>
     public Task<Answer> BeatAsync(string nodeId, long incarnation, params HeartbeatChannel[] channels) => CallAsync<NodeHeartbeat>(

@@ -88,7 +88,12 @@ internal sealed partial class TestControlPlane
         Nodes = With(
             state.Nodes,
             nodeId,
-            new NodeState(endpoint ?? ClosedPort.Address, Incarnation: 1) { KnowsJournal = true, KnowsConsumerProtocol = true }),
+            new NodeState(endpoint ?? ClosedPort.Address, Incarnation: 1)
+            {
+                KnowsJournal = true,
+                KnowsConsumerProtocol = true,
+                Level = (int)Feature.LatestLevel,
+            }),
     });
 
     /// <summary>Records a node as the join of a release with that level would have.</summary>
@@ -96,6 +101,7 @@ internal sealed partial class TestControlPlane
     {
         KnowsJournal = level >= FeatureLevel.Version03,
         KnowsConsumerProtocol = level >= FeatureLevel.Version04,
+        Level = level >= FeatureLevel.Version05 ? (int)level : null,
     });
 
     public void ChangeNode(string nodeId, Func<NodeState, NodeState> rule) =>

@@ -26,7 +26,16 @@ internal sealed class ControlPlane(World world, Region region)
     }
 
     public ClusterState Join(ClusterState state, SimNode node) => ClusterMembership.Join(
-        state, node.Id, node.Endpoint, null, null, node.Instance, world.Policy, knowsJournal: true, knowsConsumerProtocol: true).State;
+        state,
+        node.Id,
+        node.Endpoint,
+        zone: null,
+        capacity: null,
+        node.Instance,
+        world.Policy,
+        knowsJournal: true,
+        knowsConsumerProtocol: true,
+        (int)Feature.LatestLevel).State;
 
     public Task<NodeState?> JoinAsync(SimNode node) => world.Network.CallAsync(
         node.Actor, Actor, async () => (await ChangeAsync("join", node.Id, state => Join(state, node)))?.Nodes[node.Id]);
