@@ -1089,6 +1089,37 @@ paths:
         '200': {$ref: '#/components/responses/Catalogue'}
         default: {$ref: '#/components/responses/Problem'}
 
+  /metadata/group-configs:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: listGroupConfigs
+      summary: The groups that have configs, by id.
+      tags: [catalogue]
+      security: [clientSecret: [], user: []]
+      parameters:
+        - {$ref: '#/components/parameters/after'}
+        - {$ref: '#/components/parameters/max'}
+        - {$ref: '#/components/parameters/local'}
+        - {$ref: '#/components/parameters/minLsn'}
+      responses:
+        '200': {$ref: '#/components/responses/Catalogue'}
+        default: {$ref: '#/components/responses/Problem'}
+
+  /metadata/group-configs/{id}:
+    servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
+    get:
+      operationId: readGroupConfigs
+      summary: The configs of one group, which need not exist. The list is empty if it has none.
+      tags: [catalogue]
+      security: [clientSecret: [], user: []]
+      parameters:
+        - {name: id, in: path, required: true, schema: {type: string}}
+        - {$ref: '#/components/parameters/local'}
+        - {$ref: '#/components/parameters/minLsn'}
+      responses:
+        '200': {$ref: '#/components/responses/Catalogue'}
+        default: {$ref: '#/components/responses/Problem'}
+
   /metadata/nodes:
     servers: [{url: 'http://127.0.0.1:7200', description: gateway}, {url: 'http://127.0.0.1:7301', description: node}]
     get:
@@ -3406,6 +3437,14 @@ components:
       properties:
         digest: {type: string, description: 'Equal where issuers, audiences, claims and superusers mean the same. `off` without an issuer.'}
         hasKeys: {type: boolean, description: It has fetched the signing keys of the issuer.}
+    GroupConfig:
+      description: The configs that a group has of its own.
+      type: object
+      required: [name]
+      properties:
+        name: {type: string, description: What Kafka clients call the group.}
+        sessionTimeoutMs: {type: integer, format: int32, description: Its consumer.session.timeout.ms.}
+        heartbeatIntervalMs: {type: integer, format: int32, description: Its consumer.heartbeat.interval.ms.}
     GroupMember:
       description: A member of a consumer group.
       type: object
@@ -3680,7 +3719,7 @@ components:
         vchannel: {type: string, description: 'Its logical stream, of this channel.'}
         key: {type: string}
     MetadataAnswer:
-      description: The response to every metadata read. It has one of the six fields from topics to group, or deletedTopics.
+      description: The response to every metadata read. It has one of the six fields from topics to group, deletedTopics or groupConfigs.
       type: object
       required: [lsn, term, nodeId, isLeader]
       properties:
@@ -3703,6 +3742,7 @@ components:
         next: {type: string, description: The value of `after` for the next page; absent on the last page.}
         defaults: {$ref: '#/components/schemas/TopicDefaults'}
         deletedTopics: {type: array, items: {$ref: '#/components/schemas/DeletedTopicView'}}
+        groupConfigs: {type: array, items: {$ref: '#/components/schemas/GroupConfig'}}
         broker: {$ref: '#/components/schemas/BrokerSettings'}
     BrokerSettings:
       description: The node's settings that Kafka's tools read as configs of the broker.
@@ -3718,6 +3758,10 @@ components:
         producerIdExpirationMs: {type: integer, format: int64}
         consumerSessionTimeoutMs: {type: integer, format: int32}
         consumerHeartbeatIntervalMs: {type: integer, format: int32}
+        consumerMinSessionTimeoutMs: {type: integer, format: int32}
+        consumerMaxSessionTimeoutMs: {type: integer, format: int32}
+        consumerMinHeartbeatIntervalMs: {type: integer, format: int32}
+        consumerMaxHeartbeatIntervalMs: {type: integer, format: int32}
     MirrorRecordsRequest:
       type: object
       required: [topic, origin, partition, fromLsn, through]
@@ -3781,7 +3825,7 @@ components:
         {$ref: '#/components/schemas/ForgetDeletedTopic'}, {$ref: '#/components/schemas/PutUser'}, {$ref:
         '#/components/schemas/DeleteUser'}, {$ref: '#/components/schemas/CreateAcls'}, {$ref:
         '#/components/schemas/DeleteAcls'},
-        {$ref: '#/components/schemas/UpdateModernGroup'},
+        {$ref: '#/components/schemas/UpdateModernGroup'}, {$ref: '#/components/schemas/UpdateGroupConfig'},
         {$ref: '#/components/schemas/PutTransactionalProducer'}, {$ref: '#/components/schemas/DeleteTransactionalProducer'},
         {$ref: '#/components/schemas/PutTransaction'}, {$ref: '#/components/schemas/DecideTransaction'},
         {$ref: '#/components/schemas/DeleteTransaction'}, {$ref: '#/components/schemas/SetTransactionReport'},
@@ -4369,6 +4413,7 @@ components:
         deletedGroups: {type: array, items: {type: string}}
         transactions: {$ref: '#/components/schemas/PortableTransactions'}
         users: {$ref: '#/components/schemas/UsersView'}
+        groupConfigs: {type: array, items: {$ref: '#/components/schemas/GroupConfig'}}
         cut: {$ref: '#/components/schemas/PortableCut'}
     PortableOffset:
       type: object
@@ -5621,6 +5666,15 @@ components:
         targets: {type: array, items: {$ref: '#/components/schemas/TargetStanding'}, description: 'On a source: the status of each
             cluster that it replicates to; otherwise absent.'}
         hook: {$ref: '#/components/schemas/VetoAnswer'}
+    UpdateGroupConfig:
+      description: Changes the configs of a group, which need not exist. Omitted configs keep their values.
+      type: object
+      required: [type, name, config]
+      additionalProperties: false
+      properties:
+        type: {const: UpdateGroupConfig}
+        name: {type: string, description: What Kafka clients call the group.}
+        config: {type: object, additionalProperties: {type: [string, 'null']}, description: New values; null removes the key.}
     UpdateTopicConfig:
       description: Changes a topic's configs. Omitted configs keep their values.
       type: object

@@ -47,7 +47,7 @@ public sealed record MetadataAnswer(
     /// <summary>With topics: what they get where they have no value of their own. Earlier versions leave it out.</summary>
     public TopicDefaults? Defaults { get; init; }
 
-    /// <summary>With a page of topics: the responding node's settings. Versions before 0.4.0 leave it out.</summary>
+    /// <summary>With a page of topics or group configs: the responding node's settings. Versions before 0.4.0 leave it out.</summary>
     public BrokerSettings? Broker { get; init; }
 
     /// <summary>From the leader under RPO 0: every secondary has the metadata through this LSN.</summary>
@@ -55,6 +55,9 @@ public sealed record MetadataAnswer(
 
     /// <summary>The topics that can be restored, in the order of their deletion.</summary>
     public IReadOnlyList<DeletedTopicView>? DeletedTopics { get; init; }
+
+    /// <summary>Of the groups that were asked for, those that have configs.</summary>
+    public IReadOnlyList<GroupConfig>? GroupConfigs { get; init; }
 }
 
 /// <summary>A deleted or retired topic that <see cref="RestoreTopic"/> can bring back.</summary>

@@ -5,9 +5,11 @@ using Baton.Core.Users;
 
 namespace Baton.Core.Audit;
 
-/// <summary>A change of a topic, a user or an ACL, for operators. It holds no verifier and no value of a free-form config.</summary>
+/// <summary>
+/// A change of a topic, a group's configs, a user or an ACL, for operators. It holds no verifier and no value of a free-form config.
+/// </summary>
 /// <param name="Verb">Such as "Deleted".</param>
-/// <param name="Noun">"topic", "user" or "ACL".</param>
+/// <param name="Noun">"topic", "group", "user" or "ACL".</param>
 /// <param name="Subject">Which one, with any details in parentheses.</param>
 public sealed record MetadataChange(string Verb, string Noun, string Subject)
 {
@@ -20,12 +22,15 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
     {
         ArgumentNullException.ThrowIfNull(state);
         var changes = new List<MetadataChange>();
-        foreach (var command in commands.Where(c => c.ChangesUsers || TopicOf(c) is not null))
+        foreach (var command in commands.Where(c => c.ChangesUsers || c is UpdateGroupConfig || TopicOf(c) is not null))
         {
             var next = state.Apply(state.LastLsn + 1, DateTimeOffset.UnixEpoch, command);
-            changes.AddRange(TopicOf(command) is { } topic
-                ? OfTopic(topic, state, next).Concat(Evictions(command, state, next))
-                : OfUsers(command, state.UserTable, next.UserTable));
+            changes.AddRange(command switch
+            {
+                UpdateGroupConfig c => OfGroup(state.ConfigOfGroup(c.Name), next.ConfigOfGroup(c.Name)),
+                _ when TopicOf(command) is { } topic => OfTopic(topic, state, next).Concat(Evictions(command, state, next)),
+                _ => OfUsers(command, state.UserTable, next.UserTable),
+            });
             state = next;
         }
 
@@ -72,6 +77,13 @@ public sealed record MetadataChange(string Verb, string Noun, string Subject)
             TopicConfigTable.Find(c.Key)?.Accepts(c.Value) == true ? $"{c.Key}={Names.Shown(c.Value)}" : $"{Names.Shown(c.Key)} set"));
         details.AddRange(old.Keys.Where(key => !after.Config.ContainsKey(key)).Select(key => $"{Names.Shown(key)} removed"));
         return details;
+    }
+
+    private static MetadataChange[] OfGroup(GroupConfig before, GroupConfig after)
+    {
+        var details = GroupConfig.Keys.Where(key => before.ValueOf(key) != after.ValueOf(key))
+            .Select(key => after.ValueOf(key) is { } value ? $"{key}={value}" : $"{key} removed");
+        return before == after ? [] : [new(Changed, "group", $"{Names.Shown(after.Name)} ({string.Join(", ", details)})")];
     }
 
     private static IEnumerable<MetadataChange> OfUsers(MetadataCommand command, UserTable before, UserTable after) => command switch

@@ -42,6 +42,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Journal segments in a table, and a backlog that exceeds the memory of a successor.</summary>
     public static Feature LowLatencyAndSpilling { get; } = new("low-latency mode and spilling", FeatureLevel.Version04);
 
+    /// <summary>The metadata command and the snapshot section for the configs of groups.</summary>
+    public static Feature GroupConfigs { get; } = new("group configs", FeatureLevel.Version05);
+
     /// <summary>The ids of the members below <see cref="Level"/>, running ones first.</summary>
     public IReadOnlyList<string> FindOlderNodes(ClusterState state)
     {

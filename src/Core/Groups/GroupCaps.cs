@@ -17,6 +17,10 @@ public static class GroupCaps
     /// <summary>Offsets of all groups. Idle groups are evicted.</summary>
     public static Limit Offsets { get; } = new("offsets", MetadataLimits.MaxOffsets, StopUnused);
 
+    /// <summary>Groups that have configs of their own. Configs outlive their group, and are never evicted.</summary>
+    public static Limit Configured { get; } =
+        new("groups_with_configs", MetadataLimits.MaxConfiguredGroups, "Delete the configs of groups that are no longer used.");
+
     /// <summary>Offsets of one group, and of one commit.</summary>
     public static Limit OffsetsPerGroup { get; } =
         new("offsets_per_group", MetadataLimits.MaxOffsetsPerGroup, "Split the topics over several groups.");

@@ -21,6 +21,18 @@ public sealed record BrokerSettings(
     /// <summary><c>Metadata:ConsumerHeartbeatIntervalMs</c>.</summary>
     public int ConsumerHeartbeatIntervalMs { get; init; } = 5_000;
 
+    /// <summary>The lowest session timeout that a group's config may have.</summary>
+    public int ConsumerMinSessionTimeoutMs { get; init; } = 45_000;
+
+    /// <summary>The highest.</summary>
+    public int ConsumerMaxSessionTimeoutMs { get; init; } = 60_000;
+
+    /// <summary>The lowest heartbeat interval that a group's config may have.</summary>
+    public int ConsumerMinHeartbeatIntervalMs { get; init; } = 5_000;
+
+    /// <summary>The highest.</summary>
+    public int ConsumerMaxHeartbeatIntervalMs { get; init; } = 15_000;
+
     /// <summary>The settings' defaults.</summary>
     public static BrokerSettings Standard { get; } = new(int.MaxValue, 1_000, 3_000, 7_200_000, 604_800_000, 86_400_000);
 }

@@ -22,6 +22,7 @@ namespace Baton.Core.Metadata;
 [JsonDerivedType(typeof(DeleteConsumerGroup), nameof(DeleteConsumerGroup))]
 [JsonDerivedType(typeof(SetGroupMembership), nameof(SetGroupMembership))]
 [JsonDerivedType(typeof(UpdateModernGroup), nameof(UpdateModernGroup))]
+[JsonDerivedType(typeof(UpdateGroupConfig), nameof(UpdateGroupConfig))]
 [JsonDerivedType(typeof(GrowTopic), nameof(GrowTopic))]
 [JsonDerivedType(typeof(SetMirrorState), nameof(SetMirrorState))]
 [JsonDerivedType(typeof(StageCommand), nameof(StageCommand))]

@@ -20,6 +20,9 @@ internal static class MetadataForms
             GrowTopic c => TopicName(c.Name) ?? Range(c.Partitions, 1, MetadataLimits.MaxPartitionsPerTopic, "partitions"),
             DeleteTopic c => TopicName(c.Name) ?? Id(c.TopicId),
             UpdateTopicConfig c => TopicName(c.Name) ?? (c.Config is { Count: > 0 } ? Config(c.Config!, ref left) : "config must name a setting."),
+            UpdateGroupConfig c => string.IsNullOrEmpty(c.Name) ? "name must name a group."
+                : Text(c.Name, MetadataLimits.MaxConfiguredGroupNameLength, "The name of a group with configs", ref left)
+                    ?? (c.Config is { Count: > 0 } ? Config(c.Config, ref left) : "config must name a setting."),
             RegisterNode c => Name(c.NodeId, "nodeId") ?? Endpoint(c.Endpoint) ?? Position(c.Incarnation, 1, "incarnation") ?? Text(c.Zone, MetadataLimits.MaxZoneLength, "zone", ref left)
                 ?? Range(c.Capacity, 1, int.MaxValue, "capacity"),
             UpdateNodeStatus c => Name(c.NodeId, "nodeId") ?? Position(c.Incarnation ?? 1, 1, "incarnation") ?? (Enum.IsDefined(c.Status) ? null : "status is unknown."),

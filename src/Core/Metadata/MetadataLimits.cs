@@ -63,6 +63,12 @@ public static class MetadataLimits
     /// <summary>Offsets of all groups.</summary>
     public const int MaxOffsets = 1_000_000;
 
+    /// <summary>Groups that have configs of their own.</summary>
+    public const int MaxConfiguredGroups = 10_000;
+
+    /// <summary>Characters of the name of such a group.</summary>
+    public const int MaxConfiguredGroupNameLength = 1_024;
+
     /// <summary>Named users.</summary>
     public const int MaxUsers = 1_000;
 

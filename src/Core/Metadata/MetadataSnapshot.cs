@@ -47,6 +47,9 @@ public static class MetadataSnapshot
     /// </summary>
     public const int VersionWithModernGroups = 7;
 
+    /// <summary>Version 7, whose last section may be JSON's null, followed by the configs of groups. Written while there are any.</summary>
+    public const int VersionWithGroupConfigs = 8;
+
     private const int ChecksumBytes = sizeof(uint);
 
     /// <summary>The bytes of <paramref name="state"/>.</summary>
@@ -57,7 +60,8 @@ public static class MetadataSnapshot
         var mirror = MirrorSection.Of(state);
         var transactions = TransactionSection.Of(state.Transactions);
         var modern = ModernGroupSection.Of(state);
-        var version = modern is not null ? VersionWithModernGroups
+        var version = !state.GroupConfigs.IsEmpty ? VersionWithGroupConfigs
+            : modern is not null ? VersionWithModernGroups
             : state.UsesRestore ? VersionWithRestore
             : transactions is not null ? VersionWithTransactions
             : state.UsersLsn > 0 ? VersionWithUsers
@@ -105,7 +109,7 @@ public static class MetadataSnapshot
         }
 
         // Each later version adds one section.
-        object?[] sections = [mirror, state.UserTable.ToView(), transactions, RestoreSection.Of(state), modern];
+        object?[] sections = [mirror, state.UserTable.ToView(), transactions, RestoreSection.Of(state), modern, state.GroupConfigs.Values];
         foreach (var section in sections.Take(version - Version))
         {
             writer.Bytes(JsonSerializer.SerializeToUtf8Bytes(section, BatonJson.Options));
@@ -124,7 +128,7 @@ public static class MetadataSnapshot
         try
         {
             var version = new SnapshotReader(content).Number("version");
-            if (version is < VersionBeforeKafka or > VersionWithModernGroups)
+            if (version is < VersionBeforeKafka or > VersionWithGroupConfigs)
             {
                 problem = $"version {version} is unknown";
                 return null;

@@ -64,6 +64,9 @@ internal ref struct MetadataSnapshotReader
         var modern = version < MetadataSnapshot.VersionWithModernGroups
             ? null
             : JsonSerializer.Deserialize<ModernGroupSection>(_reader.Bytes("consumer protocol groups"), BatonJson.RequestOptions);
+        var groupConfigs = version < MetadataSnapshot.VersionWithGroupConfigs
+            ? null
+            : JsonSerializer.Deserialize<GroupConfig[]>(_reader.Bytes("group configs"), BatonJson.RequestOptions);
         var state = _reader.Left > 0 ? throw _reader.Wrong($"{_reader.Left} bytes are left") : MetadataState.Empty with
         {
             LastLsn = lsn,
@@ -82,6 +85,7 @@ internal ref struct MetadataSnapshotReader
         };
         state = mirror?.AddTo(state) ?? state;
         state = modern?.AddTo(state) ?? state;
+        state = (groupConfigs ?? []).Aggregate(state, (next, config) => next.WithGroupConfig(config));
         return restore?.AddTo(state) ?? state;
     }
 

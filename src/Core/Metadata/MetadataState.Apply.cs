@@ -12,6 +12,7 @@ public sealed partial record MetadataState
         GrowTopic c => Grown(Topics[c.Name], c.Partitions),
         DeleteTopic c => Removed(lsn, c.Name),
         UpdateTopicConfig c => Configured(c),
+        UpdateGroupConfig c => WithGroupConfig(ConfigOfGroup(c.Name).With(c.Config)),
         RegisterNode c => Registered(c),
         UpdateNodeStatus c => this with { Nodes = Nodes.SetItem(c.NodeId, Nodes[c.NodeId] with { Status = c.Status }) },
         RemoveNode c => this with { Nodes = Nodes.Remove(c.NodeId) },

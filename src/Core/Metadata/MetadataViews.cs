@@ -67,6 +67,13 @@ public static class MetadataViews
         return Page(groups, after, max, g => Of(g, withOffsets: false), _ => 0);
     }
 
+    /// <summary>A page of the groups that have configs, in the order of their ids.</summary>
+    public static MetadataPage<GroupConfig> GroupConfigs(MetadataState state, string? after = null, int max = MetadataLimits.MaxPage)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        return Page(state.GroupConfigs, after, max, config => config, _ => 0);
+    }
+
     /// <summary>A group with its offsets, or null.</summary>
     public static GroupView? Group(MetadataState state, string groupId, Rights? rights = null)
     {

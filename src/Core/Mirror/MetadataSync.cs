@@ -73,6 +73,7 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
             Add(new MirrorTopic(topic));
         }
 
+        commands.AddRange(GroupConfigSync.Commands(own, primary));
         return [.. commands, .. primary.State.Sync is null ? GroupsAndTransactions(state, primary) : Staged(state)];
 
         void Add(MetadataCommand command)

@@ -91,6 +91,7 @@ public static class MirrorAccess
             SoftDeleteTopic c => ChangesMirrored(c.Removal(), state, topics),
             RestoreTopic c => topics.Matches(c.NewName ?? state.Restorable.Find(c.TopicId)?.KafkaName() ?? c.Name),
             UpdateTopicConfig c => IsMirrored(c.Name),
+            UpdateGroupConfig => true,
             CommitOffset c => IsMirrored(c.Topic),
             CreateConsumerGroup or UpdateConsumerGroup or DeleteConsumerGroup or SetGroupMembership or UpdateModernGroup => true,
             _ => command is { ChangesUsers: true } or { ChangesTransactions: true },

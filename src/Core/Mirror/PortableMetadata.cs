@@ -80,6 +80,12 @@ public sealed record PortableMetadata(
     /// </summary>
     public UsersView? Users { get; init; }
 
+    /// <summary>
+    /// The group configs that are new or changed, and an empty one for each that is gone. Null if there is none. A secondary before 0.5.0
+    /// ignores them.
+    /// </summary>
+    public IReadOnlyList<GroupConfig>? GroupConfigs { get; init; }
+
     /// <summary>Kafka transactions. Null if they have not changed, and from a primary that never had any.</summary>
     public PortableTransactions? Transactions { get; init; }
 
@@ -88,8 +94,8 @@ public sealed record PortableMetadata(
 
     /// <summary>Whether a secondary has nothing to do about it.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
-    public bool IsEmpty => !IsComplete && Users is null && Transactions is null && Cut is not { Changes.IsEmpty: false }
-        && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
+    public bool IsEmpty => !IsComplete && Users is null && GroupConfigs is null && Transactions is null
+        && Cut is not { Changes.IsEmpty: false } && Topics.Count + Groups.Count + DeletedTopics.Count + DeletedGroups.Count == 0;
 
     /// <summary>What a secondary needs of <paramref name="now"/>.</summary>
     /// <param name="before">The state that it has; null where that is not known.</param>
@@ -117,6 +123,7 @@ public sealed record PortableMetadata(
             groups.Deleted)
         {
             Users = now.UsersLsn == before.UsersLsn ? null : MetadataViews.Users(now),
+            GroupConfigs = GroupConfigSync.Between(before, now),
             Transactions = PortableTransactions.Between(before.Transactions, now),
         };
     }

@@ -4,19 +4,22 @@ namespace Baton.Core.ModernGroups;
 /// The session and rebalance timeouts of one group's members. They are in the coordinator's memory only, so a steady heartbeat writes
 /// nothing, and a new coordinator starts them again. Thread-safe.
 /// </summary>
-/// <param name="sessionTimeout">How long a member may be silent.</param>
+/// <param name="sessionTimeout">How long a member may be silent before its first heartbeat to this coordinator.</param>
 public sealed class MemberDeadlines(TimeSpan sessionTimeout)
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, TimeSpan> _heard = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (TimeSpan At, TimeSpan Timeout)> _heard = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Epoch, TimeSpan Since)> _revoking = new(StringComparer.Ordinal);
 
-    /// <summary>A member's heartbeat was accepted.</summary>
-    public void Heard(string memberId, TimeSpan now)
+    /// <summary>
+    /// A member's heartbeat was accepted. A changed <paramref name="timeout"/> applies from here on and not before, since only the response
+    /// tells the member its new interval.
+    /// </summary>
+    public void Heard(string memberId, TimeSpan now, TimeSpan? timeout = null)
     {
         lock (_gate)
         {
-            _heard[memberId] = now;
+            _heard[memberId] = (now, timeout ?? sessionTimeout);
         }
     }
 
@@ -34,7 +37,7 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
 
             foreach (var (id, member) in group.Members)
             {
-                _heard.TryAdd(id, now);
+                _heard.TryAdd(id, (now, sessionTimeout));
 
                 // A member revokes at most once in an epoch.
                 if (member.Revoking.Count > 0 && _revoking.GetValueOrDefault(id).Epoch != member.Epoch)
@@ -42,9 +45,9 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
                     _revoking[id] = (member.Epoch, now);
                 }
 
-                if (now - _heard[id] >= sessionTimeout)
+                if (now - _heard[id].At >= _heard[id].Timeout)
                 {
-                    expired.Add((id, $"it sent no heartbeat for {(long)sessionTimeout.TotalMilliseconds} ms"));
+                    expired.Add((id, $"it sent no heartbeat for {(long)_heard[id].Timeout.TotalMilliseconds} ms"));
                 }
                 else if (member.Revoking.Count > 0 && (now - _revoking[id].Since).TotalMilliseconds >= member.RebalanceTimeoutMs)
                 {

@@ -94,6 +94,9 @@ public sealed record HeartbeatResult(GroupError Error, string? Message = null)
     /// <summary>The partitions that it may use; null if it knows them.</summary>
     public IReadOnlyList<TopicAssignment>? Assignment { get; init; }
 
+    /// <summary>The heartbeat interval that goes with its session timeout; null with an error.</summary>
+    public int? IntervalMs { get; init; }
+
     /// <summary>It waits for partitions that others have yet to release.</summary>
     public bool IsWaiting { get; init; }
 

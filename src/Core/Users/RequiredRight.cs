@@ -81,6 +81,7 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
             && c.Config.TryGetValue(KafkaNames.Setting, out var name) && name != right.Name
                 ? [right, Reserved($"change {KafkaNames.Setting}, by which ACLs find the topic")]
                 : [right],
+        UpdateGroupConfig c => [new(AclOperation.AlterConfigs, AclResource.Group, c.Name)],
         CreateConsumerGroup c => [OnGroup(AclOperation.Read, c.GroupId, state)],
         UpdateConsumerGroup c => [OnGroup(AclOperation.Read, c.GroupId, state)],
         CommitOffset c => [OnGroup(AclOperation.Read, c.GroupId, state), OnTopic(AclOperation.Read, c.Topic, state)],

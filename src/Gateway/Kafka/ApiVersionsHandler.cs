@@ -6,12 +6,26 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka;
 
 /// <summary>
-/// ApiVersions, versions 0 to 3. The requests and versions of KIP-848 are advertised only when all nodes know them, since some clients
+/// ApiVersions, versions 0 to 4. The requests and versions of KIP-848 are advertised only when all nodes know them, since some clients
 /// choose that protocol by themselves when they see it.
 /// </summary>
 internal static class ApiVersionsHandler
 {
-    private static readonly ApiVersionsResponse All = new(KafkaError.None, [.. KafkaApi.All.Select(RangeOf)]);
+    private const string GroupVersion = "group.version";
+
+    /// <summary>Before this version, clients reject a feature whose lowest level is 0.</summary>
+    private const short LevelZeroSince = 4;
+
+    /// <summary>
+    /// What <c>kafka-features describe</c> shows. Clients act on the levels: at <c>transaction.version</c> 2, producers stop sending
+    /// AddPartitionsToTxn. The features of KRaft have no meaning here, and are left out.
+    /// </summary>
+    private static readonly SupportedFeature[] Features =
+        [new(GroupVersion, 0, 1), new("share.version", 0, 0), new("streams.version", 0, 0), new("transaction.version", 0, 0)];
+
+    // Clients keep the features of the highest epoch. One that is not listed is at level 0.
+    private static readonly ApiVersionsResponse All = new(
+        KafkaError.None, [.. KafkaApi.All.Select(RangeOf)], FinalizedFeaturesEpoch: 1, FinalizedFeatures: [new(GroupVersion, 1, 1)]);
 
     private static readonly ApiVersionsResponse Classic = new(
         KafkaError.None,
@@ -20,7 +34,8 @@ internal static class ApiVersionsHandler
                where api.Request != typeof(ConsumerGroupHeartbeatRequest) && api.Request != typeof(ConsumerGroupDescribeRequest)
                let isAboutOffsets = api.Request == typeof(OffsetCommitRequest) || api.Request == typeof(OffsetFetchRequest)
                select isAboutOffsets ? RangeOf(api) with { MaxVersion = api.BodyVersion } : RangeOf(api),
-        ]);
+        ],
+        FinalizedFeaturesEpoch: 0);
 
     /// <summary>The response to a version above the highest.</summary>
     public static ApiVersionsResponse TooNew { get; } = new(KafkaError.UnsupportedVersion, [RangeOf(KafkaApi.Of<ApiVersionsRequest>())]);
@@ -28,13 +43,23 @@ internal static class ApiVersionsHandler
     /// <exception cref="ApiException">
     /// No node has responded yet. That closes the connection, and the client retries. A guess would last as long as the connection.
     /// </exception>
-    public static async Task<ApiVersionsResponse> HandleAsync(Brokers brokers, CancellationToken ct) =>
-        await brokers.ServesConsumerProtocolAsync(ct) switch
+    public static async Task<ApiVersionsResponse> HandleAsync(Brokers brokers, short version, CancellationToken ct)
+    {
+        var response = await brokers.ServesConsumerProtocolAsync(ct) switch
         {
             true => All,
             false => Classic,
             null => throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway which requests it serves yet"),
         };
+        if (version >= LevelZeroSince)
+        {
+            return response with { SupportedFeatures = Features };
+        }
+
+        // An older client gets the features that are in force.
+        var inForce = response.FinalizedFeatures?.Select(f => new SupportedFeature(f.Name, f.MinVersionLevel, f.MaxVersionLevel));
+        return response with { SupportedFeatures = inForce?.ToList() };
+    }
 
     private static ApiVersionRange RangeOf(KafkaApi api) => new(api.Key, api.LowestTold, api.Highest);
 }

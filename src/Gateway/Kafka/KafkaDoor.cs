@@ -91,6 +91,8 @@ internal static partial class KafkaDoor
         services.AddSingleton<CreatePartitionsHandler>();
         services.AddSingleton<DescribeConfigsHandler>();
         services.AddSingleton<AlterConfigsHandler>();
+        services.AddSingleton<ListConfigResourcesHandler>();
+        services.AddSingleton<GroupConfigs>();
         services.AddSingleton<BatchSender>();
         services.AddSingleton<ProducerSpread>();
         services.AddSingleton<ProduceHandler>();

@@ -28,6 +28,7 @@ internal sealed class RequestAnswers(
     CreatePartitionsHandler createPartitions,
     DescribeConfigsHandler describeConfigs,
     AlterConfigsHandler alterConfigs,
+    ListConfigResourcesHandler configResources,
     ProduceHandler produce,
     InitProducerIdHandler producerIds,
     FetchHandler fetches,
@@ -158,7 +159,7 @@ internal sealed class RequestAnswers(
 
     private async Task<object?> AnswerAsync(object request, KafkaCall call) => request switch
     {
-        ApiVersionsRequest => await ApiVersionsHandler.HandleAsync(brokers, call.Aborted),
+        ApiVersionsRequest => await ApiVersionsHandler.HandleAsync(brokers, call.Header.Version, call.Aborted),
         SaslHandshakeRequest r => call.Client.Login.Begin(r, call.Header.Version),
         SaslAuthenticateRequest r => await AuthenticateAsync(r, call),
         ProduceRequest r => await produce.AnswerAsync(r, call),
@@ -176,6 +177,7 @@ internal sealed class RequestAnswers(
         DescribeConfigsRequest r => await describeConfigs.HandleAsync(r, call.Aborted),
         AlterConfigsRequest r => await alterConfigs.HandleAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await alterConfigs.HandleAsync(r, call.Aborted),
+        ListConfigResourcesRequest r => await configResources.HandleAsync(r, call.Header.Version, call.Aborted),
         DescribeClusterRequest r => Described(r, await brokers.ReadKnownAsync(call), call.Client.HasWritten),
         ElectLeadersRequest r => await elections.HandleAsync(r, call.Aborted),
         DescribeLogDirsRequest r => await logDirs.HandleAsync(r, call.Aborted),

@@ -7,7 +7,7 @@ public static class AllowedOperations
     public const int NotAsked = int.MinValue;
 
     /// <summary>With a group.</summary>
-    public const int OfGroup = Read | Delete | Describe;
+    public const int OfGroup = Read | Delete | Describe | DescribeConfigs | AlterConfigs;
 
     /// <summary>With a topic.</summary>
     public const int OfTopic = Read | Write | Create | Delete | Alter | Describe | DescribeConfigs | AlterConfigs;

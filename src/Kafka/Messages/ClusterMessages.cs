@@ -3,8 +3,20 @@ namespace Baton.Kafka.Messages;
 /// <summary>Asks which requests are served.</summary>
 public sealed record ApiVersionsRequest([Since(3)] string ClientSoftwareName, [Since(3)] string ClientSoftwareVersion);
 
-/// <summary>The requests that are served.</summary>
-public sealed record ApiVersionsResponse(KafkaError Error, IReadOnlyList<ApiVersionRange> ApiKeys, [Since(1)] int ThrottleMs = 0);
+/// <summary>The requests that are served, and the levels of Kafka's features (KIP-584).</summary>
+public sealed record ApiVersionsResponse(
+    KafkaError Error,
+    IReadOnlyList<ApiVersionRange> ApiKeys,
+    [Since(1)] int ThrottleMs = 0,
+    [Tag(0)] IReadOnlyList<SupportedFeature>? SupportedFeatures = null,
+    [Tag(1)] long FinalizedFeaturesEpoch = -1,
+    [Tag(2)] IReadOnlyList<FinalizedFeature>? FinalizedFeatures = null);
+
+/// <summary>The levels of a feature that the broker can run.</summary>
+public sealed record SupportedFeature(string Name, short MinVersion, short MaxVersion);
+
+/// <summary>The level of a feature that is in force.</summary>
+public sealed record FinalizedFeature(string Name, short MaxVersionLevel, short MinVersionLevel);
 
 /// <summary>The versions of one request.</summary>
 public sealed record ApiVersionRange(short ApiKey, short MinVersion, short MaxVersion);

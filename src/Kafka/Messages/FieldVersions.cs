@@ -20,3 +20,10 @@ internal sealed class NullSinceAttribute(short version) : Attribute
 {
     public short Version => version;
 }
+
+/// <summary>A tagged field: it is sent in flexible versions only, and only if it differs from its default. Declare them by tag.</summary>
+[AttributeUsage(AttributeTargets.Parameter)]
+internal sealed class TagAttribute(int tag) : Attribute
+{
+    public int Tag => tag;
+}

@@ -34,7 +34,7 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(15, 0, 5, 5, typeof(DescribeGroupsRequest), typeof(DescribeGroupsResponse)),
         new(16, 0, 5, 3, typeof(ListGroupsRequest), typeof(ListGroupsResponse)) { BodyVersion = 4 },
         new(17, 0, 1, Never, typeof(SaslHandshakeRequest), typeof(SaslHandshakeResponse)),
-        new(ApiVersionsKey, 0, 3, 3, typeof(ApiVersionsRequest), typeof(ApiVersionsResponse)),
+        new(ApiVersionsKey, 0, 4, 3, typeof(ApiVersionsRequest), typeof(ApiVersionsResponse)),
         new(19, 2, 7, 5, typeof(CreateTopicsRequest), typeof(CreateTopicsResponse)),
         new(20, 1, 6, 4, typeof(DeleteTopicsRequest), typeof(DeleteTopicsResponse)),
         new(21, 0, 2, 2, typeof(DeleteRecordsRequest), typeof(DeleteRecordsResponse)),
@@ -65,6 +65,7 @@ public sealed record KafkaApi(short Key, short Lowest, short Highest, short Flex
         new(66, 0, 1, 0, typeof(ListTransactionsRequest), typeof(ListTransactionsResponse)),
         new(68, 0, 1, 0, typeof(ConsumerGroupHeartbeatRequest), typeof(ConsumerGroupHeartbeatResponse)),
         new(69, 0, 1, 0, typeof(ConsumerGroupDescribeRequest), typeof(ConsumerGroupDescribeResponse)),
+        new(74, 0, 1, 0, typeof(ListConfigResourcesRequest), typeof(ListConfigResourcesResponse)),
     ];
 
     /// <summary>

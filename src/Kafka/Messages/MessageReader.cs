@@ -54,15 +54,16 @@ internal sealed class MessageReader(ReadOnlyMemory<byte> body, short version, bo
             : (int)count;
     }
 
+    /// <summary>How many tagged fields follow.</summary>
+    public ulong TagCount() => isFlexible ? Wire.Varint() : 0;
+
+    public (ulong Tag, ReadOnlyMemory<byte> Value) Tagged() => (Wire.Varint(), Wire.Take((long)Wire.Varint()));
+
     public void SkipTags()
     {
-        if (isFlexible)
+        for (var left = TagCount(); left > 0; left--)
         {
-            for (var count = Wire.Varint(); count > 0; count--)
-            {
-                Wire.Varint();
-                Wire.Take((long)Wire.Varint());
-            }
+            Tagged();
         }
     }
 

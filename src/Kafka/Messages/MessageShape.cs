@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using Baton.Kafka.Wire;
 
 namespace Baton.Kafka.Messages;
 
@@ -13,6 +14,7 @@ internal sealed class MessageShape
 
     private readonly ConstructorInvoker _make;
     private readonly Field[] _fields;
+    private readonly Field[] _tagged;
 
     private MessageShape(Type type)
     {
@@ -25,13 +27,15 @@ internal sealed class MessageShape
             p.GetCustomAttribute<SinceAttribute>()?.Version ?? 0,
             p.GetCustomAttribute<UntilAttribute>()?.Version ?? short.MaxValue,
             p.GetCustomAttribute<NullSinceAttribute>()?.Version ?? 0,
-            p.HasDefaultValue ? p.DefaultValue : null))];
+            p.HasDefaultValue ? p.DefaultValue : null,
+            p.GetCustomAttribute<TagAttribute>()?.Tag))];
+        _tagged = Array.FindAll(_fields, field => field.Tag is not null);
     }
 
     /// <summary>The shape of <paramref name="type"/>.</summary>
     public static MessageShape Of(Type type) => Known.GetOrAdd(type, static t => new MessageShape(t));
 
-    /// <summary>Reads one, and behind it the tagged fields, of which none is of use here.</summary>
+    /// <summary>Reads one. Tagged fields that it does not declare are skipped.</summary>
     public object Read(MessageReader from)
     {
         var values = new object?[_fields.Length];
@@ -41,11 +45,19 @@ internal sealed class MessageShape
             values[i] = field.IsIn(from.Version) ? field.Form.Read(from) : field.Default ?? field.Form.Empty;
         }
 
-        from.SkipTags();
+        for (var left = from.TagCount(); left > 0; left--)
+        {
+            var (tag, bytes) = from.Tagged();
+            if (IndexOfTag(tag) is >= 0 and var index)
+            {
+                values[index] = _fields[index].Form.Read(new MessageReader(bytes, from.Version, isFlexible: true));
+            }
+        }
+
         return _make.Invoke(values.AsSpan());
     }
 
-    /// <summary>Writes one, without tagged fields.</summary>
+    /// <summary>Writes one.</summary>
     public void Write(MessageWriter to, object message)
     {
         foreach (var field in _fields)
@@ -57,11 +69,33 @@ internal sealed class MessageShape
             }
         }
 
-        to.NoTags();
+        if (_tagged.Length > 0 && to.IsFlexible)
+        {
+            WriteTagged(to, message);
+        }
+        else
+        {
+            to.NoTags();
+        }
     }
 
-    private sealed record Field(PropertyInfo Property, ValueForm Form, short Since, short Until, short NullSince, object? Default)
+    private void WriteTagged(MessageWriter to, object message)
     {
-        public bool IsIn(short version) => version >= Since && version <= Until;
+        var present = Array.FindAll(_tagged, field => !Equals(field.Property.GetValue(message), field.Default));
+        to.Wire.Varint((ulong)present.Length);
+        foreach (var field in present)
+        {
+            var value = new MessageWriter(new WireWriter([]), to.Version, isFlexible: true);
+            field.Form.Write(value, field.Property.GetValue(message));
+            to.Tagged(field.Tag!.Value, value.Pieces());
+        }
+    }
+
+    private int IndexOfTag(ulong tag) => Array.FindIndex(_fields, field => (ulong?)field.Tag == tag);
+
+    private sealed record Field(PropertyInfo Property, ValueForm Form, short Since, short Until, short NullSince, object? Default, int? Tag)
+    {
+        /// <summary>Whether it has a fixed place in that version.</summary>
+        public bool IsIn(short version) => Tag is null && version >= Since && version <= Until;
     }
 }

@@ -20,6 +20,8 @@ internal sealed class MessageWriter(WireWriter wire, short version, bool isFlexi
 
     public short Version => version;
 
+    public bool IsFlexible => isFlexible;
+
     /// <summary>The distinct errors that were written; null if there was none.</summary>
     public HashSet<KafkaError>? Errors { get; private set; }
 
@@ -81,6 +83,16 @@ internal sealed class MessageWriter(WireWriter wire, short version, bool isFlexi
         if (isFlexible)
         {
             wire.Varint(0);
+        }
+    }
+
+    public void Tagged(int tag, IReadOnlyList<ReadOnlyMemory<byte>> value)
+    {
+        wire.Varint((ulong)tag);
+        wire.Varint((ulong)value.Sum(piece => piece.Length));
+        foreach (var piece in value)
+        {
+            wire.Bytes(piece.Span);
         }
     }
 

@@ -7,8 +7,8 @@ using Baton.Edge.Jobs;
 namespace Baton.Node.Cluster;
 
 /// <summary>
-/// Records who changed a topic, a user or an ACL: in the log before the response, and on the timeline behind it. The node writes the
-/// table itself, so the control plane sleeps on. Entries that wait are lost if the process is killed.
+/// Records who changed a topic, a group's configs, a user or an ACL: in the log before the response, and on the timeline behind it. The
+/// node writes the table itself, so the control plane sleeps on. Entries that wait are lost if the process is killed.
 /// </summary>
 internal sealed partial class AuditTrail(ICluster cluster, TimeProvider time, ILogger<AuditTrail> log) : IJobSource
 {

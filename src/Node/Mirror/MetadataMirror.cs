@@ -131,6 +131,7 @@ internal sealed class MetadataMirror(
         };
         var (retired, deferred) = (copy.State.Retired, (IReadOnlyList<string>)[]);
         Task<bool>? upgraded = null;
+        var lacksGroupConfigs = false;
         while (true)
         {
             // Only the first check holds up the sync.
@@ -147,6 +148,11 @@ internal sealed class MetadataMirror(
                 }
             }
 
+            if (lacksGroupConfigs && features.Supports(Feature.GroupConfigs))
+            {
+                (request, lacksGroupConfigs) = (request with { SinceLsn = 0 }, false);
+            }
+
             // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
             var own = copy.State;
             request = request with { SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0, Cut = own.Cut };
@@ -157,6 +163,13 @@ internal sealed class MetadataMirror(
             var news = await peers.CallAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
             await guard.CheckAsync(coordinator.Log.Mirror.Copy, standing.Mirror, news.State, ct);
             news = news with { DeletedTopics = [.. deferred, .. news.DeletedTopics] };
+
+            // After one is left out all are, until the complete metadata brings them.
+            if (news.GroupConfigs is not null && (lacksGroupConfigs || !await SupportsGroupConfigsAsync(ct)))
+            {
+                (news, lacksGroupConfigs) = (news with { GroupConfigs = null }, true);
+            }
+
             deferred = news.IsEmpty ? [] : await ApplyAsync(coordinator, news, standing, (askedAt, retired.Count), ct);
             var cutLsn = news.IsComplete || copy.State.Cut is null ? 0 : news.Cut?.Changes.Lsn ?? request.CutLsn;
             request = request with { SinceLsn = news.Lsn, CutLsn = request.CutLsn is null ? null : cutLsn };
@@ -173,6 +186,9 @@ internal sealed class MetadataMirror(
         await Task.Delay(after, time, ct);
         return copy.State.Mirror?.Sync is not null || await features.CheckAsync(Feature.ConsistentCuts, ct) is null;
     }
+
+    private async Task<bool> SupportsGroupConfigsAsync(CancellationToken ct) =>
+        !copy.State.GroupConfigs.IsEmpty || await features.CheckAsync(Feature.GroupConfigs, ct) is null;
 
     /// <returns><see cref="MetadataSync.Deferred"/>.</returns>
     private async Task<IReadOnlyList<string>> ApplyAsync(

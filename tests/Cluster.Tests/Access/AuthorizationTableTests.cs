@@ -132,6 +132,10 @@ public sealed class AuthorizationTableTests
             new(new AlterConfigsRequest([new(4, "", [])], false), Cluster, "Cluster.AlterConfigs"),
             new(new IncrementalAlterConfigsRequest([new(2, "t", [new("retention.ms", 0, "-1")])], false), Topic, "Topic.AlterConfigs"),
             new(new IncrementalAlterConfigsRequest([new(4, "", [])], false), Cluster, "Cluster.AlterConfigs"),
+            new(new DescribeConfigsRequest([new(32, "t", null)], false), Group, "Group.DescribeConfigs Group.AlterConfigs"),
+            new(new AlterConfigsRequest([new(32, "t", [])], false), Group, "Group.AlterConfigs"),
+            new(new IncrementalAlterConfigsRequest([new(32, "t", [])], false), Group, "Group.AlterConfigs"),
+            new(new ListConfigResourcesRequest([]), Cluster, "Cluster.DescribeConfigs Cluster.AlterConfigs"),
 
             new(new FindCoordinatorRequest("", 0, ["t"]), Group, DescribesGroup),
             new(new FindCoordinatorRequest("t", 0, []), Group, DescribesGroup, Version: 3),

@@ -41,6 +41,7 @@ public sealed class ConsumerProtocolTests
             Tap[] known = [.. calls.Select(call => Tap.Watch(s.Node, $"POST /groups/{call}"))];
 
             Assert.Equal("8:8 9:8", await AdvertisedAsync(client));
+            Assert.Null((await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"))).FinalizedFeatures);
             Assert.Empty(await client.ErrorsAsync(Commit));
             Assert.Empty(await client.ErrorsAsync(new OffsetFetchRequest("", null, [new("classic", [new("t", [0])])], false)));
             Assert.Equal([("classic", ListedGroup.Classic)], await ListAsync(client));
@@ -55,6 +56,17 @@ public sealed class ConsumerProtocolTests
             await s.Cluster.EventuallyAsync("the protocol is advertised", async () => await AdvertisedAsync(client) != "8:8 9:8");
             Assert.Equal("8:9 9:9 68:1 69:1", await AdvertisedAsync(client));
         });
+
+    [Fact]
+    public Task Only_the_consumer_protocol_is_a_finalized_feature_and_old_clients_get_no_level_0() => KafkaScenario.RunAsync(async s =>
+    {
+        var current = await s.Client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"), version: 4);
+        var old = await s.Client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest("test", "1"), version: 3);
+
+        Assert.Equal([new("group.version", 1, 1)], current.FinalizedFeatures!);
+        Assert.Contains(new SupportedFeature("transaction.version", 0, 0), current.SupportedFeatures!);
+        Assert.Equal([new("group.version", 1, 1)], old.SupportedFeatures!);
+    });
 
     [Fact]
     public Task The_member_of_an_offset_fetch_and_the_types_of_a_list_reach_the_coordinator() => KafkaScenario.RunAsync(async s =>

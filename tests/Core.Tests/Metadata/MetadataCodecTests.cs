@@ -21,6 +21,11 @@ public sealed class MetadataCodecTests
         { """{"v":1,"type":"RestoreTopic","name":"orders","topicId":7,"newName":"Old"}""", new RestoreTopic("orders", 7, "Old") },
         { """{"v":1,"type":"ForgetDeletedTopic","topicId":7}""", new ForgetDeletedTopic(7) },
         {
+            """{"v":1,"type":"UpdateGroupConfig","name":"G","config":{"consumer.heartbeat.interval.ms":null,"""
+                + "\"consumer.session.timeout.ms\":\"50000\"}}",
+            new GroupConfig("G", SessionTimeoutMs: 50_000).ToCommand()
+        },
+        {
             """{"v":1,"type":"SoftDeleteTopic","name":"orders","clusterId":"a","topicId":7,"retires":true,"mirrorVersion":2}""",
             new SoftDeleteTopic("orders", "a", 7, true, 2)
         },

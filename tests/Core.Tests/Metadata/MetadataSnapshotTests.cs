@@ -44,9 +44,9 @@ public sealed class MetadataSnapshotTests
     public void Another_version_is_said_and_not_read()
     {
         var bytes = MetadataSnapshot.Encode(Catalogue.Of(Catalogue.OneOfEach));
-        bytes[0] = 8;
+        bytes[0] = 99;
         Assert.Null(MetadataSnapshot.TryDecode(bytes, out var problem));
-        Assert.Equal("version 8 is unknown", problem);
+        Assert.Equal("version 99 is unknown", problem);
     }
 
     [Fact]

@@ -112,6 +112,19 @@ public sealed class MessageCodecTests
         Assert.Equivalent(response, MessageCodec.ReadAnswer(api, body), strict: true);
     }
 
+    [Theory]
+    [InlineData(2, 7, "0000 00000000 00000000")]
+    [InlineData(3, -1, "0000 01 00000000 01 00 08 02 0267 0000 0001 00")]
+    [InlineData(3, 7, "0000 01 00000000 02 00 08 02 0267 0000 0001 00 01 08 0000000000000007")]
+    public void A_tagged_field_is_sent_in_flexible_versions_unless_it_has_its_default(short version, long epoch, string bytes)
+    {
+        var response = new ApiVersionsResponse(KafkaError.None, [], 0, [new("g", 0, 1)], epoch);
+
+        var written = Written(KafkaApi.Of<ApiVersionsRequest>(), version, response);
+
+        Assert.Equal(bytes.Replace(" ", "", StringComparison.Ordinal), Convert.ToHexString(written));
+    }
+
     [Fact]
     public void Long_records_are_not_copied_into_an_answer()
     {

@@ -13,7 +13,7 @@ namespace Baton.Gateway.Kafka.Admin;
 /// AlterConfigs, versions 0 to 2, and IncrementalAlterConfigs, versions 0 and 1. The first also removes every key that it does not name.
 /// The changes of one resource are made all or not at all.
 /// </summary>
-internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, IOptions<KafkaSettings> settings)
+internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, GroupConfigs groups, IOptions<KafkaSettings> settings)
 {
     private const sbyte Set = 0;
     private const sbyte Delete = 1;
@@ -93,10 +93,12 @@ internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, 
     {
         try
         {
-            return await ConfigResources.CheckAsync(resource.Type, resource.Name, brokers, ct)
-                ?? (resource.Type == ConfigResources.Topic
-                    ? await AlterTopicAsync(resource, validateOnly, ct)
-                    : await CheckBrokerAsync(resource, ct));
+            return await ConfigResources.CheckAsync(resource.Type, resource.Name, brokers, ct) ?? resource.Type switch
+            {
+                ConfigResources.Topic => await AlterTopicAsync(resource, validateOnly, ct),
+                ConfigResources.Group => await AlterGroupAsync(resource, validateOnly, ct),
+                _ => await CheckBrokerAsync(resource, ct),
+            };
         }
         catch (ApiException e)
         {
@@ -132,6 +134,23 @@ internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, 
         }
 
         return AdminResult.Ok;
+    }
+
+    private async Task<AdminResult> AlterGroupAsync(Resource resource, bool validateOnly, CancellationToken ct)
+    {
+        // No config of a group is a list, so the values in force do not matter.
+        var (values, problem) = Resolve(resource, inForce: []);
+        if (problem is not null)
+        {
+            return new(KafkaError.InvalidConfig, problem);
+        }
+
+        foreach (var key in resource.RemovesOthers ? GroupConfig.Keys : [])
+        {
+            values.TryAdd(key, null);
+        }
+
+        return await groups.AlterAsync(resource.Name, values, validateOnly, ct);
     }
 
     private async Task<AdminResult> CheckBrokerAsync(Resource resource, CancellationToken ct)

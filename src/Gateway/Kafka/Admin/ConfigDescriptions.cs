@@ -82,6 +82,14 @@ internal static class ConfigDescriptions
         yield return Of("group.initial.rebalance.delay.ms", s => s.GroupDelayMs, "Metadata:GroupDelayMs");
         yield return Of("group.consumer.session.timeout.ms", s => s.ConsumerSessionTimeoutMs, "Metadata:ConsumerSessionTimeoutMs");
         yield return Of("group.consumer.heartbeat.interval.ms", s => s.ConsumerHeartbeatIntervalMs, "Metadata:ConsumerHeartbeatIntervalMs");
+        yield return Of(
+            "group.consumer.min.session.timeout.ms", s => s.ConsumerMinSessionTimeoutMs, "Metadata:ConsumerMinSessionTimeoutMs");
+        yield return Of(
+            "group.consumer.max.session.timeout.ms", s => s.ConsumerMaxSessionTimeoutMs, "Metadata:ConsumerMaxSessionTimeoutMs");
+        yield return Of(
+            "group.consumer.min.heartbeat.interval.ms", s => s.ConsumerMinHeartbeatIntervalMs, "Metadata:ConsumerMinHeartbeatIntervalMs");
+        yield return Of(
+            "group.consumer.max.heartbeat.interval.ms", s => s.ConsumerMaxHeartbeatIntervalMs, "Metadata:ConsumerMaxHeartbeatIntervalMs");
         yield return Of("transaction.max.timeout.ms", s => s.MaxTransactionTimeoutMs, "Metadata:MaxTransactionTimeoutMs");
         yield return Of("transactional.id.expiration.ms", s => s.TransactionalIdExpirationMs, "Metadata:TransactionalIdExpirationMs");
         yield return Of("producer.id.expiration.ms", s => s.ProducerIdExpirationMs, "Node:ProducerIdExpirationMs");

@@ -5,13 +5,14 @@ using Baton.Kafka;
 
 namespace Baton.Gateway.Kafka.Admin;
 
-/// <summary>The topics and brokers that a request about configs names.</summary>
+/// <summary>The topics, brokers and groups that a request about configs names.</summary>
 internal static class ConfigResources
 {
     public const sbyte Topic = 2;
     public const sbyte Broker = 4;
-
-    private const sbyte Group = 32;
+    public const sbyte BrokerLogger = 8;
+    public const sbyte ClientMetrics = 16;
+    public const sbyte Group = 32;
 
     /// <summary>Each takes a connection to the metadata leader.</summary>
     private const int MaxRunning = 64;
@@ -23,10 +24,8 @@ internal static class ConfigResources
         Broker when name.Length == 0
             || (await brokers.ReadAsync(ct)).All.Any(b => b.NodeId.ToString(CultureInfo.InvariantCulture) == name) => null,
         Broker => new(KafkaError.InvalidRequest, $"There is no broker '{Names.Shown(name)}': give an id that Metadata lists, or none."),
-        Group => new(
-            KafkaError.InvalidRequest,
-            "Groups have no configs: set Metadata:ConsumerSessionTimeoutMs or Metadata:ConsumerHeartbeatIntervalMs on the nodes."),
-        _ => new(KafkaError.InvalidRequest, $"Resource type {type} has no configs: give a topic or a broker."),
+        Group => name.Length > 0 ? null : new(KafkaError.InvalidRequest, "The group name is empty: name a group."),
+        _ => new(KafkaError.InvalidRequest, $"Resource type {type} has no configs: give a topic, a broker or a group."),
     };
 
     /// <summary>The result for each resource, in the request's order. They are handled concurrently.</summary>

@@ -7,8 +7,8 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Admin;
 
-/// <summary>DescribeConfigs, versions 1 to 4, for topics and brokers. Every request reads the metadata leader.</summary>
-internal sealed class DescribeConfigsHandler(Catalogue catalogue, Brokers brokers, IOptions<KafkaSettings> settings)
+/// <summary>DescribeConfigs, versions 1 to 4, for topics, brokers and groups. Every request reads the metadata leader.</summary>
+internal sealed class DescribeConfigsHandler(Catalogue catalogue, Brokers brokers, GroupConfigs groups, IOptions<KafkaSettings> settings)
 {
     public async Task<DescribeConfigsResponse> HandleAsync(DescribeConfigsRequest request, CancellationToken ct) =>
         new(0, await ConfigResources.HandleAsync(request.Resources, (asked, end) => DescribeAsync(asked, request, end), ct));
@@ -32,12 +32,20 @@ internal sealed class DescribeConfigsHandler(Catalogue catalogue, Brokers broker
     {
         try
         {
-            return await ConfigResources.CheckAsync(asked.Type, asked.Name, brokers, ct) is { } problem ? Failed(asked, problem)
-                : asked.Type == ConfigResources.Broker
-                    ? Found(asked, request, ConfigDescriptions.OfBroker(asked.Name, await catalogue.SettingsAsync(ct), settings.Value))
-                : await catalogue.FindAsync(asked.Name, ct) is { } topic
-                    ? Found(asked, request, ConfigDescriptions.OfTopic(topic.View.Config, topic.Defaults))
-                : Failed(asked, AdminResult.UnknownTopic(asked.Name));
+            if (await ConfigResources.CheckAsync(asked.Type, asked.Name, brokers, ct) is { } problem)
+            {
+                return Failed(asked, problem);
+            }
+
+            var configs = asked.Type switch
+            {
+                ConfigResources.Broker => ConfigDescriptions.OfBroker(asked.Name, await catalogue.SettingsAsync(ct), settings.Value),
+                ConfigResources.Group => await groups.DescribeAsync(asked.Name, ct),
+                _ => await catalogue.FindAsync(asked.Name, ct) is { } topic
+                    ? ConfigDescriptions.OfTopic(topic.View.Config, topic.Defaults)
+                    : null,
+            };
+            return configs is null ? Failed(asked, AdminResult.UnknownTopic(asked.Name)) : Found(asked, request, configs);
         }
         catch (ApiException e)
         {

@@ -14,7 +14,7 @@ internal static class RequestAuthor
 {
     private static readonly AsyncLocal<AuthorHeaders?> Flowing = new();
 
-    /// <summary>Null in a request that changes no topic, user or ACL.</summary>
+    /// <summary>Null in a request that changes no topic, group config, user or ACL.</summary>
     public static AuthorHeaders? Current => Flowing.Value;
 
     /// <summary>Sets it for the rest of the calling async method.</summary>

@@ -28,7 +28,7 @@ internal sealed partial class Authorizer
 
             // Clients merge the lists of all brokers.
             ListGroupsRequest => new ListGroupsResponse(0, KafkaError.None, []),
-            DescribeAclsRequest or DescribeUserScramCredentialsRequest or DescribeConfigsRequest =>
+            DescribeAclsRequest or DescribeUserScramCredentialsRequest or DescribeConfigsRequest or ListConfigResourcesRequest =>
                 throw new KafkaFormatException(ClusterDenied, "this cluster is superseded, and serves only the superuser"),
             _ => null,
         };

@@ -85,9 +85,12 @@ internal sealed partial class Authorizer
         t => OnTopic(Alter, t.Name) ? null : new TopicResult(t.Name, TopicDenied, Lacks(Alter)),
         async rest => (await PassAsync<CreatePartitionsResponse>(request with { Topics = rest })).Results));
 
-    private AdminResult? ConfigDenial(AclOperation operation, sbyte type, string name) => type == ConfigResources.Topic
-        ? OnTopic(operation, name) ? null : new AdminResult(TopicDenied, Lacks(operation))
-        : _rights.AllowOnCluster(operation) ? null : new AdminResult(ClusterDenied, Lacks(operation, "the cluster"));
+    private AdminResult? ConfigDenial(AclOperation operation, sbyte type, string name) => type switch
+    {
+        ConfigResources.Topic => OnTopic(operation, name) ? null : new(TopicDenied, Lacks(operation)),
+        ConfigResources.Group => OnGroup(operation, name) ? null : new(GroupDenied, Lacks(operation, "this group")),
+        _ => _rights.AllowOnCluster(operation) ? null : new(ClusterDenied, Lacks(operation, "the cluster")),
+    };
 
     private async Task<DescribeConfigsResponse> DescribeConfigsAsync(DescribeConfigsRequest request) => new(0, await EachAsync(
         request.Resources,

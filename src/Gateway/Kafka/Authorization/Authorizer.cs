@@ -77,6 +77,8 @@ internal sealed partial class Authorizer(KafkaCall call, TopicDirectory topics, 
             await OnClusterAsync(Describe, r, why => new ListPartitionReassignmentsResponse(0, ClusterDenied, why, [])),
         DescribeClientQuotasRequest r =>
             await OnClusterAsync(DescribeConfigs, r, why => new DescribeClientQuotasResponse(0, ClusterDenied, why, null)),
+        ListConfigResourcesRequest r =>
+            await OnClusterAsync(DescribeConfigs, r, _ => new ListConfigResourcesResponse(0, ClusterDenied, [])),
         DescribeAclsRequest r => await OnClusterAsync(Describe, r, why => new DescribeAclsResponse(0, ClusterDenied, why, [])),
         CreateAclsRequest r => await OnClusterAsync(
             Alter, r, why => new CreateAclsResponse(0, [.. r.Creations.Select(_ => new AclCreationResult(ClusterDenied, why))])),

@@ -8,7 +8,7 @@ internal enum State
 {
     None = 0,
 
-    /// <summary>Which topics exist, their partitions and their configs.</summary>
+    /// <summary>Which topics exist, their partitions, and the configs of topics and groups.</summary>
     Topics = 1,
 
     /// <summary>The logs.</summary>
@@ -53,7 +53,7 @@ internal readonly record struct RequestFootprint(State Reads, State Writes = Sta
 
         MetadataRequest { AllowAutoTopicCreation: true, Topics: { } topics } when topics.Any(t => t.Name is { } n && mayBeMissing(n)) =>
             new(State.None, Writes: State.Topics, IsPipelined: true),
-        MetadataRequest or DescribeConfigsRequest or ElectLeadersRequest => new(State.Topics),
+        MetadataRequest or DescribeConfigsRequest or ListConfigResourcesRequest or ElectLeadersRequest => new(State.Topics),
         CreateTopicsRequest or DeleteTopicsRequest or CreatePartitionsRequest or AlterConfigsRequest or IncrementalAlterConfigsRequest =>
             new(State.None, Writes: State.Topics),
 

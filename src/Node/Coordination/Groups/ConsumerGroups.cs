@@ -221,7 +221,9 @@ internal sealed partial class ConsumerGroups(
         var result = Rules(state, withholds: Now < session?.WithholdsUntil).Heartbeat(group, request);
         if (result.Error == GroupError.None)
         {
-            session!.Deadlines.Heard(request.MemberId, Now);
+            var timeouts = TimeoutsOf(state, groupId);
+            session!.Deadlines.Heard(request.MemberId, Now, timeouts.SessionTimeout);
+            result = result with { IntervalMs = timeouts.HeartbeatIntervalMs };
         }
 
         return result;
@@ -234,6 +236,10 @@ internal sealed partial class ConsumerGroups(
             ? GroupCoordination.GenerationAt(TransactionIds.TimeOf(sync.FenceId))
             : 0,
     };
+
+    private GroupTimeouts TimeoutsOf(MetadataState state, string groupId) =>
+        new GroupTimeouts(settings.Value.ConsumerSessionTimeoutMs, settings.Value.ConsumerHeartbeatIntervalMs)
+            .With(state.GroupConfigs.GetValueOrDefault(groupId));
 
     private ModernSession SessionOf(string groupId)
     {
@@ -250,9 +256,11 @@ internal sealed partial class ConsumerGroups(
         }
 
         // A fenced member reads on until its next heartbeat, so the first to rejoin must not get its partitions at once.
-        var followsLoss = Now - present.PromotedAt < SessionTimeout && store.Cached.Mirror?.Promotion?.Mode != PromotionMode.Lossless;
-        var withholdsUntil = followsLoss ? Now + TimeSpan.FromMilliseconds(settings.Value.ConsumerHeartbeatIntervalMs) : TimeSpan.Zero;
-        return present.Modern.GetOrAdd(groupId, new ModernSession(new(SessionTimeout), Now, withholdsUntil));
+        var timeouts = TimeoutsOf(store.Cached, groupId);
+        var followsLoss = Now - present.PromotedAt < timeouts.SessionTimeout
+            && store.Cached.Mirror?.Promotion?.Mode != PromotionMode.Lossless;
+        var withholdsUntil = followsLoss ? Now + TimeSpan.FromMilliseconds(timeouts.HeartbeatIntervalMs) : TimeSpan.Zero;
+        return present.Modern.GetOrAdd(groupId, new ModernSession(new(timeouts.SessionTimeout), Now, withholdsUntil));
     }
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Removed member {Member} from group {Group}: {Reason}")]

@@ -29,7 +29,7 @@ internal sealed partial class ConsumerGroupHeartbeatHandler(
             ? new(GroupError.InvalidRequest, "GroupId must not be empty.")
             : heartbeat.Validate() ?? await coordinator.ConsumerGroups.HeartbeatAsync(request.GroupId, heartbeat, ct);
         Report(request, context, result);
-        var intervalMs = settings.Value.ConsumerHeartbeatIntervalMs;
+        var intervalMs = result.IntervalMs ?? settings.Value.ConsumerHeartbeatIntervalMs;
         return new ConsumerGroupHeartbeatResponse(
             0,
             result.Error.ToKafka(),

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Audit;
 using Baton.Core.Cluster;
+using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
 using Baton.Node.Cluster;
@@ -28,7 +29,7 @@ internal sealed class CommandWriter(
     /// <summary>Writes commands, all or none.</summary>
     /// <param name="commands">The commands.</param>
     /// <param name="producer">Makes a retry get the first response.</param>
-    /// <param name="author">For the audit trail; null if no command changes a topic, user or ACL.</param>
+    /// <param name="author">For the audit trail; null if no command changes a topic, group config, user or ACL.</param>
     /// <param name="ct">Ends the waits, not the write.</param>
     /// <exception cref="ApiException">As <see cref="MetadataStore.WriteAsync"/>; or the control plane does not respond.</exception>
     public async Task<MetadataCommandsResponse> WriteAsync(
@@ -86,6 +87,7 @@ internal sealed class CommandWriter(
             throw unsupported.ToExceptionWithRetryAfter();
         }
 
+        await CheckGroupConfigsAsync([.. commands.OfType<UpdateGroupConfig>()], ct);
         if (placesTopics)
         {
             await newChannels.ThrowIfImpossibleAsync(commands, ct);
@@ -96,5 +98,27 @@ internal sealed class CommandWriter(
         await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
         var deleted = commands.OfType<DeleteTopic>().Select(c => store.Cached.Topics.GetValueOrDefault(c.Name ?? ""));
         await secondary.CheckDeleteAsync([.. deleted.OfType<TopicState>()], ct);
+    }
+
+    private async Task CheckGroupConfigsAsync(List<UpdateGroupConfig> commands, CancellationToken ct)
+    {
+        if (commands.Count == 0)
+        {
+            return;
+        }
+
+        var (state, broker) = (store.Cached, settings.Value.ForBroker(node.Value.ProducerIdExpirationMs));
+        foreach (var command in commands)
+        {
+            if (GroupConfigRules.Check(state.ConfigOfGroup(command.Name), command.Config, broker) is { } problem)
+            {
+                throw new ApiException(ApiErrorCode.InvalidArgument, problem);
+            }
+        }
+
+        if (state.GroupConfigs.IsEmpty && await features.CheckAsync(Feature.GroupConfigs, ct) is { } unsupported)
+        {
+            throw unsupported.ToExceptionWithRetryAfter();
+        }
     }
 }

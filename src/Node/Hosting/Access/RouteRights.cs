@@ -27,6 +27,9 @@ internal static class RouteRights
             user.RequireAsync(state => [RequiredRight.OnTopic(AclOperation.Describe, (string)request.RouteValues["id"]!, state)]),
         [("GET", "/metadata/groups/{id}")] = (user, request) =>
             user.RequireAsync(state => [RequiredRight.OnGroup(AclOperation.Describe, (string)request.RouteValues["id"]!, state)]),
+        [("GET", "/metadata/group-configs/{id}")] = (user, request) =>
+            user.RequireAsync(state => [RequiredRight.OnGroup(AclOperation.DescribeConfigs, (string)request.RouteValues["id"]!, state)]),
+        [("GET", "/metadata/group-configs")] = (user, _) => user.RequireAsync(_ => [RequiredRight.OnCluster(AclOperation.DescribeConfigs)]),
         [("GET", "/metadata/nodes")] = DescribeCluster,
         [("GET", "/metadata/nodes/{id}")] = DescribeCluster,
         [("GET", "/metadata/role")] = DescribeCluster,

@@ -48,6 +48,13 @@ internal static class MetadataEndpoints
             (s, page, rights, a) =>
                 MetadataViews.Groups(s, page.After, page.Max, rights) is var rows ? a with { Groups = rows.Rows, Next = rows.Next } : a,
             (s, id, rights, a) => MetadataViews.Group(s, id, rights) is { } group ? a with { Group = group } : null);
+        Lists(
+            routes,
+            "group-configs",
+            (s, page, _, a) => MetadataViews.GroupConfigs(s, page.After, page.Max) is var rows
+                ? a with { GroupConfigs = rows.Rows, Next = rows.Next }
+                : a,
+            (s, id, _, a) => a with { GroupConfigs = s.GroupConfigs.TryGetValue(id, out var config) ? [config] : [] });
     }
 
     private static void Lists(

@@ -13,8 +13,8 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Hosting.CoordinatorApi;
 
 /// <summary>
-/// Reads of the catalogue: the leader's state, asked for where this node is not the leader; this node's own copy with <c>local=true</c>; or either, from the moment on that it has the LSN of <c>minLsn</c>, so that
-/// whoever has written reads its own write anywhere.
+/// Reads of the catalogue: the leader's state, asked for where this node is not the leader; this node's own copy with <c>local=true</c>; or
+/// either, from the moment on that it has the LSN of <c>minLsn</c>, so that whoever has written reads its own write anywhere.
 /// </summary>
 internal sealed class MetadataReader(
     MetadataCopy copy,
@@ -32,7 +32,8 @@ internal sealed class MetadataReader(
     /// <param name="look">What is asked for, of a state.</param>
     /// <param name="aborted">Ends its waits.</param>
     /// <exception cref="ApiException">Unavailable: the copy does not have it in time, or no leader answers.</exception>
-    public async Task<IResult> ReadAsync(HttpRequest request, Func<MetadataState, MetadataAnswer, MetadataAnswer> look, CancellationToken aborted)
+    public async Task<IResult> ReadAsync(
+        HttpRequest request, Func<MetadataState, MetadataAnswer, MetadataAnswer> look, CancellationToken aborted)
     {
         var isLocal = request.Query["local"].ToString() switch
         {
@@ -47,7 +48,8 @@ internal sealed class MetadataReader(
             return Here(channels.Metadata, look);
         }
 
-        if (minLsn is { } lsn && channels.Find(MetadataChannel.Name) is null && await HaveAsync(lsn, TimeSpan.FromMilliseconds(settings.Value.ReadWaitMs), mustHave: false, aborted))
+        if (minLsn is { } lsn && channels.Find(MetadataChannel.Name) is null
+            && await HaveAsync(lsn, TimeSpan.FromMilliseconds(settings.Value.ReadWaitMs), mustHave: false, aborted))
         {
             return Here(null, look);
         }
@@ -123,7 +125,8 @@ internal sealed class MetadataReader(
             MirroredLsn = led is not null && role.IsSynchronous ? Math.Min(led.Mirror.Secondaries.AckedLsn, state.LastLsn) : null,
         });
         var hasTopics = response.Topic is not null || response.Topics is not null;
-        var broker = response.Topics is null ? null : settings.Value.ForBroker(node.Value.ProducerIdExpirationMs);
-        return Results.Json(hasTopics ? response with { Defaults = policies.Defaults, Broker = broker } : response, BatonJson.Options);
+        var needsSettings = response.Topics is not null || response.GroupConfigs is not null;
+        var broker = needsSettings ? settings.Value.ForBroker(node.Value.ProducerIdExpirationMs) : null;
+        return Results.Json(response with { Defaults = hasTopics ? policies.Defaults : null, Broker = broker }, BatonJson.Options);
     }
 }

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Groups;
 using Baton.Core.Limits;
 using Baton.Core.Metadata;
 using Baton.Edge.Bodies;
@@ -21,6 +22,7 @@ internal static class LimitUsage
         limits.Track(Caps.Topics, () => metadata.State.Topics.Count);
         limits.Track(Caps.Partitions, () => metadata.State.PartitionCount);
         limits.Track(Caps.Nodes, () => metadata.State.Nodes.Count);
+        limits.Track(GroupCaps.Configured, () => metadata.State.GroupConfigs.Count);
         limits.Track(Caps.Users, () => metadata.State.Users.Users.Count);
         limits.Track(Caps.Acls, () => metadata.State.Users.Acls.Count());
 

@@ -8,7 +8,10 @@ internal enum MetadataCommit
     /// <summary>When the log has it. Followers hear of it afterwards, and the answer does not wait for any of them.</summary>
     Wal,
 
-    /// <summary>When the log has it and a majority of the nodes has confirmed it. The older way: it costs a round over the network more, and is kept as the way back and to compare with.</summary>
+    /// <summary>
+    /// When the log has it and a majority of the nodes has confirmed it. The older way: it costs a round over the network more, and is kept
+    /// as the way back and to compare with.
+    /// </summary>
     Quorum,
 }
 
@@ -21,10 +24,16 @@ internal sealed class MetadataSettings
     /// <summary>When a command is answered; see <see cref="MetadataCommit"/>.</summary>
     public MetadataCommit Commit { get; set; } = MetadataCommit.Wal;
 
-    /// <summary>Milliseconds that a command waits for a majority with <see cref="MetadataCommit.Quorum"/>; then it is answered 503, although the log has it.</summary>
+    /// <summary>
+    /// Milliseconds that a command waits for a majority with <see cref="MetadataCommit.Quorum"/>; then it is answered 503, although the log
+    /// has it.
+    /// </summary>
     public int QuorumTimeoutMs { get; set; } = 5_000;
 
-    /// <summary>Milliseconds that a request waits for a metadata leader that answers. Longer sits out longer failovers; whoever asks must wait at least as long.</summary>
+    /// <summary>
+    /// Milliseconds that a request waits for a metadata leader that answers. Longer sits out longer failovers; whoever asks must wait at
+    /// least as long.
+    /// </summary>
     public int ForwardTimeoutMs { get; set; } = 10_000;
 
     /// <summary>Milliseconds that a read with <c>minLsn</c> waits for this node's own copy before it is forwarded to the leader.</summary>
@@ -36,7 +45,9 @@ internal sealed class MetadataSettings
     /// <summary>Partitions of a topic whose creation does not say how many.</summary>
     public int DefaultPartitions { get; set; } = 1;
 
-    /// <summary>Copies of each partition of a topic whose creation does not say how many; as many as there are live nodes where these are fewer.</summary>
+    /// <summary>
+    /// Copies of each partition of a topic whose creation does not say how many; as many as there are live nodes where these are fewer.
+    /// </summary>
     public int DefaultReplicationFactor { get; set; } = 3;
 
     /// <summary>Seconds between two comparisons of a follower's state with the leader's.</summary>
@@ -64,6 +75,18 @@ internal sealed class MetadataSettings
     /// </summary>
     public int ConsumerHeartbeatIntervalMs { get; set; } = BrokerSettings.Standard.ConsumerHeartbeatIntervalMs;
 
+    /// <summary>Kafka's <c>group.consumer.min.session.timeout.ms</c>: the lowest that a group's config may have.</summary>
+    public int ConsumerMinSessionTimeoutMs { get; set; } = BrokerSettings.Standard.ConsumerMinSessionTimeoutMs;
+
+    /// <summary>Kafka's <c>group.consumer.max.session.timeout.ms</c>.</summary>
+    public int ConsumerMaxSessionTimeoutMs { get; set; } = BrokerSettings.Standard.ConsumerMaxSessionTimeoutMs;
+
+    /// <summary>Kafka's <c>group.consumer.min.heartbeat.interval.ms</c>: the lowest that a group's config may have.</summary>
+    public int ConsumerMinHeartbeatIntervalMs { get; set; } = BrokerSettings.Standard.ConsumerMinHeartbeatIntervalMs;
+
+    /// <summary>Kafka's <c>group.consumer.max.heartbeat.interval.ms</c>.</summary>
+    public int ConsumerMaxHeartbeatIntervalMs { get; set; } = BrokerSettings.Standard.ConsumerMaxHeartbeatIntervalMs;
+
     /// <summary>
     /// Kafka's <c>offsets.retention.minutes</c>: a group is deleted this long after its last member and its last commit. By default that is
     /// never, because a consumer that comes back without offsets skips or repeats messages.
@@ -85,6 +108,12 @@ internal sealed class MetadataSettings
     {
         ConsumerSessionTimeoutMs = ConsumerSessionTimeoutMs,
         ConsumerHeartbeatIntervalMs = ConsumerHeartbeatIntervalMs,
+
+        // Kafka does not start with a value outside its bounds. Here the bounds give way, since 0.4.0 had the values without them.
+        ConsumerMinSessionTimeoutMs = Math.Min(ConsumerMinSessionTimeoutMs, ConsumerSessionTimeoutMs),
+        ConsumerMaxSessionTimeoutMs = Math.Max(ConsumerMaxSessionTimeoutMs, ConsumerSessionTimeoutMs),
+        ConsumerMinHeartbeatIntervalMs = Math.Min(ConsumerMinHeartbeatIntervalMs, ConsumerHeartbeatIntervalMs),
+        ConsumerMaxHeartbeatIntervalMs = Math.Max(ConsumerMaxHeartbeatIntervalMs, ConsumerHeartbeatIntervalMs),
     };
 
     /// <summary>Throws when a value makes no sense.</summary>
@@ -102,6 +131,10 @@ internal sealed class MetadataSettings
         Check(nameof(GroupMaxSize), GroupMaxSize, 1, Core.Groups.GroupCaps.MaxMembers);
         Check(nameof(ConsumerSessionTimeoutMs), ConsumerSessionTimeoutMs, 1_000, 1_800_000);
         Check(nameof(ConsumerHeartbeatIntervalMs), ConsumerHeartbeatIntervalMs, 100, ConsumerSessionTimeoutMs - 1);
+        Check(nameof(ConsumerMinSessionTimeoutMs), ConsumerMinSessionTimeoutMs, 1_000, 1_800_000);
+        Check(nameof(ConsumerMaxSessionTimeoutMs), ConsumerMaxSessionTimeoutMs, ConsumerMinSessionTimeoutMs, 1_800_000);
+        Check(nameof(ConsumerMinHeartbeatIntervalMs), ConsumerMinHeartbeatIntervalMs, 100, 1_800_000);
+        Check(nameof(ConsumerMaxHeartbeatIntervalMs), ConsumerMaxHeartbeatIntervalMs, ConsumerMinHeartbeatIntervalMs, 1_800_000);
         Check(nameof(OffsetsRetentionMinutes), OffsetsRetentionMinutes, 1, int.MaxValue);
         Check(nameof(TransactionalIdExpirationMs), TransactionalIdExpirationMs, 1_000, int.MaxValue);
         Check(nameof(MaxTransactionTimeoutMs), MaxTransactionTimeoutMs, 1_000, 86_400_000);

@@ -1,0 +1,49 @@
+using System.Globalization;
+using Baton.Core.Api;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Kafka.Topics;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>
+/// ListConfigResources, versions 0 and 1. It is how <c>kafka-configs</c> finds the configs of a group that does not exist. Baton has no
+/// broker loggers and no client metrics subscriptions, so it lists none.
+/// </summary>
+internal sealed class ListConfigResourcesHandler(TopicDirectory topics, Brokers brokers, GroupConfigs groups)
+{
+    private static readonly sbyte[] Known =
+        [ConfigResources.Group, ConfigResources.ClientMetrics, ConfigResources.BrokerLogger, ConfigResources.Broker, ConfigResources.Topic];
+
+    public async Task<ListConfigResourcesResponse> HandleAsync(ListConfigResourcesRequest request, short version, CancellationToken ct)
+    {
+        if (request.Types.Except(Known).Any())
+        {
+            return new(0, KafkaError.UnsupportedVersion, []);
+        }
+
+        var resources = new List<ListedConfigResource>();
+        try
+        {
+            foreach (var type in Known.Where(t => version > 0 && (request.Types.Count == 0 || request.Types.Contains(t))))
+            {
+                resources.AddRange((await NamesAsync(type, ct)).Select(name => new ListedConfigResource(name, type)));
+            }
+        }
+        catch (ApiException e)
+        {
+            return new(0, e.ToKafka(), []);
+        }
+
+        return new(0, KafkaError.None, resources);
+    }
+
+    private async Task<IEnumerable<string>> NamesAsync(sbyte type, CancellationToken ct) => type switch
+    {
+        ConfigResources.Group => await groups.ListAsync(ct),
+        ConfigResources.Broker => (await brokers.ReadAsync(ct)).All.Select(b => b.NodeId.ToString(CultureInfo.InvariantCulture)),
+        ConfigResources.Topic => (await topics.AllAsync(ct)).Select(topic => topic.Name),
+        _ => [],
+    };
+}
