@@ -1910,13 +1910,14 @@ paths:
         - {name: clientId, in: query, description: The Kafka client id., schema: {type: string}}
         - {name: clientHost, in: query, description: The client's address., schema: {type: string}}
         - {name: version, in: query, description: The API version of the client's request., schema: {type: integer, minimum: 0}}
+        - {$ref: '#/components/parameters/producer'}
       requestBody:
-        description: Kafka's request, in the highest version served.
+        description: Kafka's request, in version 7.
         required: true
         content: {application/octet-stream: {}}
       responses:
         '200':
-          description: Kafka's response, in the highest version served.
+          description: Kafka's response, in version 7. Members without a leader tell the member to lead and to skip the assignment.
           content: {application/octet-stream: {}}
         default: {$ref: '#/components/responses/Problem'}
 
@@ -2002,7 +2003,7 @@ paths:
       tags: [catalogue]
       security: [clientSecret: []]
       requestBody:
-        description: Kafka's request, in the highest version served.
+        description: Kafka's request, in version 4.
         required: true
         content: {application/octet-stream: {}}
       responses:
@@ -3484,6 +3485,7 @@ components:
         offset: {type: integer, format: int64}
         note: {type: string}
         at: {type: string, format: date-time}
+        kafkaOffset: {type: integer, format: int64, description: 'What a Kafka client has committed, if no LSN stands for it, such as -2.'}
     GroupView:
       description: A consumer group.
       type: object

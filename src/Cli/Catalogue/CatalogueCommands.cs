@@ -77,7 +77,7 @@ internal static class CatalogueCommands
             table.AddRow(
                 Printable.Cell(offset.Topic),
                 Lines.Number(offset.Partition),
-                Lines.Number(offset.Offset),
+                Lines.Number(offset.KafkaOffset ?? offset.Offset),
                 InWords.Time(offset.At),
                 Printable.Cell(offset.Note ?? ""));
         }

@@ -142,4 +142,8 @@ public sealed record GroupView(
 }
 
 /// <summary>Where a group goes on reading a partition.</summary>
-public sealed record GroupOffsetView(string Topic, int Partition, long Offset, string? Note, DateTimeOffset At);
+public sealed record GroupOffsetView(string Topic, int Partition, long Offset, string? Note, DateTimeOffset At)
+{
+    /// <summary>What a Kafka client has committed, if no LSN stands for it: −2, for example.</summary>
+    public long? KafkaOffset { get; init; }
+}

@@ -14,6 +14,9 @@ public sealed record GroupFailure(GroupError Error, string Cause, string Fix, Li
 /// <content>What keeps a group from forming.</content>
 public sealed partial class GroupCoordination
 {
+    /// <summary>Pending ids take no place in the group, so they have a bound of their own.</summary>
+    private const int PendingIdsPerMember = 2;
+
     /// <summary>A rejected Java consumer exits, and Kubernetes waits up to this long before it starts it again.</summary>
     private static readonly TimeSpan FailureLifetime = TimeSpan.FromMinutes(5);
 
@@ -52,7 +55,8 @@ public sealed partial class GroupCoordination
             return null;
         }
 
-        var awaited = _members.Values.FirstOrDefault(m => State == GroupState.PreparingRebalance ? !m.Joins : m.Id == Leader);
+        var awaited = _members.Values.FirstOrDefault(
+            m => State == GroupState.PreparingRebalance ? m.Waits == Waiting.None : m.Id == Leader);
         return new GroupFailure(
             GroupError.RebalanceInProgress,
             $"has been rebalancing for {(long)(now - _rebalanceBegan.At).TotalSeconds} s, since generation {_rebalanceBegan.Generation}, "
@@ -71,7 +75,7 @@ public sealed partial class GroupCoordination
         return failure.Error;
     }
 
-    private GroupFailure? CheckJoin(GroupJoin join, TimeSpan now)
+    private GroupFailure? CheckJoin(GroupJoin join, Member? known, TimeSpan now)
     {
         if (join.SessionTimeout < GroupLimits.MinSession || join.SessionTimeout > GroupLimits.MaxSession)
         {
@@ -82,9 +86,8 @@ public sealed partial class GroupCoordination
                 join.SessionTimeout > GroupLimits.MaxSession ? GroupCaps.SessionTimeout : null);
         }
 
-        var others = _members.Values.Where(m => m.Id != join.MemberId && (join.InstanceId is null || m.InstanceId != join.InstanceId))
-            .ToArray();
-        if (join.ProtocolType.Length == 0 || (others.Length > 0 && join.ProtocolType != ProtocolType)
+        var others = _members.Values.Where(m => m != known).ToArray();
+        if (join.ProtocolType.Length == 0 || (Count > 0 && join.ProtocolType != ProtocolType)
             || !join.Protocols.Any(p => Array.TrueForAll(others, o => o.Join.Protocols.Any(q => q.Name == p.Name))))
         {
             return new GroupFailure(
@@ -93,12 +96,27 @@ public sealed partial class GroupCoordination
                 "Give all consumers of the group a common partition.assignment.strategy, or give this one another group.id.");
         }
 
-        var isNew = join.MemberId.Length == 0 && others.Length == _members.Count;
-        var exceeded = isNew && _members.Count + _promised.Count >= limits.MaxMembers ? GroupCaps.Members(limits.MaxMembers)
+        var exceeded = !HasRoom(join, known) ? GroupCaps.Members(limits.MaxMembers)
             : others.Sum(o => o.MetadataBytes) + Member.BytesOf(join) > GroupCaps.MetadataBytes.Max ? GroupCaps.MetadataBytes
             : null;
         return exceeded is { } limit
             ? new(GroupError.GroupMaxSizeReached, $"rejects {Shown(join)} at the limit {limit.Name} of {limit.Max}", limit.Fix, limit)
             : _rejecting is var (failure, until) && now < until ? failure : null;
+    }
+
+    private bool HasRoom(GroupJoin join, Member? known)
+    {
+        if (known is null && join.MemberId.Length == 0 && _pendingIds.Count >= PendingIdsPerMember * limits.MaxMembers)
+        {
+            return false;
+        }
+
+        // In a rebalance the first to join get the places, since some members may be dead.
+        if (State == GroupState.PreparingRebalance)
+        {
+            return known?.Waits == Waiting.ForMembers || _members.Values.Count(m => m.Waits == Waiting.ForMembers) < limits.MaxMembers;
+        }
+
+        return known is not null || Count < limits.MaxMembers;
     }
 }

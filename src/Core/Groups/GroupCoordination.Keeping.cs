@@ -13,18 +13,18 @@ public sealed partial class GroupCoordination
     /// again.
     /// </summary>
     public (long Change, GroupMembership Membership)? ToKeep =>
-        _changes == _kept || State == GroupState.PreparingRebalance || (State == GroupState.CompletingRebalance && !_isShared)
+        _changes == _kept || State == GroupState.PreparingRebalance || (State == GroupState.CompletingRebalance && !_isAssigned)
             ? null
             : (_changes, Membership());
 
     /// <summary>
-    /// A group that the catalogue has kept. Its members have their whole session timeout from now on: nobody knows what they said to the
-    /// coordinator before. With <paramref name="firstSession"/>, a new member waits at most that long for their first heartbeat.
+    /// A stored group. Its members have a whole session timeout from <paramref name="now"/> on, since their last heartbeats are not
+    /// known. With <paramref name="firstSession"/>, a new member waits at most that long for their first heartbeat.
     /// </summary>
     public static GroupCoordination Restore(
         string groupId, GroupLimits limits, GroupMembership? kept, TimeSpan now, TimeSpan? firstSession = null)
     {
-        var group = new GroupCoordination(groupId, limits);
+        var group = new GroupCoordination(groupId, limits) { _firstSession = firstSession };
         if (kept is null)
         {
             return group;
@@ -44,25 +44,31 @@ public sealed partial class GroupCoordination
                 kept.ProtocolType ?? "",
                 [.. member.Protocols.Select(p => new GroupProtocol(p.Name, p.Metadata))],
                 KnowsItsId: true);
-            var restored = new Member(member.MemberId, join, now) { Assignment = member.Assignment, FirstSession = firstSession };
+            var restored = new Member(member.MemberId, join, now) { Assignment = member.Assignment, IsRestored = true };
             group._members.Add(member.MemberId, restored);
         }
 
         group.State = group._members.Count == 0 ? GroupState.Empty : GroupState.Stable;
+        if (group.Count > limits.MaxMembers)
+        {
+            // The limit was lowered. The members can commit before the last to join are rejected.
+            group.Prepare(now);
+        }
+
         return group;
     }
 
     /// <summary>The catalogue has <paramref name="change"/>, as <see cref="ToKeep"/> gave it.</summary>
-    public void Kept(long change)
+    public void Kept(long change, TimeSpan now)
     {
         _kept = Math.Max(_kept, change);
         _failed = _failed?.Failure.Error == GroupError.RebalanceInProgress ? null : _failed;
-        if (_kept == _changes)
+        foreach (var member in _members.Values.Where(m => m.Waits == Waiting.ForStoredId && m.Change <= change))
         {
-            AnswerReturned();
+            Respond(member, ReturnResponse(member, member.Join), now);
         }
 
-        if (State != GroupState.CompletingRebalance || !_isShared || _kept < _changes)
+        if (State != GroupState.CompletingRebalance || !_isAssigned || _kept < _changes)
         {
             return;
         }
@@ -70,10 +76,9 @@ public sealed partial class GroupCoordination
         // A member that was rejected during this rebalance is still outside.
         (State, _failed) = (GroupState.Stable, _failed?.At >= _rebalanceBegan.At && _rejecting is null ? _failed : null);
         _rejecting = null;
-        foreach (var member in _members.Values.Where(m => m.Syncs))
+        foreach (var member in _members.Values.Where(m => m.Waits == Waiting.ForAssignment))
         {
-            member.Syncs = false;
-            _synced.Add((member.Id, Share(member)));
+            Respond(member, SyncResponse(member), now);
         }
     }
 
@@ -108,13 +113,8 @@ public sealed partial class GroupCoordination
     private static byte[] ArrayOf(ReadOnlyMemory<byte> bytes) =>
         MemoryMarshal.TryGetArray(bytes, out var part) && part.Array is { } array && array.Length == part.Count ? array : bytes.ToArray();
 
-    private void AnswerReturned()
-    {
-        _joined.AddRange(_returned);
-        _returned.Clear();
-    }
-
-    private GroupMembership Membership() => new(
+    /// <summary>The group as it is now, which may not be persisted yet.</summary>
+    public GroupMembership Membership() => new(
         Generation,
         ProtocolType,
         Protocol,

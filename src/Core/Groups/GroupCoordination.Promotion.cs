@@ -10,6 +10,9 @@ public sealed partial class GroupCoordination
 
     private int _lowestGeneration;
 
+    /// <summary>Set if the members were mirrored: how long a new member waits for one that has not been heard.</summary>
+    private TimeSpan? _firstSession;
+
     /// <summary>The lowest generation or epoch that <see cref="RequireGenerationSince"/> accepts.</summary>
     public static int GenerationAt(DateTimeOffset time) => (int)(time - GenerationZero).TotalSeconds;
 
@@ -35,12 +38,19 @@ public sealed partial class GroupCoordination
     // Until that happens a silent member may just be slow to find this cluster.
     private void ShortenFirstSessions(TimeSpan now)
     {
-        foreach (var member in _members.Values)
+        foreach (var member in _members.Values.Where(m => m.IsRestored))
         {
-            if (now + member.FirstSession is { } end && end < member.ExpiresAt)
+            if (now + _firstSession is { } end && end < member.SessionEnds)
             {
-                member.Heard = end - member.Join.SessionTimeout;
+                member.SessionEnds = end;
             }
         }
     }
+
+    /// <summary>
+    /// Whether an unknown id may be newer than the stored one of its instance. Fencing it would end the only process that runs. An id that
+    /// is given out in a rebalance is stored only with the assignment, and a secondary may lack any.
+    /// </summary>
+    private bool MayHaveReplaced(Member stored, int? generation) =>
+        generation > Generation || (stored.IsRestored && (generation is null || _firstSession is not null));
 }

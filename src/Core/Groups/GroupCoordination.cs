@@ -3,235 +3,201 @@ using Baton.Core.Metadata;
 namespace Baton.Core.Groups;
 
 /// <summary>
-/// The members of one group and how they share partitions: the rules of Kafka's classic protocol, without I/O and clock. Not thread-safe.
+/// One group of Kafka's classic protocol, without I/O and clock. Not thread-safe. docs/internals/consumer-groups.md has its rules as a
+/// table of states and events, and the reason for each difference from Kafka.
 /// <para>
-/// A join waits until all members have joined, or their time is over. Then a generation begins: the leader hears of all members and brings
-/// everybody's share; when the catalogue has it (<see cref="ToKeep"/>, then <see cref="Kept"/>), all get theirs. So a new coordinator
-/// finds the group as its members know it, and they notice nothing.
+/// JoinGroup waits until all members have joined, or the rebalance timeout has passed. Then a generation begins, and its leader sends the
+/// assignment. The members get it when it is persisted (<see cref="ToKeep"/>, then <see cref="Kept"/>). So a new coordinator finds the
+/// group as its members know it.
 /// </para>
-/// <code>
-/// state                 a member joins, leaves, dies       a heartbeat     ends when
-/// Empty                 → PreparingRebalance               25
-/// PreparingRebalance    is waited for no longer            27              all have joined, or who has not is dropped
-/// CompletingRebalance   → PreparingRebalance               0               the leader has shared, and the catalogue has it
-/// Stable                → PreparingRebalance               0
-/// </code>
-/// <para>Answers that were waited for are in <see cref="TakeJoined"/> and <see cref="TakeSynced"/> after every call.</para>
+/// <para>
+/// After every call, the caller sends the responses in <see cref="TakeJoined"/> and <see cref="TakeSynced"/>, persists
+/// <see cref="ToKeep"/>, and sets its timer to <see cref="NextTick"/>.
+/// </para>
 /// </summary>
 public sealed partial class GroupCoordination(string groupId, GroupLimits limits)
 {
     private readonly Dictionary<string, Member> _members = new(StringComparer.Ordinal);
-    private readonly Dictionary<string, TimeSpan> _promised = new(StringComparer.Ordinal);
+
+    /// <summary>Ids that were given out with MEMBER_ID_REQUIRED, and when each expires.</summary>
+    private readonly Dictionary<string, TimeSpan> _pendingIds = new(StringComparer.Ordinal);
     private readonly List<GroupJoined> _joined = [];
     private readonly List<(string MemberId, GroupSynced Answer)> _synced = [];
-
-    /// <summary>Answers to static members that are back, until the catalogue has their ids: the next coordinator fences others.</summary>
-    private readonly List<GroupJoined> _returned = [];
-    private TimeSpan _joinBy;
-    private TimeSpan _joinFrom;
     private long _changes;
     private long _kept;
-    private bool _isShared;
+
+    /// <summary>The leader has sent the assignment of this generation.</summary>
+    private bool _isAssigned;
 
     /// <summary>The group.</summary>
     public string GroupId { get; } = groupId;
 
-    /// <summary>Where its members are in sharing.</summary>
+    /// <summary>Its state.</summary>
     public GroupState State { get; private set; } = GroupState.Empty;
 
-    /// <summary>Rises with each sharing.</summary>
+    /// <summary>Rises with each rebalance.</summary>
     public int Generation { get; private set; }
 
     /// <summary>What kind of group it is; null before the first member.</summary>
     public string? ProtocolType { get; private set; }
 
-    /// <summary>How is shared.</summary>
+    /// <summary>The protocol that the members have selected, such as an assignor.</summary>
     public string? Protocol { get; private set; }
 
-    /// <summary>Who shares.</summary>
+    /// <summary>The member that computes the assignment.</summary>
     public string? Leader { get; private set; }
 
     /// <summary>How many members there are.</summary>
     public int Count => _members.Count;
-
-    /// <summary>What the members have said of themselves, in each way to share.</summary>
-    public IEnumerable<GroupProtocol> Offers => _members.Values.SelectMany(m => m.Join.Protocols);
-
-    private TimeSpan JoiningEnds => _joinFrom > TimeSpan.Zero ? _joinFrom : _joinBy;
 
     /// <summary>When <see cref="Tick"/> has something to do at the earliest; null while nothing ends by itself.</summary>
     public TimeSpan? NextTick
     {
         get
         {
-            TimeSpan? next = State == GroupState.PreparingRebalance ? JoiningEnds : null;
-            foreach (var member in _members.Values.Where(m => !m.Joins))
+            TimeSpan? next = State == GroupState.PreparingRebalance ? _delayEnds ?? _joinBy : null;
+            foreach (var member in _members.Values)
             {
-                next = next is { } at && at < member.ExpiresAt ? at : member.ExpiresAt;
+                next = Earlier(next, DeadlineOf(member));
             }
 
-            foreach (var until in _promised.Values)
+            foreach (var until in _pendingIds.Values)
             {
-                next = next is { } at && at < until ? at : until;
+                next = Earlier(next, until);
             }
 
             return next;
         }
     }
 
-    /// <summary>A member joins. Null: its answer comes with those of the others.</summary>
-    /// <param name="join">What it says.</param>
-    /// <param name="newId">An id that no member ever had, for a new one.</param>
-    /// <param name="now">The present.</param>
-    public GroupJoined? Join(GroupJoin join, string newId, TimeSpan now)
-    {
-        ArgumentNullException.ThrowIfNull(join);
-        if (GroupId.Length == 0)
-        {
-            return new GroupJoined(GroupError.InvalidGroupId, join.MemberId);
-        }
-
-        if (CheckJoin(join, now) is { } failure)
-        {
-            _promised.Remove(join.MemberId);
-            CompleteIfAllJoined(now);
-            return new GroupJoined(Fail(failure, now), join.MemberId);
-        }
-
-        var known = join.InstanceId is null
-            ? null
-            : _members.Values.FirstOrDefault(m => string.Equals(m.InstanceId, join.InstanceId, StringComparison.Ordinal));
-        if (join.MemberId.Length == 0)
-        {
-            return known is null ? JoinAnew(join, newId, now) : Return(known, join, newId, now);
-        }
-
-        if (_promised.Remove(join.MemberId))
-        {
-            return Enter(new Member(join.MemberId, join, now), now);
-        }
-
-        if (known is not null && known.Id != join.MemberId)
-        {
-            return new GroupJoined(GroupError.FencedInstanceId, join.MemberId);
-        }
-
-        return _members.TryGetValue(join.MemberId, out var member)
-            ? JoinAgain(member, join, now)
-            : new GroupJoined(GroupError.UnknownMember, join.MemberId);
-    }
-
-    /// <summary>A member asks for its share. Null: its answer comes when the leader has shared.</summary>
+    /// <summary>SyncGroup. Null: the response comes when the leader's assignment is persisted.</summary>
     public GroupSynced? Sync(GroupSync sync, TimeSpan now)
     {
         ArgumentNullException.ThrowIfNull(sync);
-        var error = Find(sync.MemberId, sync.InstanceId, sync.Generation, now, out var member);
-        if (error == GroupError.None
-            && ((sync.ProtocolType is { } type && type != ProtocolType) || (sync.Protocol is { } protocol && protocol != Protocol)))
+        var error = Validate(sync.MemberId, sync.InstanceId, sync.Generation);
+        if (error != GroupError.None)
         {
-            error = GroupError.InconsistentProtocol;
+            return new GroupSynced(error);
         }
 
-        if (error != GroupError.None || State == GroupState.PreparingRebalance)
+        if ((sync.ProtocolType is { } type && type != ProtocolType) || (sync.Protocol is { } protocol && protocol != Protocol))
         {
-            return new GroupSynced(error == GroupError.None ? GroupError.RebalanceInProgress : error);
+            return new GroupSynced(GroupError.InconsistentProtocol);
         }
 
-        if (State == GroupState.Stable)
+        var member = _members[sync.MemberId];
+        member.Heard(now);
+        member.OwesSync = false;
+        if (State != GroupState.CompletingRebalance)
         {
-            return Share(member!);
+            return State == GroupState.Stable ? SyncResponse(member) : new GroupSynced(GroupError.RebalanceInProgress);
         }
 
-        member!.Syncs = true;
-        if (member.Id == Leader && !_isShared)
+        member.Waits = Waiting.ForAssignment;
+        if (member.Id == Leader && !_isAssigned)
         {
             foreach (var one in _members.Values)
             {
-                one.Assignment = sync.Assignments.TryGetValue(one.Id, out var share) ? share : default;
+                one.Assignment = sync.Assignments.GetValueOrDefault(one.Id);
             }
 
-            _isShared = true;
+            _isAssigned = true;
             _changes++;
         }
 
         return null;
     }
 
-    /// <summary>A member says that it lives, and hears whether the partitions are being shared anew.</summary>
+    /// <summary>Heartbeat. Its response tells the member of a rebalance.</summary>
     public GroupError Heartbeat(string memberId, string? instanceId, int generation, TimeSpan now)
     {
-        var error = Find(memberId, instanceId, generation, now, out _);
-        return error == GroupError.None && State == GroupState.PreparingRebalance ? GroupError.RebalanceInProgress : error;
+        var error = Validate(memberId, instanceId, generation);
+        if (error != GroupError.None)
+        {
+            return error;
+        }
+
+        _members[memberId].Heard(now);
+        return State == GroupState.PreparingRebalance ? GroupError.RebalanceInProgress : GroupError.None;
     }
 
-    /// <summary>A member leaves: what it had is shared among the others at once.</summary>
-    /// <param name="memberId">Its id; may be empty with an instance id, for who takes a static member out.</param>
-    /// <param name="instanceId">Its instance id.</param>
-    /// <param name="now">The present.</param>
-    public GroupError Leave(string memberId, string? instanceId, TimeSpan now)
+    /// <summary>LeaveGroup for one member.</summary>
+    public GroupError Leave(string memberId, string? instanceId, TimeSpan now) => Leave([(memberId, instanceId)], now)[0];
+
+    /// <summary>LeaveGroup. One rebalance follows for all. An admin names a static member by its instance id alone.</summary>
+    /// <returns>The result for each member.</returns>
+    public IReadOnlyList<GroupError> Leave(IEnumerable<(string MemberId, string? InstanceId)> members, TimeSpan now)
     {
-        ArgumentNullException.ThrowIfNull(memberId);
-        if (_promised.Remove(memberId))
+        var before = Count;
+        var results = members.Select(m => RemoveLeaving(m.MemberId, m.InstanceId)).ToList();
+        if (Count < before)
         {
-            CompleteIfAllJoined(now);
-            return GroupError.None;
-        }
-
-        var member = instanceId is null
-            ? _members.GetValueOrDefault(memberId)
-            : _members.Values.FirstOrDefault(m => m.InstanceId == instanceId);
-        if (member is null)
-        {
-            return GroupError.UnknownMember;
-        }
-
-        if (memberId.Length > 0 && member.Id != memberId)
-        {
-            return GroupError.FencedInstanceId;
-        }
-
-        Drop(member, now);
-        return GroupError.None;
-    }
-
-    /// <summary>
-    /// Whether offsets may be committed. Without a member and a generation they may be while nobody shares: so do those who choose
-    /// partitions themselves.
-    /// </summary>
-    public GroupError CheckCommit(string memberId, string? instanceId, int generation, TimeSpan now)
-    {
-        ArgumentNullException.ThrowIfNull(memberId);
-        if (generation < 0 && (_members.Count == 0 || (memberId.Length == 0 && instanceId is null)))
-        {
-            return _members.Count == 0 ? GroupError.None : GroupError.UnknownMember;
-        }
-
-        var error = Find(memberId, instanceId, generation, now, out _);
-        return error == GroupError.None && State == GroupState.CompletingRebalance ? GroupError.RebalanceInProgress : error;
-    }
-
-    /// <summary>Ends what has waited for long enough, and drops members that are silent.</summary>
-    public void Tick(TimeSpan now)
-    {
-        foreach (var id in _promised.Where(p => p.Value <= now).Select(p => p.Key).ToArray())
-        {
-            _promised.Remove(id);
-        }
-
-        foreach (var member in _members.Values.Where(m => !m.Joins && m.ExpiresAt <= now).ToArray())
-        {
-            Drop(member, now);
-        }
-
-        if (State == GroupState.PreparingRebalance && now >= JoiningEnds)
-        {
-            Complete(now);
+            Prepare(now);
         }
 
         CompleteIfAllJoined(now);
+        return results;
     }
 
-    /// <summary>Answers to joins that had waited, each once.</summary>
+    /// <summary>
+    /// Whether offsets may be committed. A client without a generation, which chooses its partitions itself, may commit to an empty group.
+    /// </summary>
+    public GroupError CheckCommit(string memberId, string? instanceId, int generation, TimeSpan now, bool isTransactional = false)
+    {
+        if (generation < 0 && State == GroupState.Empty)
+        {
+            return GroupError.None;
+        }
+
+        var error = Validate(memberId, instanceId, generation);
+
+        // A producer sends a transactional commit. It proves nothing about the consumer, and may precede the consumer's assignment.
+        if (error != GroupError.None || isTransactional)
+        {
+            return error;
+        }
+
+        if (State == GroupState.CompletingRebalance)
+        {
+            return GroupError.RebalanceInProgress;
+        }
+
+        _members[memberId].Heard(now);
+        return GroupError.None;
+    }
+
+    /// <summary>DeleteGroups: forgets the pending member ids of an empty group. The caller deletes what is stored.</summary>
+    public GroupError Delete()
+    {
+        if (State != GroupState.Empty)
+        {
+            return GroupError.NonEmptyGroup;
+        }
+
+        _pendingIds.Clear();
+        return GroupError.None;
+    }
+
+    /// <summary>Removes the members whose time is up, and ends a wait that has lasted long enough.</summary>
+    public void Tick(TimeSpan now)
+    {
+        foreach (var id in _pendingIds.Where(p => p.Value <= now).Select(p => p.Key).ToArray())
+        {
+            _pendingIds.Remove(id);
+        }
+
+        var expired = _members.Values.Where(m => DeadlineOf(m) <= now).ToList();
+        expired.ForEach(member => Remove(member, GroupError.UnknownMember));
+        if (expired.Count > 0)
+        {
+            Prepare(now);
+        }
+
+        CompleteIfDue(now);
+        CompleteIfAllJoined(now);
+    }
+
+    /// <summary>Responses to JoinGroup requests that had waited, each once.</summary>
     public IReadOnlyList<GroupJoined> TakeJoined()
     {
         GroupJoined[] taken = [.. _joined];
@@ -239,7 +205,7 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
         return taken;
     }
 
-    /// <summary>Answers to those who had asked for their shares, each once.</summary>
+    /// <summary>Responses to SyncGroup requests that had waited, each once.</summary>
     public IReadOnlyList<(string MemberId, GroupSynced Answer)> TakeSynced()
     {
         (string, GroupSynced)[] taken = [.. _synced];
@@ -247,210 +213,73 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
         return taken;
     }
 
-    private GroupJoined? JoinAnew(GroupJoin join, string newId, TimeSpan now)
+    private static TimeSpan? Earlier(TimeSpan? a, TimeSpan? b) => a is null || b < a ? b : a;
+
+    private TimeSpan? DeadlineOf(Member member) => Earlier(member.ExpiresAt, member.OwesSync ? _syncBy : null);
+
+    private GroupSynced SyncResponse(Member member) => new(GroupError.None, member.Assignment, ProtocolType, Protocol);
+
+    private Member? FindInstance(string? instanceId) =>
+        instanceId is null ? null : _members.Values.FirstOrDefault(m => m.InstanceId == instanceId);
+
+    /// <summary>Whether a request is of a present member. Only JoinGroup has no generation.</summary>
+    private GroupError Validate(string memberId, string? instanceId, int? generation)
     {
-        if (join.InstanceId is null && join.KnowsItsId)
+        if (_members.TryGetValue(memberId, out var member) && (instanceId is null || member.InstanceId == instanceId))
         {
-            _promised[newId] = now + join.SessionTimeout;
-            return new GroupJoined(GroupError.MemberIdRequired, newId);
+            return generation is null || generation == Generation ? GroupError.None : GroupError.IllegalGeneration;
         }
 
-        return Enter(new Member(newId, join, now), now);
-    }
-
-    // A static member that has restarted: it takes its former place, and whoever still has the old id is told.
-    private GroupJoined? Return(Member former, GroupJoin join, string newId, TimeSpan now)
-    {
-        var isSame = former.Join.Protocols.SequenceEqual(join.Protocols);
-        Remove(former, GroupError.FencedInstanceId);
-        var member = new Member(newId, join, now) { Assignment = former.Assignment };
-        _members.Add(newId, member);
-        var (wasLeader, formerId) = (Leader == former.Id, former.Id);
-        Leader = wasLeader ? newId : Leader;
-        if (State != GroupState.Stable || !isSame)
+        if (FindInstance(instanceId) is not { } holder || (member is null && MayHaveReplaced(holder, generation)))
         {
-            return Await(member, now);
+            return GroupError.UnknownMember;
         }
 
-        // Under its former name, a leader that is back does not take itself for one that has to share.
-        _changes++;
-        _returned.Add(Present(member) with { Leader = wasLeader ? formerId : Leader!, Members = null });
-        return null;
+        return GroupError.FencedInstanceId;
     }
 
-    private GroupJoined? Enter(Member member, TimeSpan now)
+    private GroupError RemoveLeaving(string memberId, string? instanceId)
     {
-        if (_members.Count == 0)
+        if (_pendingIds.Remove(memberId))
         {
-            ProtocolType = member.Join.ProtocolType;
+            return GroupError.None;
         }
 
-        ShortenFirstSessions(now);
-        _members.Add(member.Id, member);
-        return Await(member, now);
-    }
-
-    private GroupJoined? JoinAgain(Member member, GroupJoin join, TimeSpan now)
-    {
-        var isSame = member.Join.Protocols.SequenceEqual(join.Protocols);
-        member.Join = join;
-        member.Heard = now;
-        return State switch
+        var id = memberId.Length == 0 ? FindInstance(instanceId)?.Id ?? "" : memberId;
+        var error = Validate(id, instanceId, Generation);
+        if (error == GroupError.None)
         {
-            // Its answer was lost.
-            GroupState.CompletingRebalance when isSame => Present(member),
-            GroupState.Stable when isSame && member.Id != Leader => Present(member),
-            _ => Await(member, now),
-        };
-    }
-
-    private GroupJoined? Await(Member member, TimeSpan now)
-    {
-        member.Joins = true;
-        Prepare(now);
-        if (_joinFrom > TimeSpan.Zero)
-        {
-            // More may come: the wait begins anew, up to the longest that a member bears.
-            _joinFrom = now + limits.FirstDelay < _joinBy ? now + limits.FirstDelay : _joinBy;
+            Remove(_members[id], GroupError.UnknownMember);
         }
 
-        CompleteIfAllJoined(now);
-        return null;
+        return error;
     }
 
-    private GroupJoined Present(Member member) => new(
-        GroupError.None,
-        member.Id,
-        Generation,
-        ProtocolType,
-        Protocol,
-        Leader ?? "",
-        member.Id == Leader ? [.. _members.Values.Select(m => new GroupShare(m.Id, m.InstanceId, m.MetadataOf(Protocol)))] : null);
-
-    private GroupSynced Share(Member member) => new(GroupError.None, member.Assignment, ProtocolType, Protocol);
-
-    private GroupError Find(string memberId, string? instanceId, int generation, TimeSpan now, out Member? member)
-    {
-        if (!_members.TryGetValue(memberId, out member))
-        {
-            // A later generation is that of a former primary, where this static member got a new id. Fencing would end its process.
-            return instanceId is not null && generation <= Generation && _members.Values.Any(m => m.InstanceId == instanceId)
-                ? GroupError.FencedInstanceId
-                : GroupError.UnknownMember;
-        }
-
-        if (instanceId is not null && member.InstanceId != instanceId)
-        {
-            return GroupError.FencedInstanceId;
-        }
-
-        if (generation != Generation)
-        {
-            return GroupError.IllegalGeneration;
-        }
-
-        member.Heard = now;
-        return GroupError.None;
-    }
-
-    private void Drop(Member member, TimeSpan now)
-    {
-        Remove(member, GroupError.UnknownMember);
-        Prepare(now);
-        CompleteIfAllJoined(now);
-    }
-
-    // Whatever it waits for, it is told why it gets none.
     private void Remove(Member member, GroupError told)
     {
         _members.Remove(member.Id);
-        if (member.Joins)
-        {
-            _joined.Add(new GroupJoined(told, member.Id));
-        }
-
-        if (member.Syncs)
+        if (member.Waits == Waiting.ForAssignment)
         {
             _synced.Add((member.Id, new GroupSynced(told)));
         }
-    }
-
-    private void Prepare(TimeSpan now, GroupError told = GroupError.RebalanceInProgress)
-    {
-        if (State == GroupState.PreparingRebalance)
+        else if (member.Waits != Waiting.None)
         {
-            return;
-        }
-
-        foreach (var waiting in _members.Values.Where(m => m.Syncs))
-        {
-            waiting.Syncs = false;
-            _synced.Add((waiting.Id, new GroupSynced(told)));
-        }
-
-        // They join again, as all others do.
-        AnswerReturned();
-        _isShared = false;
-        _rebalanceBegan = State == GroupState.CompletingRebalance ? _rebalanceBegan : (now, Generation);
-        _joinBy = now + (_members.Count == 0 ? TimeSpan.Zero : _members.Values.Max(m => m.Join.RebalanceTimeout));
-        _joinFrom = State == GroupState.Empty && limits.FirstDelay > TimeSpan.Zero ? now + limits.FirstDelay : TimeSpan.Zero;
-        State = GroupState.PreparingRebalance;
-    }
-
-    private void CompleteIfAllJoined(TimeSpan now)
-    {
-        if (State == GroupState.PreparingRebalance && _joinFrom == TimeSpan.Zero && _promised.Count == 0
-            && _members.Values.All(m => m.Joins))
-        {
-            Complete(now);
+            _joined.Add(new GroupJoined(told, member.Id));
         }
     }
 
-    // Who has not joined in time is dropped. A static member stays: it comes back under its name, and its session tells if it does not.
-    private void Complete(TimeSpan now)
+    // The member can send heartbeats again from now on, however long it has waited.
+    private void Respond(Member member, GroupJoined response, TimeSpan now)
     {
-        _joinFrom = TimeSpan.Zero;
-        foreach (var late in _members.Values.Where(m => !m.Joins && m.InstanceId is null).ToArray())
-        {
-            _members.Remove(late.Id);
-        }
-
-        if (_members.Count > 0 && !_members.Values.Any(m => m.Joins))
-        {
-            // Static members alone, none of which is back yet: their sessions will end, or they come.
-            _joinBy = now + _members.Values.Max(m => m.Join.RebalanceTimeout);
-            return;
-        }
-
-        Generation = Math.Max(Generation + 1, _lowestGeneration);
-        if (_members.Count == 0)
-        {
-            (State, Protocol, Leader) = (GroupState.Empty, null, null);
-            _changes++;
-            return;
-        }
-
-        Protocol = Elected();
-        Leader = Leader is { } leader && _members.TryGetValue(leader, out var present) && present.Joins
-            ? leader
-            : _members.Values.First(m => m.Joins).Id;
-        State = GroupState.CompletingRebalance;
-        foreach (var member in _members.Values)
-        {
-            if (member.Joins)
-            {
-                (member.Joins, member.Heard) = (false, now);
-                _joined.Add(Present(member));
-            }
-        }
+        (member.Waits, member.IsNew) = (Waiting.None, false);
+        member.RestartSession(now);
+        _joined.Add(response);
     }
 
-    // Of those that all know, the one that most prefer.
-    private string Elected()
+    private void Respond(Member member, GroupSynced response, TimeSpan now)
     {
-        var members = _members.Values.ToArray();
-        var own = members[0].Join.Protocols.Select(p => p.Name).ToArray();
-        var common = Array.FindAll(own, name => Array.TrueForAll(members, m => m.Join.Protocols.Any(p => p.Name == name)));
-        return common.MaxBy(name => members.Count(m => m.Join.Protocols.First(p => common.Contains(p.Name)).Name == name)) ?? own[0];
+        member.Waits = Waiting.None;
+        member.RestartSession(now);
+        _synced.Add((member.Id, response));
     }
 }

@@ -32,7 +32,11 @@ public sealed record GroupJoin(
     TimeSpan RebalanceTimeout,
     string ProtocolType,
     IReadOnlyList<GroupProtocol> Protocols,
-    bool KnowsItsId);
+    bool KnowsItsId)
+{
+    /// <summary>As the leader it can be told not to assign (KIP-814).</summary>
+    public bool CanSkipAssignment { get; init; }
+}
 
 /// <summary>What a join comes to.</summary>
 /// <param name="Error">None: it takes part.</param>
@@ -49,7 +53,11 @@ public sealed record GroupJoined(
     string? ProtocolType = null,
     string? Protocol = null,
     string Leader = "",
-    IReadOnlyList<GroupShare>? Members = null);
+    IReadOnlyList<GroupShare>? Members = null)
+{
+    /// <summary>It leads, and the assignment stays as it is (KIP-814).</summary>
+    public bool SkipAssignment { get; init; }
+}
 
 /// <summary>A member in the list that the leader gets.</summary>
 /// <param name="MemberId">Its id.</param>

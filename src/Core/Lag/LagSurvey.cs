@@ -11,6 +11,8 @@ public sealed class LagSurvey
     /// <summary>The partitions of those pairs, added up.</summary>
     public const int MaxPositions = 100_000;
 
+    private const long EarliestOffset = -2;
+
     private readonly List<(ConsumerGroup Group, TopicState Topic)> _rows = [];
     private readonly bool _isOfOneGroup;
     private readonly int _omitted;
@@ -26,8 +28,7 @@ public sealed class LagSurvey
         var positions = 0;
         foreach (var group in groups)
         {
-            // A deleted offset stays as 0.
-            var topics = group.Offsets.Where(t => t.Value.Values.Any(o => o.Offset > 0)).Select(t => state.Topics[t.Key]).ToList();
+            var topics = group.Offsets.Where(t => t.Value.Values.Any(IsPosition)).Select(t => state.Topics[t.Key]).ToList();
             var partitions = topics.Sum(t => t.PartitionCount);
             if (!_isOfOneGroup && (_rows.Count + topics.Count > MaxRows || positions + partitions > MaxPositions))
             {
@@ -59,6 +60,9 @@ public sealed class LagSurvey
         var topics = _rows.Select(r => LagOf(r.Group, r.Topic, found));
         return new([.. topics.OrderBy(t => t.Group, StringComparer.Ordinal).ThenBy(t => t.Topic, StringComparer.Ordinal)], _omitted);
     }
+
+    // A deleted offset stays as LSN 0. So does a reset to the earliest offset, after which the group has everything to read.
+    private static bool IsPosition(GroupOffset stored) => stored.Offset > 0 || CommittedOffset.Of(stored)?.Offset == EarliestOffset;
 
     // librdkafka commits nothing on an empty partition. The first message there must still wake a group that is scaled to zero.
     private static long PositionOf(ConsumerGroup group, TopicState topic, int partition) =>

@@ -122,18 +122,21 @@ public static class MetadataViews
         group.Generation,
         group.Leader,
         group.Members,
-        withOffsets
-            ?
-            [
-                .. group.Offsets.SelectMany(t => t.Value.Select(
-                    o => new GroupOffsetView(t.Key, o.Key, o.Value.Offset, OffsetNote.Decode(o.Value.Note).Text, o.Value.At))),
-            ]
-            : null)
+        withOffsets ? [.. group.Offsets.SelectMany(t => t.Value.Select(o => Of(t.Key, o.Key, o.Value)))] : null)
     {
         Name = group.Name == group.GroupId ? null : group.Name,
         Type = group.Modern is null ? null : ModernGroup.Type,
         Assignor = group.Modern?.Assignor,
     };
+
+    private static GroupOffsetView Of(string topic, int partition, GroupOffset stored)
+    {
+        var committed = CommittedOffset.Of(stored) ?? CommittedOffset.None;
+        return new(topic, partition, stored.Offset, committed.Metadata, stored.At)
+        {
+            KafkaOffset = CommittedOffset.FitsLsn(committed.Offset) ? null : committed.Offset,
+        };
+    }
 
     private static GroupMember Of(ModernGroup group, string id, ModernMember member, Func<string, bool> isShown) => new(
         id,

@@ -24,7 +24,8 @@ public sealed record JoinGroupRequest(
     string MemberId,
     [Since(5)] string? InstanceId,
     string ProtocolType,
-    IReadOnlyList<JoinGroupProtocol> Protocols);
+    IReadOnlyList<JoinGroupProtocol> Protocols,
+    [Since(8)] string? Reason = null);
 
 /// <summary>A way to share, and what the member says of itself in it.</summary>
 public sealed record JoinGroupProtocol(string Name, ReadOnlyMemory<byte> Metadata);
@@ -37,8 +38,34 @@ public sealed record JoinGroupResponse(
     [Since(7)] string? ProtocolType,
     [NullSince(7)] string? ProtocolName,
     string Leader,
+    [Since(9)] bool SkipAssignment,
     string MemberId,
-    IReadOnlyList<JoinedMember> Members);
+    IReadOnlyList<JoinedMember> Members)
+{
+    /// <summary>Without <see cref="SkipAssignment"/>.</summary>
+    public JoinGroupResponse(
+        int throttleMs,
+        KafkaError error,
+        int generation,
+        string? protocolType,
+        string? protocolName,
+        string leader,
+        string memberId,
+        IReadOnlyList<JoinedMember> members)
+        : this(throttleMs, error, generation, protocolType, protocolName, leader, SkipAssignment: false, memberId, members)
+    {
+    }
+
+    /// <summary>
+    /// For <see cref="KafkaApi.BodyVersion"/>, which lacks <see cref="SkipAssignment"/>. Members without a leader stand for it, which no
+    /// other response has. So a gateway need not know the coordinator's release.
+    /// </summary>
+    public JoinGroupResponse ToBody() => SkipAssignment ? this with { Leader = "" } : this;
+
+    /// <summary>Reverses <see cref="ToBody"/>.</summary>
+    public JoinGroupResponse FromBody() =>
+        Leader.Length == 0 && Members.Count > 0 ? this with { Leader = MemberId, SkipAssignment = true } : this;
+}
 
 /// <summary>A member, as the leader sees it.</summary>
 public sealed record JoinedMember(string MemberId, [Since(5)] string? InstanceId, ReadOnlyMemory<byte> Metadata);
@@ -74,7 +101,7 @@ public sealed record HeartbeatResponse([Since(1)] int ThrottleMs, KafkaError Err
 public sealed record LeaveGroupRequest(string GroupId, [Until(2)] string MemberId, [Since(3)] IReadOnlyList<LeavingMember> Members);
 
 /// <summary>A member that leaves.</summary>
-public sealed record LeavingMember(string MemberId, string? InstanceId);
+public sealed record LeavingMember(string MemberId, string? InstanceId, [Since(5)] string? Reason = null);
 
 /// <summary>Whether they have left.</summary>
 public sealed record LeaveGroupResponse([Since(1)] int ThrottleMs, KafkaError Error, [Since(3)] IReadOnlyList<LeftMember> Members);

@@ -72,8 +72,11 @@ internal sealed class Coordinators(ChannelTable channels, IServiceProvider servi
 
     private static Task SweepAsync(Coordinator coordinator, JobRun run) => coordinator.SweepAsync().WaitAsync(run.Token);
 
-    private static Task ExpireMembersAsync(Coordinator coordinator, JobRun run) =>
-        coordinator.ConsumerGroups.ExpireAsync(run.Token).WaitAsync(run.Token);
+    private static Task ExpireMembersAsync(Coordinator coordinator, JobRun run)
+    {
+        coordinator.ClassicGroups.TakeOver();
+        return coordinator.ConsumerGroups.ExpireAsync(run.Token).WaitAsync(run.Token);
+    }
 
     private JobScope Term()
     {

@@ -7,7 +7,15 @@ namespace Baton.Cluster.Tests.Clients;
 internal sealed class GroupMember(KafkaClient client, string group, string topic)
 {
     private const string Protocol = "roundrobin", ProtocolType = "consumer";
-    private const int SessionTimeoutMs = 15_000, RebalanceTimeoutMs = 20_000;
+    private const int RebalanceTimeoutMs = 20_000;
+
+    public int SessionTimeoutMs { get; init; } = 15_000;
+
+    /// <summary>Makes it a static member.</summary>
+    public string? InstanceId { get; init; }
+
+    /// <summary>Stands for the owned partitions, which make a subscription differ after a restart.</summary>
+    public byte UserData { get; init; }
 
     public string Id { get; private set; } = "";
 
@@ -24,7 +32,7 @@ internal sealed class GroupMember(KafkaClient client, string group, string topic
             .. joined.Members.Select((member, place) => new SyncGroupAssignment(
                 member.MemberId, partitions.Where(p => p.Index % joined.Members.Count == place).Select(p => (byte)p.Index).ToArray())),
         ];
-        var request = new SyncGroupRequest(group, Generation, Id, null, ProtocolType, Protocol, assignments);
+        var request = new SyncGroupRequest(group, Generation, Id, InstanceId, ProtocolType, Protocol, assignments);
         var synced = await CallAsync<SyncGroupResponse>(request, TimeSpan.FromMilliseconds(RebalanceTimeoutMs));
         KafkaException.ThrowIf(synced.Error);
         return Array.FindAll(partitions, p => synced.Assignment.Span.Contains((byte)p.Index));
@@ -49,12 +57,12 @@ internal sealed class GroupMember(KafkaClient client, string group, string topic
 
     private async Task<JoinGroupResponse> JoinOnceAsync()
     {
-        // Version 0 of Kafka's subscription: one topic, and no user data.
-        byte[] subscription = [0, 0, 0, 0, 0, 1, 0, (byte)topic.Length, .. topic.Select(c => (byte)c), 255, 255, 255, 255];
+        // Version 0 of Kafka's subscription: one topic, and user data.
+        byte[] subscription = [0, 0, 0, 0, 0, 1, 0, (byte)topic.Length, .. topic.Select(c => (byte)c), 0, 0, 0, 1, UserData];
         while (true)
         {
             var request = new JoinGroupRequest(
-                group, SessionTimeoutMs, RebalanceTimeoutMs, Id, null, ProtocolType, [new(Protocol, subscription)]);
+                group, SessionTimeoutMs, RebalanceTimeoutMs, Id, InstanceId, ProtocolType, [new(Protocol, subscription)]);
             var joined = await CallAsync<JoinGroupResponse>(request, TimeSpan.FromMilliseconds(RebalanceTimeoutMs));
             if (joined.Error is KafkaError.MemberIdRequired or KafkaError.UnknownMemberId)
             {

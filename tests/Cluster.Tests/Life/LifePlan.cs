@@ -32,6 +32,7 @@ internal enum EventKind
     AddMember,
     StopMember,
     KillMember,
+    RestartStaticMembers,
     Replay,
 
     // These disturb.

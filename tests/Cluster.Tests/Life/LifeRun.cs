@@ -29,6 +29,7 @@ internal sealed class LifeRun
     private readonly Users _users;
     private readonly Applications _applications;
     private readonly PairOperator? _pair;
+    private readonly StaticMembers _staticMembers;
 
     // Each does one thing at a time, beside the others and beside the faults.
     private Task _administrator = Task.CompletedTask, _operator = Task.CompletedTask, _deployer = Task.CompletedTask;
@@ -40,6 +41,7 @@ internal sealed class LifeRun
         (_cluster, _ledger) = (cluster, new Ledger(cluster));
         (_topics, _users) = (new Topics(cluster, _ledger), new Users(cluster, _ledger));
         _applications = new Applications(cluster, _ledger, _topics);
+        _staticMembers = new StaticMembers(cluster);
         _pair = shape == Shape.OneRegion ? null : new PairOperator(cluster, shape, _ledger);
     }
 
@@ -83,6 +85,7 @@ internal sealed class LifeRun
     {
         await UntilHealthyAsync();
         await _topics.SetUpAsync();
+        await _staticMembers.SetUpAsync();
         _applications.Start();
         await CheckAsync();
     }
@@ -99,6 +102,7 @@ internal sealed class LifeRun
             EventKind.AddMember => _applications.AddMember,
             EventKind.StopMember => () => _applications.StopMember(next.Choice),
             EventKind.KillMember => () => _applications.KillMember(next.Choice),
+            EventKind.RestartStaticMembers => () => Enqueue(ref _administrator, _staticMembers.RestartAsync),
             EventKind.Replay => _applications.Replay,
             EventKind.RollingRestart => () => Enqueue(ref _deployer, () => RestartAsync(region)),
             EventKind.Switchover => () => Enqueue(ref _operator, _pair!.SwitchOverAsync),

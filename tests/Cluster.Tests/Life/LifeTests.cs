@@ -47,6 +47,14 @@ public sealed class LifeTests
         Assert.Equal([events[1]], (await failed!.ShrinkAsync(MaxShrinkLives)).Plan.Events);
     }
 
+    [LongFact]
+    public Task Static_members_that_restart_around_a_failover_keep_their_partitions()
+    {
+        var restart = new LifeEvent(0, EventKind.RestartStaticMembers, AtSecondary: false, 0, TimeSpan.Zero, Wait: TimeSpan.Zero);
+        var kill = restart with { Number = 1, Kind = EventKind.KillNode, Duration = TimeSpan.FromSeconds(10) };
+        return AssertKeptAsync(new LifePlan(0, Shape.OneRegion, [], [restart, kill, restart with { Number = 2 }]));
+    }
+
     private static async Task AssertKeptAsync(LifePlan plan)
     {
         if (await FailedLife.OfAsync(plan) is { } failed)

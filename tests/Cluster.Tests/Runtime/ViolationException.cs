@@ -24,6 +24,9 @@ internal enum Promise
     /// <summary>A user logs in with the present password, and with no other.</summary>
     PresentPasswords,
 
+    /// <summary>A rolling restart of static members moves no partition.</summary>
+    StaticMembership,
+
     /// <summary>No process throws an exception that only a bug explains.</summary>
     NoCrash,
 }

@@ -30,11 +30,18 @@ internal sealed class Consumers(TimeSpan firstDelay = default)
 
     public static ReadOnlyMemory<byte> Bytes(string text) => Encoding.UTF8.GetBytes(text);
 
-    public GroupJoined? Join(GroupJoin join)
+    /// <summary>Version 0 of a consumer's subscription. <paramref name="owned"/> stands for what changes with each restart.</summary>
+    public static byte[] Subscription(char topic, byte owned = 0) => [0, 0, 0, 0, 0, 1, 0, 1, (byte)topic, 0, 0, 0, 1, owned];
+
+    /// <summary>Version 0 of a consumer's assignment, with one partition of the topic "t".</summary>
+    public static byte[] Assignment(byte partition) => [0, 0, 0, 0, 0, 1, 0, 1, (byte)'t', 0, 0, 0, 1, 0, 0, 0, partition, 0, 0, 0, 0];
+
+    public GroupJoined? Join(GroupJoin join, string? newId = null)
     {
-        var answer = Group.Join(join, $"m{++_ids}", Now);
+        newId ??= $"m{++_ids}";
+        var answer = Group.Join(join, newId, Now);
         Take();
-        return answer ?? (join.MemberId.Length > 0 ? Joined(join.MemberId) : Joined($"m{_ids}"));
+        return answer ?? Joined(join.MemberId.Length > 0 ? join.MemberId : newId);
     }
 
     /// <summary>The answer to a join that had waited; null while it waits.</summary>
@@ -58,7 +65,7 @@ internal sealed class Consumers(TimeSpan firstDelay = default)
             return null;
         }
 
-        Group.Kept(change);
+        Group.Kept(change, Now);
         Take();
         return membership;
     }

@@ -88,12 +88,13 @@ public sealed class GroupCoordinationTests
     [Fact]
     public void One_that_was_given_an_id_and_never_comes_holds_the_others_up_no_longer_than_its_session()
     {
+        _all.Join(Says());
         _all.Join(Says(knows: true));
-        Assert.Null(_all.Join(Says()));
+        Assert.Null(_all.Join(Says("m1", topic: "other")));
 
         _all.Pass(10);
 
-        Assert.Equal(GroupError.None, _all.Joined("m2")!.Error);
+        Assert.Equal(GroupError.None, _all.Joined("m1")!.Error);
     }
 
     [Fact]
@@ -166,7 +167,7 @@ public sealed class GroupCoordinationTests
     }
 
     [Fact]
-    public void A_static_member_that_is_back_while_another_joins_is_not_left_waiting()
+    public void A_static_member_that_is_back_while_another_joins_takes_part_in_that_rebalance()
     {
         _all.Join(Says(instance: "one"));
         _all.Sync("m1", _all.Group.Generation, "one", ("m1", "x"));
@@ -175,8 +176,8 @@ public sealed class GroupCoordinationTests
 
         _all.Join(Says());
 
-        Assert.Equal(GroupError.None, _all.Joined("m2")!.Error);
-        Assert.Equal(GroupError.RebalanceInProgress, _all.Beat("m2", "one"));
+        var back = _all.Joined("m2")!;
+        Assert.Equal((GroupError.None, 2, 2), (back.Error, back.Generation, back.Members!.Count));
     }
 
     [Fact]
@@ -218,13 +219,13 @@ public sealed class GroupCoordinationTests
     }
 
     [Fact]
-    public void A_new_group_waits_a_little_for_more_members()
+    public void A_new_group_waits_for_one_more_delay_if_a_member_came_during_the_last()
     {
         var all = new Consumers(TimeSpan.FromSeconds(3));
         Assert.Null(all.Join(Says()));
         all.Pass(2);
         Assert.Null(all.Join(Says()));
-        all.Pass(2.9);
+        all.Pass(3.9);
         Assert.Null(all.Joined("m1"));
 
         all.Pass(0.1);
@@ -253,8 +254,10 @@ public sealed class GroupCoordinationTests
             _all.Join(Says());
         }
 
+        _all.Join(Says("m1"));
+
         Assert.Equal(GroupError.GroupMaxSizeReached, _all.Join(Says())!.Error);
-        Assert.Equal(GroupError.InvalidSessionTimeout, _all.Join(Says("m1") with { SessionTimeout = TimeSpan.FromSeconds(5.9) })!.Error);
+        Assert.Equal(5, _all.Group.Count);
     }
 
     [Theory]

@@ -22,6 +22,8 @@ public sealed class GroupFailureTests
             _group.Join(Says(instance: $"pod-{i}"));
         }
 
+        _group.Sync("m1", _group.Join(Says("m1", "pod-0"))!.Generation);
+        _group.Keep();
         _group.Join(Says(instance: "pod-3"));
         Assert.Null(Diagnosis);
 

@@ -21,4 +21,16 @@ public sealed class LagSurveyTests
         Assert.DoesNotContain(report.Topics, t => t.Group == "g0");
         Assert.Equal(partitions, Assert.Single(new LagSurvey(state, state.Groups["g0"]).Report([]).Topics).Partitions!.Count);
     }
+
+    [Theory]
+    [InlineData(-2, 1)]
+    [InlineData(-1, 0)]
+    public void A_group_that_was_reset_to_the_earliest_offset_has_lag(long offset, int rows)
+    {
+        var commit = new CommitOffset("g", "t", 0, 0, new CommittedOffset(offset, null, -1).EncodeNote());
+        var state = new MetadataCommand[] { new CreateTopic("t"), new CreateConsumerGroup("g"), commit }
+            .Aggregate(MetadataState.Empty, (s, c) => s.Apply(s.LastLsn + 1, DateTimeOffset.UnixEpoch, c));
+
+        Assert.Equal(rows, new LagSurvey(state).Report([]).Topics.Count);
+    }
 }

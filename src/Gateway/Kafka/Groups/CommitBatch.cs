@@ -1,4 +1,3 @@
-using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Kafka.Messages;
 
@@ -67,7 +66,7 @@ internal sealed class CommitBatch(OffsetCommitRequest first)
     {
         return earlier.Name == later.Name && earlier.Partitions.Select(Checked).SequenceEqual(later.Partitions.Select(Checked));
 
-        static (int, int, bool) Checked(OffsetCommitPartition p) => (p.Index, p.Metadata?.Length ?? 0, p.Offset < ExactNumbers.End - 1);
+        static (int, int, bool) Checked(OffsetCommitPartition p) => (p.Index, p.Metadata?.Length ?? 0, CommittedOffset.FitsLsn(p.Offset));
     }
 
     private static (int Offsets, long Text) SizeOf(OffsetCommitRequest commit) => (

@@ -46,6 +46,7 @@ internal sealed partial class GroupRequests(
     public async Task<object> AnswerAsync(object request, KafkaCall call)
     {
         request = InHighestVersion(request, call.Header.Version);
+        LogReasons(request);
         var (api, query) = (KafkaApi.Find(call.Header.ApiKey)!, QueryOf(request, call));
         if (await NeedsLatestBodyAsync(request, call.Aborted))
         {
@@ -62,7 +63,7 @@ internal sealed partial class GroupRequests(
         {
             Wait = WaitOf(request),
             Slack = SlackPerOffset * ((request as OffsetCommitRequest)?.Topics.Sum(t => t.Partitions.Count) ?? 0),
-            ClientStamp = request is OffsetCommitRequest or OffsetDeleteRequest or DeleteGroupsRequest
+            ClientStamp = request is OffsetCommitRequest or OffsetDeleteRequest or DeleteGroupsRequest or JoinGroupRequest { MemberId: "" }
                 ? call.Client.NextGroupStamp()
                 : null,
         };
@@ -121,6 +122,25 @@ internal sealed partial class GroupRequests(
             : query;
     }
 
+    // The reasons (KIP-800) are for the log alone, and KafkaApi.BodyVersion lacks them.
+    private void LogReasons(object request)
+    {
+        if (request is JoinGroupRequest { Reason.Length: > 0 } join)
+        {
+            Log(LogLevel.Debug, join.InstanceId ?? join.MemberId, "joins", join.GroupId, join.Reason);
+        }
+        else if (request is LeaveGroupRequest { Members: [{ Reason.Length: > 0 } first, ..] } leave)
+        {
+            Log(LogLevel.Information, first.InstanceId ?? first.MemberId, "leaves", leave.GroupId, first.Reason);
+        }
+
+        void Log(LogLevel level, string member, string action, string group, string reason)
+        {
+            (member, group, reason) = (Names.Shown(member), Names.Shown(group), Names.Shown(reason));
+            LogReason(log, level, member, action, group, reason);
+        }
+    }
+
     /// <summary>Whether the node needs fields that <see cref="KafkaApi.BodyVersion"/> lacks, and that earlier releases reject.</summary>
     private async ValueTask<bool> NeedsLatestBodyAsync(object request, CancellationToken ct) => request switch
     {
@@ -149,6 +169,7 @@ internal sealed partial class GroupRequests(
 
     private static object InVersion(short version, object answer) => answer switch
     {
+        JoinGroupResponse r => r.FromBody(),
         LeaveGroupResponse { Members: [var only] } r when version < 3 => r with { Error = only.Error },
         OffsetFetchResponse { Groups: [var only] } r => r with { Topics = only.Topics, Error = only.Error },
         _ => answer,
@@ -199,6 +220,9 @@ internal sealed partial class GroupRequests(
 
         FetchedOffsets Of(TopicPartitions t) => new(t.Name, [.. t.Partitions.Select(p => new FetchedOffset(p, -1, -1, "", ofPartition))]);
     }
+
+    [LoggerMessage(Message = "Member {Member} {Action} group {Group}: {Reason}")]
+    private static partial void LogReason(ILogger log, LogLevel level, string member, string action, string group, string reason);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Rejected {Api} of client {ClientId} with {Error}: {Reason}")]
     private static partial void LogRejected(ILogger log, string api, string clientId, KafkaError error, string reason);

@@ -32,15 +32,32 @@ internal sealed partial class ClassicGroups(
     /// </summary>
     private static readonly TimeSpan SessionAfterPromotion = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long members have to find a new coordinator before their sessions start without them.</summary>
+    /// <summary>How long members have to find a new primary before their sessions start without them.</summary>
     public static readonly TimeSpan LoadAllAfter = TimeSpan.FromMinutes(10);
+
+    /// <summary>Loading all groups at once must not compete with a failover.</summary>
+    private static readonly TimeSpan LoadInheritedAfter = TimeSpan.FromSeconds(30);
 
     /// <summary>After a failover all members of a large group ask at once. Only one of them decompresses it.</summary>
     private readonly Lock _loading = new();
 
+    /// <summary>What a member is told if <see cref="Find"/> has no group.</summary>
+    public static GroupError ErrorWithout(string name) => name.Length == 0 ? GroupError.InvalidGroupId : GroupError.UnknownMember;
+
     /// <summary>The group, if it is in memory or has stored members. A secondary has none.</summary>
     /// <exception cref="ApiException">NotLeader; the limit of groups.</exception>
     public GroupSession? Find(string name) => role.IsCopy ? null : Load(name, create: false);
+
+    /// <summary>The group, by its id, if it has members or expects some. The metadata is up to date for any other.</summary>
+    public GroupSession? FindInUse(string groupId)
+    {
+        if (store.Cached.Groups.GetValueOrDefault(groupId) is { Membership.Members.Count: > 0 } stored)
+        {
+            return Find(stored.Name!);
+        }
+
+        return !role.IsCopy && sessions.Present.Classic.GetValueOrDefault(groupId) is { IsIdle: false } session ? session : null;
+    }
 
     /// <summary>The group, for a member that joins.</summary>
     /// <exception cref="ApiException">NotLeader; Unavailable on a secondary; the limit of groups.</exception>
@@ -55,19 +72,37 @@ internal sealed partial class ClassicGroups(
     }
 
     /// <summary>Whether a member may commit offsets. A generation below 0 is that of a client outside any group.</summary>
-    public GroupError CheckCommit(string name, string memberId, string? instanceId, int generation)
+    public GroupError CheckCommit(string name, string memberId, string? instanceId, int generation, bool isTransactional = false)
     {
         if (Find(name) is { } session)
         {
-            return session.Ask((group, now) => group.CheckCommit(memberId, instanceId, generation, now));
+            return session.Ask((group, now) => group.CheckCommit(memberId, instanceId, generation, now, isTransactional));
         }
 
         return generation < 0 ? GroupError.None : GroupError.UnknownMember;
     }
 
-    /// <summary>The state of a stored group, by Kafka's name.</summary>
-    public string StateOf(ConsumerGroup stored) =>
-        (Find(stored.Name ?? stored.GroupId)?.Ask((group, _) => group.State) ?? stored.State).ToString();
+    /// <summary>The group as it is now, with the members that are joining. Null if there is no classic group of that name.</summary>
+    public (GroupState State, GroupMembership Membership)? Describe(string name)
+    {
+        var groupId = KafkaNames.GroupOf(name);
+        var (session, stored) = (FindInUse(groupId), store.Cached.Groups.GetValueOrDefault(groupId));
+        if (session is not null && stored is not { Modern.Members.IsEmpty: false })
+        {
+            return session.Ask((group, _) => (group.State, group.Membership()));
+        }
+
+        return stored is { Modern: null } ? (stored.State, stored.Membership?.Expand() ?? new(0, stored.Protocol, null, null, [])) : null;
+    }
+
+    /// <summary>Starts the sessions of all stored members, once this coordinator may serve them. Their groups are loaded later.</summary>
+    public void TakeOver()
+    {
+        if (store.CheckRole() is null)
+        {
+            sessions.Present.Serves(store.Cached, time.GetElapsedTime(0));
+        }
+    }
 
     /// <summary>The cluster has become a secondary. When it is primary again, its groups go on from the mirrored metadata.</summary>
     public void EndAll() => sessions.Restart();
@@ -82,14 +117,14 @@ internal sealed partial class ClassicGroups(
     }
 
     /// <summary>
-    /// Unloads idle groups, and starts the session timers of all others. Members that died around a failover send nothing that would load
-    /// their group, so it would never become idle.
+    /// Unloads idle groups, and loads all others. Members that died around a failover send nothing that would load their group, so it
+    /// would never become idle.
     /// </summary>
     public void Sweep()
     {
         var present = sessions.Present;
         present.Unload(session => session.Problem is null);
-        var isDue = time.GetElapsedTime(present.BeganAt) >= LoadAllAfter;
+        var isDue = time.GetElapsedTime(present.BeganAt) >= (present.RoleChanged ? LoadAllAfter : LoadInheritedAfter);
         foreach (var group in store.Cached.Groups.Values.Where(g => g.Membership?.Members.Count > 0))
         {
             monitor.Observe(GroupCaps.Members(settings.Value.GroupMaxSize), group.Members.Length);
@@ -97,6 +132,11 @@ internal sealed partial class ClassicGroups(
             {
                 monitor.Observe(GroupCaps.MetadataBytes, session.Ask((g, _) => g.MetadataBytes));
             }
+        }
+
+        if (isDue)
+        {
+            present.LoadedAll();
         }
     }
 
@@ -133,13 +173,11 @@ internal sealed partial class ClassicGroups(
         }
 
         present.MakeRoom();
-        var limits = new GroupLimits(TimeSpan.FromMilliseconds(settings.Value.GroupDelayMs), settings.Value.GroupMaxSize);
-        TimeSpan? firstSession = present.PromotedAt is null ? null : SessionAfterPromotion;
         GroupSession session;
         lock (_loading)
         {
             session = present.Classic.GetOrAdd(groupId, _ => new GroupSession(
-                GroupCoordination.Restore(name, limits, stored, time.GetElapsedTime(0), firstSession),
+                Restore(present, name, stored),
                 time,
                 membership => PersistAsync(new SetGroupMembership(groupId, name, membership)),
                 (failure, isNew) => Report(name, failure, isNew)));
@@ -152,6 +190,17 @@ internal sealed partial class ClassicGroups(
         }
 
         return Renewed(session);
+    }
+
+    private GroupCoordination Restore(LoadedGroups present, string name, GroupMembership? stored)
+    {
+        var now = time.GetElapsedTime(0);
+        var since = present.SessionsBegan(KafkaNames.GroupOf(name), now);
+        var limits = new GroupLimits(TimeSpan.FromMilliseconds(settings.Value.GroupDelayMs), settings.Value.GroupMaxSize);
+        var group = GroupCoordination.Restore(name, limits, stored, since, present.PromotedAt is null ? null : SessionAfterPromotion);
+        group.PartitionsOf = topic => store.Cached.Topics.GetValueOrDefault(KafkaNames.TopicOf(topic))?.PartitionCount ?? 0;
+        group.Tick(now);
+        return group;
     }
 
     // A secondary that has not heard of the end of RPO 0 would let the members keep their positions, past output that it lacks.

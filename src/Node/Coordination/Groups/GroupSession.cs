@@ -27,7 +27,9 @@ internal sealed class GroupSession(
     /// </summary>
     private readonly SemaphoreSlim _admission = new(1, 1);
     private ITimer? _timer;
-    private bool _isKeeping;
+
+    /// <summary>Set while a membership is being persisted.</summary>
+    private TaskCompletionSource? _keeping;
     private ApiException? _ended;
     private (GroupError Error, int Generation)? _reported;
 
@@ -76,6 +78,27 @@ internal sealed class GroupSession(
             var answer = ask(group, Now);
             Settle();
             return answer;
+        }
+    }
+
+    /// <summary>Handles DeleteGroups. It waits for the write that empties the group, which would otherwise create it again.</summary>
+    public async Task<GroupError> DeleteAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            Task keeping;
+            lock (_gate)
+            {
+                var error = Ask((g, _) => g.Delete());
+                if (error != GroupError.None || _keeping is null)
+                {
+                    return error;
+                }
+
+                keeping = _keeping.Task;
+            }
+
+            await keeping.WaitAsync(ct);
         }
     }
 
@@ -178,9 +201,9 @@ internal sealed class GroupSession(
             Answer(_syncs, memberId, synced);
         }
 
-        if (!_isKeeping && group.ToKeep is var (change, membership))
+        if (_keeping is null && group.ToKeep is var (change, membership))
         {
-            _isKeeping = true;
+            _keeping = new(TaskCreationOptions.RunContinuationsAsynchronously);
             _ = KeepAsync(change, membership);
         }
 
@@ -239,7 +262,8 @@ internal sealed class GroupSession(
 
         lock (_gate)
         {
-            _isKeeping = false;
+            _keeping!.SetResult();
+            _keeping = null;
             if (_ended is not null)
             {
                 return;
@@ -247,7 +271,7 @@ internal sealed class GroupSession(
 
             if (error is null)
             {
-                group.Kept(change);
+                group.Kept(change, Now);
             }
             else
             {

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using Baton.Core.Api;
 using Baton.Core.Groups;
+using Baton.Core.Metadata;
 using Baton.Core.ModernGroups;
 
 namespace Baton.Node.Coordination.Groups;
@@ -13,9 +15,19 @@ internal sealed record ModernSession(MemberDeadlines Deadlines, TimeSpan LoadedA
 
 /// <summary>The groups in memory during one term and role.</summary>
 /// <param name="beganAt">A timestamp of the clock.</param>
-internal sealed class LoadedGroups(long beganAt)
+/// <param name="roleChanged">The cluster has been a secondary during this term.</param>
+internal sealed class LoadedGroups(long beganAt, bool roleChanged)
 {
+    private readonly Lock _gate = new();
+    private TimeSpan? _takenOverAt;
+
+    /// <summary>The groups of the takeover that have not been loaded since.</summary>
+    private ImmutableSortedDictionary<string, ConsumerGroup>? _inherited;
+
     public long BeganAt => beganAt;
+
+    /// <summary>Members have yet to find this cluster, so a group's sessions start with its first request.</summary>
+    public bool RoleChanged => roleChanged;
 
     public ConcurrentDictionary<string, GroupSession> Classic { get; } = new(StringComparer.Ordinal);
 
@@ -25,6 +37,38 @@ internal sealed class LoadedGroups(long beganAt)
     public TimeSpan? PromotedAt { get; set; }
 
     private bool IsFull => Classic.Count >= GroupCaps.Groups.Max;
+
+    /// <summary>Notes that the coordinator serves groups. The first call is its takeover. It costs nothing for each stored group.</summary>
+    public void Serves(MetadataState state, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            if (!roleChanged && _takenOverAt is null)
+            {
+                (_takenOverAt, _inherited) = (now, state.Groups.RemoveRange(Classic.Keys));
+            }
+        }
+    }
+
+    /// <summary>When the sessions of a classic group began that is being loaded: at the takeover, if this is its first load.</summary>
+    public TimeSpan SessionsBegan(string groupId, TimeSpan now)
+    {
+        lock (_gate)
+        {
+            var isInherited = _inherited?.GetValueOrDefault(groupId) is { Membership.Members.Count: > 0 };
+            _inherited = _inherited?.Remove(groupId);
+            return isInherited ? _takenOverAt!.Value : now;
+        }
+    }
+
+    /// <summary>Every group with members is loaded, so the metadata of the takeover can be freed.</summary>
+    public void LoadedAll()
+    {
+        lock (_gate)
+        {
+            _inherited = null;
+        }
+    }
 
     /// <exception cref="ApiException">The table is full of groups with members.</exception>
     public void MakeRoom()

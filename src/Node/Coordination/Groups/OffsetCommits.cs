@@ -10,7 +10,7 @@ namespace Baton.Node.Coordination.Groups;
 /// <summary>Turns the offsets of OffsetCommit and TxnOffsetCommit into commands. The metadata has them as LSNs.</summary>
 internal static class OffsetCommits
 {
-    /// <summary>The LSN that stands for offset −1: the group has no position.</summary>
+    /// <summary>The LSN of a deleted offset, which has no note either.</summary>
     public const long NoOffset = 0;
 
     /// <summary>The commands for those offsets that are valid. Adds each partition's result to <paramref name="errors"/>.</summary>
@@ -29,9 +29,8 @@ internal static class OffsetCommits
                 partitions.Add(new PartitionError(partition.Index, error));
                 if (error == KafkaError.None)
                 {
-                    var lsn = partition.Offset < 0 ? NoOffset : partition.Offset + 1;
-                    var note = new OffsetNote(partition.Metadata, partition.LeaderEpoch).Encode();
-                    commands.Add(new CommitOffset(groupId, known!.Name, partition.Index, lsn, note, known.TopicId));
+                    var offset = new CommittedOffset(partition.Offset, partition.Metadata, partition.LeaderEpoch);
+                    commands.Add(new CommitOffset(groupId, known!.Name, partition.Index, offset.Lsn, offset.EncodeNote(), known.TopicId));
                 }
             }
 
@@ -60,11 +59,7 @@ internal static class OffsetCommits
             return KafkaError.UnknownTopicOrPartition;
         }
 
-        if (partition.Metadata?.Length > MetadataLimits.MaxNoteLength)
-        {
-            return KafkaError.OffsetMetadataTooLarge;
-        }
-
-        return partition.Offset >= ExactNumbers.End - 1 ? KafkaError.OffsetOutOfRange : KafkaError.None;
+        var isTooLong = partition.Metadata?.Length > CommittedOffset.MaxMetadataLength(partition.Offset);
+        return isTooLong ? KafkaError.OffsetMetadataTooLarge : KafkaError.None;
     }
 }

@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -31,8 +32,9 @@ internal sealed class DeleteGroupsHandler : IKafkaHandler<DeleteGroupsRequest>
     private static async Task<DeletedGroup> DeleteAsync(Coordinator coordinator, string name, ProducerStamp? producer, CancellationToken ct)
     {
         var (store, groupId) = (coordinator.Store, KafkaNames.GroupOf(name));
+        var live = coordinator.ClassicGroups.FindInUse(groupId);
         if (coordinator.ConsumerGroups.Find(store.Cached, groupId) is not null
-            || coordinator.ClassicGroups.Find(name)?.Ask((g, _) => g.Count) > 0)
+            || (live is not null && await live.DeleteAsync(ct) != GroupError.None))
         {
             return new DeletedGroup(name, KafkaError.NonEmptyGroup);
         }
@@ -41,10 +43,14 @@ internal sealed class DeleteGroupsHandler : IKafkaHandler<DeleteGroupsRequest>
         {
             // It may be the retry of a deletion that timed out.
             await store.ReadConfirmedAsync(Confirmation.Replicated, ct);
-            return new DeletedGroup(name, KafkaError.GroupIdNotFound);
+            return new DeletedGroup(name, live is null ? KafkaError.GroupIdNotFound : KafkaError.None);
         }
 
-        await store.WriteAsync(MetadataWrite.Of(new DeleteConsumerGroup(groupId)) with { Producer = producer.For(groupId) }, ct);
+        var write = MetadataWrite.Of(new DeleteConsumerGroup(groupId)) with { Producer = producer.For(groupId), Check = CheckAgain };
+        await store.WriteAsync(write, ct);
         return new DeletedGroup(name, KafkaError.None);
+
+        ApiError? CheckAgain(MetadataState head) =>
+            coordinator.Sessions.IsInUse(groupId) ? new(ApiErrorCode.Unavailable, "a member has just joined the group: retry") : null;
     }
 }

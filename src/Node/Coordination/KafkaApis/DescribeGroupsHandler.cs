@@ -1,4 +1,3 @@
-using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -17,21 +16,20 @@ internal sealed class DescribeGroupsHandler : IReportHandler<DescribeGroupsReque
 
     private static DescribedGroup Describe(Coordinator coordinator, string name)
     {
-        var group = coordinator.Store.Cached.Groups.GetValueOrDefault(KafkaNames.GroupOf(name));
-        if (group is null or { Modern: not null })
+        if (coordinator.ClassicGroups.Describe(name) is not var (state, group))
         {
             return new DescribedGroup(KafkaError.None, name, "Dead", "", "", []);
         }
 
-        var protocol = group.Membership?.Protocol;
-        var members = (group.Membership?.Expand().Members ?? []).Select(m => new DescribedMember(
+        // During a rebalance no protocol is selected, so there is no metadata to show.
+        var protocol = state == GroupState.Stable ? group.Protocol : null;
+        var members = group.Members.Select(m => new DescribedMember(
             m.MemberId,
             m.InstanceId,
             m.ClientId,
             m.ClientHost,
             m.Protocols.FirstOrDefault(p => p.Name == protocol)?.Metadata,
             m.Assignment));
-        return new DescribedGroup(
-            KafkaError.None, name, coordinator.ClassicGroups.StateOf(group), group.Protocol ?? "", protocol ?? "", [.. members]);
+        return new DescribedGroup(KafkaError.None, name, state.ToString(), group.ProtocolType ?? "", protocol ?? "", [.. members]);
     }
 }

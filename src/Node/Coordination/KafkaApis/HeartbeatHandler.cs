@@ -1,6 +1,6 @@
 using Baton.Core.Api;
-using Baton.Core.Groups;
 using Baton.Node.Cluster;
+using Baton.Node.Coordination.Groups;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
 using HeartbeatResponse = Baton.Kafka.Messages.HeartbeatResponse;
 
@@ -17,6 +17,6 @@ internal sealed class HeartbeatHandler(MirrorRole role) : IKafkaHandler<Heartbea
     {
         var group = coordinator.ClassicGroups.Find(request.GroupId);
         var error = group?.Ask((g, now) => g.Heartbeat(request.MemberId, request.InstanceId, request.Generation, now));
-        return Task.FromResult<object>(new HeartbeatResponse(0, (error ?? GroupError.UnknownMember).ToKafka()));
+        return Task.FromResult<object>(new HeartbeatResponse(0, (error ?? ClassicGroups.ErrorWithout(request.GroupId)).ToKafka()));
     }
 }

@@ -17,6 +17,9 @@ internal sealed record RequestContext
     /// <summary>The client joins a second time, with the member id that it is given (KIP-394).</summary>
     public bool RequiresMemberId { get; init; }
 
+    /// <summary>The client can lead a group without computing its assignment (KIP-814).</summary>
+    public bool CanSkipAssignment { get; init; }
+
     /// <summary>Whose ACLs decide which topics a member's pattern matches.</summary>
     public IReadOnlyList<string> Principals { get; init; } = [];
 

@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Edge.Limits;
@@ -8,7 +10,8 @@ namespace Baton.Node.Coordination.KafkaApis;
 /// <summary>JoinGroup. The response may wait for the other members, up to the rebalance timeout.</summary>
 internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<JoinGroupRequest>
 {
-    private const int MaxClientIdLength = 100;
+    private const int MaxPrefixLength = 100;
+    private const int IdBytes = 16;
 
     public async Task<object> HandleAsync(Coordinator coordinator, JoinGroupRequest request, RequestContext context, CancellationToken ct)
     {
@@ -20,8 +23,22 @@ internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<Join
             joined.ProtocolType,
             joined.Protocol,
             joined.Leader,
+            joined.SkipAssignment,
             joined.MemberId,
-            [.. (joined.Members ?? []).Select(m => new JoinedMember(m.MemberId, m.InstanceId, m.Metadata))]);
+            [.. (joined.Members ?? []).Select(m => new JoinedMember(m.MemberId, m.InstanceId, m.Metadata))]).ToBody();
+    }
+
+    /// <summary>
+    /// All attempts of a request get the same id, at any coordinator. Otherwise a late attempt of a static member would fence it, and a
+    /// lost response would leave an id for which the next rebalance waits. Assignors sort by id, so the instance id comes first.
+    /// </summary>
+    private static string NewMemberId(JoinGroupRequest request, RequestContext client)
+    {
+        var prefix = request.InstanceId ?? client.ClientId;
+        var unique = client.Producer is { } stamp
+            ? new Guid(SHA256.HashData(Encoding.UTF8.GetBytes($"{stamp.Id};{stamp.Sequence}")).AsSpan(0, IdBytes))
+            : Guid.NewGuid();
+        return $"{prefix[..Math.Min(prefix.Length, MaxPrefixLength)]}-{unique:N}";
     }
 
     private async Task<GroupJoined> JoinAsync(
@@ -47,9 +64,12 @@ internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<Join
             TimeSpan.FromMilliseconds(request.RebalanceTimeoutMs > 0 ? request.RebalanceTimeoutMs : request.SessionTimeoutMs),
             request.ProtocolType,
             [.. request.Protocols.Select(p => new GroupProtocol(p.Name, p.Metadata.ToArray()))],
-            client.RequiresMemberId);
+            client.RequiresMemberId)
+        {
+            CanSkipAssignment = client.CanSkipAssignment,
+        };
         limits.Observe(GroupCaps.SessionTimeout, request.SessionTimeoutMs);
-        var newId = $"{client.ClientId[..Math.Min(client.ClientId.Length, MaxClientIdLength)]}-{Guid.NewGuid():N}";
+        var newId = NewMemberId(request, client);
         return await coordinator.ClassicGroups.FindOrCreate(request.GroupId).JoinAsync(join, newId, ct);
     }
 }

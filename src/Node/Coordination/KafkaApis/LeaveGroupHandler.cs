@@ -11,6 +11,11 @@ internal sealed class LeaveGroupHandler : IKafkaHandler<LeaveGroupRequest>
 {
     public async Task<object> HandleAsync(Coordinator coordinator, LeaveGroupRequest request, RequestContext context, CancellationToken ct)
     {
+        if (request.GroupId.Length == 0)
+        {
+            return new LeaveGroupResponse(0, KafkaError.InvalidGroupId, []);
+        }
+
         var groupId = KafkaNames.GroupOf(request.GroupId);
         var left = new List<LeftMember>();
         if (coordinator.ConsumerGroups.Find(coordinator.Store.Cached, groupId) is { } modern)
@@ -31,12 +36,10 @@ internal sealed class LeaveGroupHandler : IKafkaHandler<LeaveGroupRequest>
         }
         else
         {
-            var group = coordinator.ClassicGroups.Find(request.GroupId);
-            foreach (var member in request.Members)
-            {
-                var error = group?.Ask((g, now) => g.Leave(member.MemberId, member.InstanceId, now)) ?? GroupError.UnknownMember;
-                left.Add(new LeftMember(member.MemberId, member.InstanceId, error.ToKafka()));
-            }
+            var errors = coordinator.ClassicGroups.Find(request.GroupId)
+                ?.Ask((g, now) => g.Leave(request.Members.Select(m => (m.MemberId, m.InstanceId)), now));
+            left.AddRange(request.Members.Select(
+                (m, i) => new LeftMember(m.MemberId, m.InstanceId, (errors?[i] ?? GroupError.UnknownMember).ToKafka())));
         }
 
         return new LeaveGroupResponse(0, KafkaError.None, left);

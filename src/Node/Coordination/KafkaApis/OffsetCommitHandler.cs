@@ -22,9 +22,7 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             return Failed(request, KafkaError.InvalidGroupId);
         }
 
-        var ofModern = CheckModern(state);
-        var refusal = ofModern
-            ?? coordinator.ClassicGroups.CheckCommit(request.GroupId, request.MemberId, request.InstanceId, request.Generation);
+        var refusal = CheckMember(state);
         if (refusal != GroupError.None)
         {
             return Failed(request, refusal.ToKafka());
@@ -75,12 +73,13 @@ internal sealed class OffsetCommitHandler(LimitMonitor limits) : IKafkaHandler<O
             coordinator.Commits.Acknowledged(producer);
         }
 
-        GroupError? CheckModern(MetadataState at) =>
-            coordinator.ConsumerGroups.CheckCommit(at, groupId, request.MemberId, request.Generation, request.Topics);
+        GroupError CheckMember(MetadataState at) =>
+            coordinator.ConsumerGroups.CheckCommit(at, groupId, request.MemberId, request.Generation, request.Topics)
+            ?? coordinator.ClassicGroups.CheckCommit(request.GroupId, request.MemberId, request.InstanceId, request.Generation);
 
         // Under the log's lock, so that no commit lands behind the record that gives its partition to another member.
         ApiError? CheckAgain(MetadataState head) =>
-            CheckModern(head) == ofModern ? null : new(ApiErrorCode.Unavailable, "the group's members have just changed: retry");
+            CheckMember(head) == GroupError.None ? null : new(ApiErrorCode.Unavailable, "the group's members have just changed: retry");
     }
 
     private static OffsetCommitResponse Failed(OffsetCommitRequest request, KafkaError error)

@@ -10,40 +10,46 @@ namespace Baton.Node.Coordination.KafkaApis;
 /// <summary>OffsetDelete. It forgets offsets in topics that no member subscribes to.</summary>
 internal sealed class OffsetDeleteHandler(TopicCatalogs catalogs) : IKafkaHandler<OffsetDeleteRequest>
 {
-    private const string OfConsumers = "consumer";
-
     public async Task<object> HandleAsync(
         Coordinator coordinator, OffsetDeleteRequest request, RequestContext context, CancellationToken ct)
     {
-        var state = coordinator.Store.Cached;
-        if (state.Groups.GetValueOrDefault(KafkaNames.GroupOf(request.GroupId)) is not { } group)
+        if (request.GroupId.Length == 0)
+        {
+            return new OffsetDeleteResponse(KafkaError.InvalidGroupId, 0, []);
+        }
+
+        var groupId = KafkaNames.GroupOf(request.GroupId);
+        var (classic, state) = (coordinator.ClassicGroups.FindInUse(groupId), coordinator.Store.Cached);
+        var group = state.Groups.GetValueOrDefault(groupId);
+        if (group is null && classic is null)
         {
             return new OffsetDeleteResponse(KafkaError.GroupIdNotFound, 0, []);
         }
 
-        if (SubscribedTopics(coordinator, state, request.GroupId) is not { } subscribed)
+        if (classic?.Ask((g, _) => g.CheckOffsetDelete()) is { } refusal and not GroupError.None)
         {
-            return new OffsetDeleteResponse(KafkaError.NonEmptyGroup, 0, []);
+            return new OffsetDeleteResponse(refusal.ToKafka(), 0, []);
         }
 
+        var subscribed = SubscribedTopics(coordinator, state, groupId, classic);
         var commands = new List<MetadataCommand>();
         var errors = new List<PartitionErrors>();
         foreach (var topic in request.Topics)
         {
             var known = state.Topics.GetValueOrDefault(KafkaNames.TopicOf(topic.Name));
-            var error = subscribed.Contains(topic.Name) ? KafkaError.GroupSubscribedToTopic : KafkaError.None;
+            var error = subscribed is null || subscribed.Contains(topic.Name) ? KafkaError.GroupSubscribedToTopic : KafkaError.None;
             var partitions = topic.Partitions
                 .Select(p => new PartitionError(p, OffsetCommits.HasPartition(known, p) ? error : KafkaError.UnknownTopicOrPartition))
                 .ToList();
             errors.Add(new PartitionErrors(topic.Name, partitions));
             commands.AddRange(partitions
-                .Where(p => p.Error == KafkaError.None && group.OffsetOf(known!.Name, p.Index) is not null)
-                .Select(p => new CommitOffset(group.GroupId, known!.Name, p.Index, OffsetCommits.NoOffset, null, known.TopicId)));
+                .Where(p => p.Error == KafkaError.None && group?.OffsetOf(known!.Name, p.Index) is not null)
+                .Select(p => new CommitOffset(groupId, known!.Name, p.Index, OffsetCommits.NoOffset, null, known.TopicId)));
         }
 
         if (commands.Count > 0)
         {
-            var write = MetadataWrite.Of(commands) with { Producer = context.Producer.For(group.GroupId), IsRepeatable = true };
+            var write = MetadataWrite.Of(commands) with { Producer = context.Producer.For(groupId), IsRepeatable = true };
             await coordinator.Store.WriteAsync(write, ct);
         }
         else
@@ -55,31 +61,14 @@ internal sealed class OffsetDeleteHandler(TopicCatalogs catalogs) : IKafkaHandle
         return new OffsetDeleteResponse(KafkaError.None, 0, errors);
     }
 
-    private static HashSet<string>? SubscribedTopics(GroupCoordination group)
+    /// <summary>Null if they may subscribe to any topic.</summary>
+    private HashSet<string>? SubscribedTopics(Coordinator coordinator, MetadataState state, string groupId, GroupSession? classic)
     {
-        if (group.Count > 0 && group.ProtocolType != OfConsumers)
-        {
-            return null;
-        }
-
-        try
-        {
-            return [.. group.Offers.SelectMany(o => MessageCodec.ReadSubscription(o.Metadata).Topics)];
-        }
-        catch (KafkaFormatException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Null if the members do not state their subscriptions as consumers do.</summary>
-    private HashSet<string>? SubscribedTopics(Coordinator coordinator, MetadataState state, string name)
-    {
-        if (coordinator.ConsumerGroups.Find(state, KafkaNames.GroupOf(name)) is { } modern)
+        if (coordinator.ConsumerGroups.Find(state, groupId) is { } modern)
         {
             return [.. modern.Subscriptions.SelectMany(s => catalogs.Current.Resolve(s.Key, s.Value).Topics).Select(t => t.Name)];
         }
 
-        return coordinator.ClassicGroups.Find(name) is { } session ? session.Ask((g, _) => SubscribedTopics(g)) : [];
+        return classic is null ? [] : classic.Ask((g, _) => g.SubscribedTopics());
     }
 }

@@ -6,7 +6,6 @@ using Baton.Core.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Cluster;
-using Baton.Node.Coordination.Groups;
 using Baton.Node.Coordination.Store;
 
 namespace Baton.Node.Coordination.KafkaApis;
@@ -61,9 +60,8 @@ internal sealed class OffsetFetchHandler(MirrorRole role) : IKafkaHandler<Offset
                 return new FetchedOffset(partition, -1, -1, "", KafkaError.UnstableOffsetCommit);
             }
 
-            var found = group?.OffsetOf(topic, partition);
-            var (lsn, note) = (found?.Offset ?? OffsetCommits.NoOffset, OffsetNote.Decode(found?.Note));
-            return new FetchedOffset(partition, lsn - 1, note.LeaderEpoch, note.Text ?? "", KafkaError.None);
+            var found = CommittedOffset.Of(group?.OffsetOf(topic, partition)) ?? CommittedOffset.None;
+            return new FetchedOffset(partition, found.Offset, found.LeaderEpoch, found.Metadata ?? "", KafkaError.None);
         }
     }
 
@@ -75,7 +73,7 @@ internal sealed class OffsetFetchHandler(MirrorRole role) : IKafkaHandler<Offset
         }
 
         return from topic in stored.Offsets
-               let partitions = topic.Value.Where(p => p.Value.Offset != OffsetCommits.NoOffset).Select(p => p.Key).ToList()
+               let partitions = topic.Value.Where(p => CommittedOffset.Of(p.Value) is not null).Select(p => p.Key).ToList()
                where partitions.Count > 0
                select new TopicPartitions(KafkaNames.Of(topic.Key, state.Topics[topic.Key].Config), partitions);
     }

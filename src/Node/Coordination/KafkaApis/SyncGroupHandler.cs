@@ -1,5 +1,6 @@
 using Baton.Core.Groups;
 using Baton.Kafka.Messages;
+using Baton.Node.Coordination.Groups;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
@@ -10,7 +11,7 @@ internal sealed class SyncGroupHandler : IKafkaHandler<SyncGroupRequest>
     {
         if (coordinator.ClassicGroups.Find(request.GroupId) is not { } group)
         {
-            return Respond(new GroupSynced(GroupError.UnknownMember));
+            return Respond(new GroupSynced(ClassicGroups.ErrorWithout(request.GroupId)));
         }
 
         var assignments = request.Assignments.DistinctBy(a => a.MemberId, StringComparer.Ordinal)

@@ -66,15 +66,9 @@ internal sealed class TxnOffsetCommitHandler(LimitMonitor limits) : IProducerHan
 
         var (name, memberId, generation) = (request.GroupId, request.MemberId, request.Generation);
         var error = coordinator.ConsumerGroups.CheckCommit(head, KafkaNames.GroupOf(name), memberId, generation, topics)
-            ?? coordinator.ClassicGroups.CheckCommit(name, memberId, request.InstanceId, generation);
-        return error switch
-        {
-            // Producers do not know the consumer protocol's error.
-            GroupError.StaleMemberEpoch => GroupError.IllegalGeneration,
+            ?? coordinator.ClassicGroups.CheckCommit(name, memberId, request.InstanceId, generation, isTransactional: true);
 
-            // As in Kafka, a member of the new generation may commit before it has its assignment.
-            GroupError.RebalanceInProgress => GroupError.None,
-            _ => error,
-        };
+        // Producers do not know the consumer protocol's error.
+        return error == GroupError.StaleMemberEpoch ? GroupError.IllegalGeneration : error;
     }
 }

@@ -16,6 +16,7 @@ namespace Baton.Node.Hosting.CoordinatorApi;
 internal static class GroupEndpoints
 {
     private const int FirstVersionWithMemberIdRequired = 4;
+    private const int FirstVersionWithSkipAssignment = 9;
 
     public static void MapGroups(this IEndpointRouteBuilder routes)
     {
@@ -57,12 +58,16 @@ internal static class GroupEndpoints
 
     private static RequestContext ProducerOf(HttpRequest request) => new() { Producer = ProducerHeader.Read(request) };
 
+    private static int? VersionOf(HttpRequest request) =>
+        int.TryParse(request.Query["version"], NumberStyles.None, CultureInfo.InvariantCulture, out var version) ? version : null;
+
     private static RequestContext ClientOf(HttpRequest request) => new()
     {
+        Producer = ProducerHeader.Read(request),
         ClientId = request.Query["clientId"].ToString(),
         ClientHost = request.Query["clientHost"].ToString(),
-        RequiresMemberId = !int.TryParse(request.Query["version"], NumberStyles.None, CultureInfo.InvariantCulture, out var version)
-            || version >= FirstVersionWithMemberIdRequired,
+        RequiresMemberId = VersionOf(request) is null or >= FirstVersionWithMemberIdRequired,
+        CanSkipAssignment = VersionOf(request) >= FirstVersionWithSkipAssignment,
         Principals = [.. request.Query["principal"].OfType<string>()],
     };
 }
