@@ -3430,7 +3430,7 @@ components:
         kafka: {type: string, description: 'The advertised address of its Kafka listener, as host:port.'}
         programVersion: {type: string, description: 'Its version. Absent before 0.4.0.'}
         oidc: {$ref: '#/components/schemas/OidcSummary'}
-        problems: {type: array, items: {$ref: '#/components/schemas/ServiceProblem'}, description: 'Its failing jobs. Absent if none.'}
+        problems: {type: array, items: {$ref: '#/components/schemas/ServiceProblem'}, description: 'Full limits and failing jobs, if any.'}
     OidcSummary:
       description: Which access tokens a program accepts. Absent before 0.5.0.
       type: object

@@ -1,3 +1,4 @@
+using Baton.Core.Limits;
 using Baton.Edge.Access;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
@@ -54,7 +55,7 @@ internal static partial class GatewayApplication
         HttpDoor.Add(builder, () =>
         {
             var listen = builder.Configuration.ReadUncheckedSettings<GatewaySettings>(GatewaySettings.Section);
-            return (listen.ListenAddress, listen.ListenPort);
+            return (listen.ListenAddress, listen.ListenPort, ConnectionLimit.OfGateway(listen.MaxConnections));
         });
         KafkaDoor.Add(builder);
 

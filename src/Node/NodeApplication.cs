@@ -1,3 +1,4 @@
+using Baton.Core.Limits;
 using Baton.Edge.Hosting;
 using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
@@ -42,7 +43,7 @@ internal static class NodeApplication
         HttpDoor.Add(builder, () =>
         {
             var listen = builder.Configuration.ReadUncheckedSettings<NodeSettings>(NodeSettings.Section);
-            return (listen.ListenAddress, listen.ListenPort);
+            return (listen.ListenAddress, listen.ListenPort, ConnectionLimit.OfNode(listen.MaxConnections));
         });
 
         var app = builder.Build();

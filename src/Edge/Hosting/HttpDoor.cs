@@ -1,5 +1,7 @@
 using System.Net;
+using Baton.Core.Limits;
 using Baton.Edge.Bodies;
+using Baton.Edge.Listeners;
 using Baton.Edge.Tls;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -33,16 +35,16 @@ public static class HttpDoor
     /// <summary>Gives <paramref name="builder"/> its server.</summary>
     /// <param name="builder">The application.</param>
     /// <param name="where">Where it listens. Asked while the application is built, before settings are checked: what cannot be listened on is left to the check, which names it.</param>
-    public static void Add(WebApplicationBuilder builder, Func<(string Address, int Port)> where)
+    public static void Add(WebApplicationBuilder builder, Func<(string Address, int Port, ConnectionLimit Limit)> where)
     {
         ArgumentNullException.ThrowIfNull(builder);
         builder.Services.Configure<SocketTransportOptions>(sockets => sockets.Backlog = Backlog);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
-            var (text, port) = where();
+            var (text, port, limit) = where();
             if (IPAddress.TryParse(text, out var address) && port is >= IPEndPoint.MinPort and <= IPEndPoint.MaxPort)
             {
-                kestrel.Listen(address, port, listen => listen.UseCertificate(TlsSetting.Section));
+                kestrel.Listen(new BoundedEndPoint(address, port, limit), listen => listen.UseCertificate(TlsSetting.Section));
             }
 
             kestrel.Limits.MaxRequestLineSize = HeadBytes;
@@ -52,5 +54,9 @@ public static class HttpDoor
             kestrel.AddServerHeader = false;
         });
         builder.Services.AddSingleton<IMemoryPoolFactory<byte>, SocketMemory>();
+        BoundedTransport.AddTo(builder.Services);
+
+        // Outermost, so that no other middleware holds a request on a connection that is on offer.
+        builder.Services.Insert(0, ServiceDescriptor.Singleton<IStartupFilter, HttpSlots>());
     }
 }

@@ -1,10 +1,11 @@
 using Baton.Edge.Connections;
+using Baton.Edge.Listeners;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
 namespace Baton.Edge.Hosting;
 
-/// <summary>What a program takes from its machine: the clock, randomness and the network.</summary>
+/// <summary>What a program takes from its machine: the clock, randomness, the network and its file descriptors.</summary>
 public static class MachineServices
 {
     /// <summary>Registers the real ones. Another registration, earlier or later, replaces each.</summary>
@@ -16,6 +17,7 @@ public static class MachineServices
 #pragma warning restore RS0030
         services.TryAddSingleton<ITransport, TcpTransport>();
         services.TryAddSingleton<Connector>();
+        services.TryAddSingleton<FileDescriptorLimit>(FileDescriptors.ReadLimit);
     }
 
     /// <summary>The clock of <see cref="MachineTime"/>.</summary>

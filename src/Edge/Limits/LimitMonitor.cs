@@ -22,7 +22,7 @@ public sealed partial class LimitMonitor : IProblemSource
     private static readonly TimeSpan Window = TimeSpan.FromMinutes(10);
 
     // Keyed by limit name. Names are constants of the source, so these are bounded.
-    private readonly ConcurrentDictionary<string, (Limit Limit, Func<long> Used)> _tables = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, (Func<Limit> Limit, Func<long> Used)> _tables = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Peak> _peaks = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, long> _logged = new(StringComparer.Ordinal);
     private readonly Counter _rejections;
@@ -45,7 +45,10 @@ public sealed partial class LimitMonitor : IProblemSource
         LogRejected(log, limit.Name, limit.Max, detail.TrimEnd('.'), limit.Fix);
 
     /// <summary>Watches a table that rejects new entries when it is full. <paramref name="used"/> is read at each scrape.</summary>
-    public void Track(Limit limit, Func<long> used) => _tables[limit.Name] = (limit, used);
+    public void Track(Limit limit, Func<long> used) => Track(() => limit, used);
+
+    /// <summary>The same for a limit whose value changes.</summary>
+    public void Track(Func<Limit> limit, Func<long> used) => _tables[limit().Name] = (limit, used);
 
     /// <summary>Records the size of one request, group or transaction. It takes no lock unless the size is a new peak.</summary>
     public void Observe(Limit limit, long used)
@@ -85,10 +88,10 @@ public sealed partial class LimitMonitor : IProblemSource
     /// <summary>The full tables. An oversized request is its client's problem, not the service's.</summary>
     public IEnumerable<ServiceProblem> Problems()
     {
-        foreach (var (limit, read) in _tables.Values)
+        foreach (var (readLimit, readUsed) in _tables.Values)
         {
             // A table whose entries differ in size rejects before it is exactly full.
-            var used = read();
+            var (limit, used) = (readLimit(), readUsed());
             var hasRejected = _logged.TryGetValue(limit.Name, out var at) && _time.GetElapsedTime(at) < Window;
             if (Ratio(limit, used) >= (hasRejected ? NearlyFull : 1))
             {
@@ -111,7 +114,7 @@ public sealed partial class LimitMonitor : IProblemSource
 
     private IEnumerable<Sample> Usage() =>
     [
-        .. _tables.Values.Select(t => new Sample(Ratio(t.Limit, t.Used()), t.Limit.Name)),
+        .. _tables.Select(t => new Sample(Ratio(t.Value.Limit(), t.Value.Used()), t.Key)),
         .. _peaks.Where(p => !_tables.ContainsKey(p.Key)).Select(p => new Sample(p.Value.Merge(new(CurrentWindow, 0, 0)).Highest, p.Key)),
     ];
 

@@ -4,10 +4,11 @@ using Baton.Core.Api;
 using Baton.Core.Status;
 using Baton.Edge.Audit;
 using Baton.Edge.Bodies;
-using Baton.Edge.Jobs;
+using Baton.Edge.Status;
 using Baton.Gateway.Access;
 using Baton.Gateway.Settings;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Forwarding;
@@ -67,14 +68,14 @@ internal static class ForwardEndpoints
         };
     }
 
-    // Gateways do not register, so no node can report their jobs.
+    // Gateways do not register, so no node can report their jobs and limits.
     private static async Task CheckServiceAsync(
-        HttpContext context, Forwarder forwarder, JobProblems jobs, IOptions<GatewaySettings> settings)
+        HttpContext context, Forwarder forwarder, [FromServices] IEnumerable<IProblemSource> sources, IOptions<GatewaySettings> settings)
     {
         var ct = context.RequestAborted;
         var request = SurveyOf(context) with { UserAuthorization = context.UserAuthorization(), IsOfHttpClient = true };
         using var answer = await forwarder.AnswerAsync(request, TimeSpan.FromMilliseconds(settings.Value.HoldMs), ct);
-        if (answer.Status != HttpStatusCode.OK || jobs.Problems().ToList() is not { Count: > 0 } own)
+        if (answer.Status != HttpStatusCode.OK || sources.SelectMany(s => s.Problems()).ToList() is not { Count: > 0 } own)
         {
             await answer.PassOnAsync(context.Response, ct);
             return;

@@ -1,6 +1,8 @@
 using System.Net;
+using Baton.Core.Limits;
 using Baton.Edge.Hosting;
 using Baton.Edge.Jobs;
+using Baton.Edge.Listeners;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Gateway.Kafka.Admin;
@@ -53,7 +55,7 @@ internal static partial class KafkaDoor
             if (settings.Port is >= IPEndPoint.MinPort and <= IPEndPoint.MaxPort
                 && IPAddress.TryParse(settings.ListenAddress, out var address))
             {
-                kestrel.Listen(address, settings.Port.Value, Open);
+                kestrel.Listen(new BoundedEndPoint(address, settings.Port.Value, ConnectionLimit.OfKafka(settings.MaxConnections)), Open);
             }
         });
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using Baton.Core.Limits;
 using Baton.Edge.Settings;
 using Baton.Gateway.Kafka.Mirror;
 using Microsoft.Extensions.Options;
@@ -11,6 +12,9 @@ internal sealed class KafkaSettings
 {
     /// <summary>Configuration section.</summary>
     public const string Section = "Kafka";
+
+    /// <summary>Kafka's default. It is above the nine minutes after which Java's clients close an idle connection themselves.</summary>
+    public const int DefaultMaxIdleMs = 600_000;
 
     /// <summary>Port to listen on; 0 takes a free one, and none listens to nobody.</summary>
     public int? Port { get; set; }
@@ -46,6 +50,12 @@ internal sealed class KafkaSettings
     /// ends a session.
     /// </summary>
     public int MaxReauthMs { get; set; }
+
+    /// <summary>Connections that the listener accepts, as Kafka's <c>max.connections</c>. File descriptors may allow fewer.</summary>
+    public int MaxConnections { get; set; } = ConnectionLimit.DefaultMax;
+
+    /// <summary>Milliseconds after which a connection without a request is closed, as Kafka's <c>connections.max.idle.ms</c>.</summary>
+    public int MaxIdleMs { get; set; } = DefaultMaxIdleMs;
 
     /// <summary>Milliseconds that a batch may wait for a leader. Below the 30 s after which kafkajs and Python's client give up.</summary>
     public int HoldMs { get; set; } = 20_000;
@@ -84,6 +94,8 @@ internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
         wrong.CheckRange("Kafka:AdvertisedPort", options.AdvertisedPort ?? 1, 1, 65_535);
         wrong.CheckRange("Kafka:BrokerIds", options.BrokerIds ?? 1, 1, VirtualBrokers.MaxCount);
         wrong.CheckRange("Kafka:MaxReauthMs", options.MaxReauthMs, 0, int.MaxValue);
+        wrong.CheckRange("Kafka:MaxConnections", options.MaxConnections, 1, int.MaxValue);
+        wrong.CheckRange("Kafka:MaxIdleMs", options.MaxIdleMs, 1_000, int.MaxValue);
         wrong.CheckRange("Kafka:HoldMs", options.HoldMs, 100, 600_000);
         wrong.CheckRange("Kafka:IsolationTimeoutMs", options.IsolationTimeoutMs, 1_000, 3_600_000);
         var address = wrong.CheckListenAddress("Kafka:ListenAddress", options.ListenAddress);

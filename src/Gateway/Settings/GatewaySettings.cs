@@ -1,3 +1,4 @@
+using Baton.Core.Limits;
 using Baton.Edge.Access;
 using Baton.Edge.Hosting;
 
@@ -17,6 +18,9 @@ internal sealed class GatewaySettings
 
     /// <summary>Port to listen on; 0 takes a free one.</summary>
     public int ListenPort { get; set; } = 7200;
+
+    /// <summary>HTTP connections that the gateway accepts. Its file descriptors may allow fewer.</summary>
+    public int MaxConnections { get; set; } = ConnectionLimit.DefaultMax;
 
     /// <summary>
     /// Milliseconds that a request may wait for a leader that can be reached. Longer than <c>Failover:HeartbeatTimeoutMs</c> and a second, or a host that goes silent costs errors; shorter tells clients sooner.

@@ -18,6 +18,7 @@ internal sealed class GatewaySettingsCheck : IValidateOptions<GatewaySettings>, 
 
         wrong.CheckListenAddress("Gateway:ListenAddress", options.ListenAddress);
         wrong.CheckRange("Gateway:ListenPort", options.ListenPort, 0, 65_535);
+        wrong.CheckRange("Gateway:MaxConnections", options.MaxConnections, 1, int.MaxValue);
         wrong.CheckRange("Gateway:HoldMs", options.HoldMs, 100, 600_000);
         wrong.CheckRange("Gateway:AttemptTimeoutMs", options.AttemptTimeoutMs, 50, 60_000);
         wrong.CheckRange("Gateway:ConnectTimeoutMs", options.ConnectTimeoutMs, 10, 60_000);

@@ -20,6 +20,7 @@ internal sealed class GatewayMetrics
     private readonly Counter _polls;
     private readonly Counter _kafkaRequests;
     private readonly Counter _kafkaResponses;
+    private readonly Counter _kafkaIdleTimeouts;
     private readonly ConcurrentDictionary<(string Request, KafkaError Error), Counter.Child> _kafkaSeries = new();
     private int _kafkaConnections;
 
@@ -35,6 +36,7 @@ internal sealed class GatewayMetrics
         _kafkaRequests = metrics.Counter("baton_gateway_kafka_requests_total", "Requests of Kafka clients, by API name.", "request");
         _kafkaResponses = metrics.Counter(
             "baton_gateway_kafka_responses_total", "Requests of Kafka clients, by API name and error code.", "request", "error");
+        _kafkaIdleTimeouts = metrics.Counter("baton_gateway_kafka_idle_timeouts_total", "Kafka connections that were closed as idle.");
         metrics.Gauge("baton_gateway_held_requests", "Requests that are held now.", () => held.Now);
         metrics.Gauge("baton_gateway_route_version", "Version of the current route; -1 while none is known.", () => routes.Version);
         metrics.Gauge("baton_gateway_route_channels", "Channels of the current route.", () => routes.Channels);
@@ -65,6 +67,9 @@ internal sealed class GatewayMetrics
     /// <summary>A Kafka client has come, or gone.</summary>
     /// <param name="change">1 or −1.</param>
     public void KafkaClients(int change) => Interlocked.Add(ref _kafkaConnections, change);
+
+    /// <summary>A Kafka connection is closed after <c>Kafka:MaxIdleMs</c>.</summary>
+    public void KafkaIdleTimeout() => _kafkaIdleTimeouts.Inc();
 
     /// <summary>A Kafka client asks for something.</summary>
     /// <param name="request">Kafka's name of the request.</param>

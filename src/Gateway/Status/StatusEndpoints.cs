@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Drill;
 using Baton.Core.Status;
 using Baton.Edge.Jobs;
+using Baton.Edge.Limits;
 using Baton.Edge.Metrics;
 using Baton.Edge.Oidc;
 using Baton.Gateway.Access;
@@ -27,7 +28,7 @@ internal sealed record GatewayHealth(
     /// <summary>Which access tokens it accepts; absent before 0.5.0.</summary>
     public OidcSummary? Oidc { get; init; }
 
-    /// <summary>Its jobs that are failing; absent if none is. They do not change the status, because it may still serve.</summary>
+    /// <summary>Its full limits and failing jobs; absent if none. They do not change the status, because it may still serve.</summary>
     public IReadOnlyList<ServiceProblem>? Problems { get; init; }
 }
 
@@ -78,6 +79,7 @@ internal static class StatusEndpoints
         HeldRequests held,
         AdvertisedBroker broker,
         TokenAuthenticator tokens,
+        LimitMonitor limits,
         JobProblems jobs)
     {
         var known = routes.Version >= 0;
@@ -87,7 +89,7 @@ internal static class StatusEndpoints
                 known ? "ok" : "noRoute", settings.Value.Id, routes.Version, routes.Channels, held.Now, kafka, ProgramVersion.Number)
             {
                 Oidc = tokens.Summary,
-                Problems = jobs.PublicProblems().ToList() is { Count: > 0 } problems ? problems : null,
+                Problems = limits.Problems().Concat(jobs.PublicProblems()).ToList() is { Count: > 0 } problems ? problems : null,
             },
             BatonJson.Options,
             statusCode: known ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable);

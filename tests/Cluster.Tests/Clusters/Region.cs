@@ -164,6 +164,9 @@ internal sealed class Region
         "Kafka:Port=0",
         $"Kafka:AdvertisedHost={Address}",
         "Kafka:TakesAnyone=false",
+
+        // Many tests keep one connection, without a client that would open another, while hours pass.
+        $"Kafka:MaxIdleMs={int.MaxValue}",
     ]);
 
     private string[] StorageAndSecrets() =>

@@ -4,6 +4,7 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Edge.Hosting;
+using Baton.Edge.Listeners;
 using Baton.Storage;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
@@ -41,6 +42,9 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
 
     /// <summary>For this host alone, from its next process on. They win over the plan's.</summary>
     public List<string> Settings { get; } = [];
+
+    /// <summary>Its <c>ulimit -n</c>. A change reaches the running process.</summary>
+    public long FileDescriptors { get; set; } = 1_048_576;
 
     /// <summary>In front of the program's HTTP routes, also after a restart. A request on a link has passed the access check.</summary>
     public List<Func<HttpContext, RequestDelegate, Task>> Middleware { get; } = [];
@@ -102,6 +106,7 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         services.AddKeyedSingleton<TimeProvider>(MachineTime.Key, process);
         services.AddSingleton(new Random(cluster.Random.Next()));
         services.AddSingleton(cluster.Network.TransportOf(process));
+        services.AddSingleton<FileDescriptorLimit>(() => FileDescriptors);
         services.AddSingleton<StorageClientSetup>(client => StorageService.Connect(client, process, cluster.Accounts));
         services.AddSingleton(region.Queues.ClientOf(process));
         cluster.Log.Attach(builder.Logging, process);

@@ -49,6 +49,8 @@ public sealed class ConfigAdminTests
             ("Metadata:MaxTransactionTimeoutMs", "transaction.max.timeout.ms", "14000"),
             ("Metadata:TransactionalIdExpirationMs", "transactional.id.expiration.ms", "15000"),
             ("Node:ProducerIdExpirationMs", "producer.id.expiration.ms", "16000"),
+            ("Kafka:MaxIdleMs", "connections.max.idle.ms", "170000"),
+            ("Kafka:MaxConnections", "max.connections", "18"),
         ];
         (string Config, string? Value)[] others =
         [

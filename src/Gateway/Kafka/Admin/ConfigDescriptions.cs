@@ -1,5 +1,6 @@
 using System.Globalization;
 using Baton.Core.Groups;
+using Baton.Core.Limits;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
 using Baton.Kafka.Messages;
@@ -59,6 +60,10 @@ internal static class ConfigDescriptions
         }
 
         yield return Flag("auto.create.topics.enable", settings.CreatesTopics, "Kafka:CreatesTopics");
+        yield return Number(
+            "max.connections", settings.MaxConnections, ConnectionLimit.DefaultMax, "Kafka:MaxConnections, if file descriptors allow");
+        var idle = Number("connections.max.idle.ms", settings.MaxIdleMs, KafkaSettings.DefaultMaxIdleMs, "Kafka:MaxIdleMs");
+        yield return idle with { Type = (sbyte)TopicConfigType.Integer64 };
         yield return Flag("delete.topic.enable", true, "Topics can be deleted");
         yield return Flag("log.cleaner.enable", true, "Topics can be compacted");
         yield return Number(

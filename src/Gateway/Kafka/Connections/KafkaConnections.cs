@@ -6,12 +6,15 @@ using Baton.Core.Api;
 using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
+using Baton.Edge.Listeners;
 using Baton.Gateway.Kafka.Login;
 using Baton.Gateway.Status;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Connections;
 
@@ -26,6 +29,7 @@ internal sealed partial class KafkaConnections(
     BodyBudget budget,
     GatewayMetrics metrics,
     LimitMonitor limits,
+    IOptions<KafkaSettings> settings,
     TimeProvider time,
     ILogger<KafkaConnections> log) : ConnectionHandler
 {
@@ -54,7 +58,10 @@ internal sealed partial class KafkaConnections(
 
         try
         {
-            await ServeAsync(connection, client);
+            var slot = connection.Features.GetRequiredFeature<IConnectionSlot>();
+            var maxIdle = TimeSpan.FromMilliseconds(settings.Value.MaxIdleMs);
+            using var activity = new ConnectionActivity(client.Login, slot, maxIdle, time, () => CloseIdle(client));
+            await ServeAsync(connection, client, activity);
         }
         finally
         {
@@ -62,19 +69,27 @@ internal sealed partial class KafkaConnections(
         }
     }
 
-    private async Task ServeAsync(ConnectionContext connection, KafkaClient client)
+    // In order, and not by a reset: clients then connect again without an error.
+    private void CloseIdle(KafkaClient client)
+    {
+        LogIdle(log, client.Host, settings.Value.MaxIdleMs);
+        metrics.KafkaIdleTimeout();
+        client.Close();
+    }
+
+    private async Task ServeAsync(ConnectionContext connection, KafkaClient client, ConnectionActivity activity)
     {
         // What a client has sent before it went is still read: a producer that wants no answers does not wait for any.
         using var broken = new CancellationTokenSource();
         using var gone = CancellationTokenSource.CreateLinkedTokenSource(connection.ConnectionClosed, broken.Token);
         var underWay = Channel.CreateBounded<Task<KafkaCall>>(MaxUnderWay);
         metrics.KafkaClients(1);
-        var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, broken, gone.Token);
+        var sending = SendAsync(connection.Transport.Output, underWay.Reader, client, activity, broken, gone.Token);
         using var noMoreRequests = CancellationTokenSource.CreateLinkedTokenSource(broken.Token, client.Closing);
         var watching = CloseWhenRevokedAsync(connection, client, noMoreRequests, broken.Token);
         try
         {
-            await ReceiveAsync(connection, underWay.Writer, client, noMoreRequests.Token, gone.Token);
+            await ReceiveAsync(connection, underWay.Writer, client, activity, noMoreRequests.Token, gone.Token);
         }
         catch (KafkaFormatException e)
         {
@@ -113,6 +128,7 @@ internal sealed partial class KafkaConnections(
         ConnectionContext connection,
         ChannelWriter<Task<KafkaCall>> underWay,
         KafkaClient client,
+        ConnectionActivity activity,
         CancellationToken noMoreRequests,
         CancellationToken gone)
     {
@@ -122,8 +138,10 @@ internal sealed partial class KafkaConnections(
         using var end = CancellationTokenSource.CreateLinkedTokenSource(noMoreRequests, stopping);
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
         var (input, longest) = (connection.Transport.Input, RequestBuffer.LimitWithin(budget));
-        while (await RequestBuffer.ReadAsync(input, client.Login.IsDone ? longest : null, budget, limits, end.Token) is { } request)
+        while (await RequestBuffer.ReadLengthAsync(input, end.Token) is { } length)
         {
+            activity.RequestStarted();
+            var request = await RequestBuffer.ReadAsync(input, length, client.Login.IsDone ? longest : null, budget, limits, end.Token);
             limits.Observe(longest, request.Bytes.Length);
             var isLoginStep = client.Login.IsInProgress;
 
@@ -169,6 +187,7 @@ internal sealed partial class KafkaConnections(
         PipeWriter output,
         ChannelReader<Task<KafkaCall>> underWay,
         KafkaClient client,
+        ConnectionActivity activity,
         CancellationTokenSource broken,
         CancellationToken gone)
     {
@@ -202,6 +221,8 @@ internal sealed partial class KafkaConnections(
                 // Later answers would be taken for this one.
                 await broken.CancelAsync();
             }
+
+            activity.RequestEnded();
         }
     }
 
@@ -223,6 +244,11 @@ internal sealed partial class KafkaConnections(
         output.Advance(sizeof(int));
         return output.WritePiecesAsync(answer, time, gone);
     }
+
+    [LoggerMessage(
+        Level = LogLevel.Debug,
+        Message = "Closing the connection of the Kafka client at {Host}: it was idle for {IdleMs} ms (Kafka:MaxIdleMs)")]
+    private static partial void LogIdle(ILogger log, string host, int idleMs);
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Closing the connection of the Kafka client at {Host}: {Reason}")]
     private static partial void LogRefused(ILogger log, string host, string reason);

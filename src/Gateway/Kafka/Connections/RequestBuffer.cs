@@ -35,15 +35,8 @@ internal sealed class RequestBuffer : IDisposable
         ? Caps.KafkaRequestBytes with { Max = budget.Limit.Max, Fix = "Send smaller requests, or raise Gateway:MaxRequestBytesInFlight." }
         : Caps.KafkaRequestBytes;
 
-    /// <summary>The next request; null where the client sends no more.</summary>
-    /// <param name="input">What the client sends.</param>
-    /// <param name="limit">Bounds its length. Null before the login, when requests are short.</param>
-    /// <param name="budget">Gives room.</param>
-    /// <param name="limits">Is told when there is none.</param>
-    /// <param name="ct">Ends it.</param>
-    /// <exception cref="KafkaFormatException">It is longer than any request, or comes too slowly.</exception>
-    public static async ValueTask<RequestBuffer?> ReadAsync(
-        PipeReader input, Limit? limit, BodyBudget budget, LimitMonitor limits, CancellationToken ct)
+    /// <summary>The length that the next request announces; null where the client sends no more.</summary>
+    public static async ValueTask<int?> ReadLengthAsync(PipeReader input, CancellationToken ct)
     {
         var read = await input.ReadAtLeastAsync(sizeof(int), ct);
         if (read.Buffer.Length < sizeof(int))
@@ -53,6 +46,20 @@ internal sealed class RequestBuffer : IDisposable
 
         var length = LengthOf(read.Buffer);
         input.AdvanceTo(read.Buffer.GetPosition(sizeof(int)));
+        return length;
+    }
+
+    /// <summary>The request behind its length.</summary>
+    /// <param name="input">What the client sends.</param>
+    /// <param name="length">What the request has announced.</param>
+    /// <param name="limit">Bounds its length. Null before the login, when requests are short.</param>
+    /// <param name="budget">Gives room.</param>
+    /// <param name="limits">Is told when there is none.</param>
+    /// <param name="ct">Ends it.</param>
+    /// <exception cref="KafkaFormatException">It is longer than any request, or comes too slowly.</exception>
+    public static async ValueTask<RequestBuffer> ReadAsync(
+        PipeReader input, int length, Limit? limit, BodyBudget budget, LimitMonitor limits, CancellationToken ct)
+    {
         if (length <= 0 || length > (limit?.Max ?? BodyLimits.SmallBytes))
         {
             throw new KafkaFormatException(KafkaError.InvalidRequest, $"invalid request size of {length} bytes")

@@ -1,5 +1,6 @@
 using System.Net;
 using Baton.Core.Api;
+using Baton.Core.Limits;
 using Baton.Edge.Bodies;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
@@ -57,6 +58,9 @@ internal sealed class NodeSettings
 
     /// <summary>Reads that may wait at once for a channel to grow (<c>waitMs</c> above 0). Each holds a connection and a few KiB; what comes beyond is answered 429.</summary>
     public int MaxWaitingReaders { get; set; } = 10_000;
+
+    /// <summary>Connections that the node accepts. Its file descriptors may allow fewer.</summary>
+    public int MaxConnections { get; set; } = ConnectionLimit.DefaultMax;
 
     /// <summary>
     /// Milliseconds that a Kafka fetch or offset lookup waits for a partition's read. It then responds without that partition, and the
@@ -208,6 +212,7 @@ internal sealed class NodeSettingsCheck : IValidateOptions<NodeSettings>, IValid
         wrong.CheckRange("Node:AckFlushTimeoutMs", options.AckFlushTimeoutMs, 100, 60_000);
         wrong.CheckRange("Node:SnapshotEveryRecords", options.SnapshotEveryRecords, 100, 10_000_000);
         wrong.CheckRange("Node:MaxRequestBytesInFlight", options.MaxRequestBytesInFlight, BodyLimits.BodyBytes, 1L << 40);
+        wrong.CheckRange("Node:MaxConnections", options.MaxConnections, 16, int.MaxValue);
         wrong.CheckRange("Node:MaxWaitingReaders", options.MaxWaitingReaders, 1, 1_000_000);
         wrong.CheckRange("Node:SlowReadMs", options.SlowReadMs, 10, 600_000);
         wrong.CheckRange("Node:MaxRecentBytes", options.MaxRecentBytes, 0, 1L << 40);
