@@ -1068,6 +1068,7 @@ paths:
       parameters:
         - {$ref: '#/components/parameters/after'}
         - {$ref: '#/components/parameters/max'}
+        - {name: names, in: query, description: 'Only these topics, separated by commas. Ignored before 0.5.0.', schema: {type: string}}
         - {$ref: '#/components/parameters/local'}
         - {$ref: '#/components/parameters/minLsn'}
       responses:

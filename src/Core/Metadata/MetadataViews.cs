@@ -16,11 +16,18 @@ public static class MetadataViews
     }
 
     /// <summary>A page of topics; shorter where they have more than <see cref="MetadataLimits.MaxPartitionsPerPage"/> partitions together.</summary>
+    /// <remarks>With <c>names</c> it has only those of them that exist.</remarks>
     public static MetadataPage<TopicView> Topics(
-        MetadataState state, string? after = null, int max = MetadataLimits.MaxPage, Rights? rights = null)
+        MetadataState state,
+        string? after = null,
+        int max = MetadataLimits.MaxPage,
+        Rights? rights = null,
+        IEnumerable<string>? names = null)
     {
         ArgumentNullException.ThrowIfNull(state);
-        var topics = state.Topics.Where(t => Allow(rights, AclOperation.Describe, t.Key, state));
+        var named = names?.Distinct(StringComparer.Ordinal).Where(state.Topics.ContainsKey).Order(StringComparer.Ordinal)
+            .Select(name => KeyValuePair.Create(name, state.Topics[name]));
+        var topics = (named ?? state.Topics).Where(t => Allow(rights, AclOperation.Describe, t.Key, state));
         return Page(topics, after, max, t => Of(t, rights, state), t => t.PartitionCount);
     }
 

@@ -18,8 +18,8 @@ public sealed record AuthenticatedUser(string Name, ScramKeys Keys)
 }
 
 /// <summary>
-/// Checks <c>Authorization: Basic</c> against the users' SCRAM verifiers. PBKDF2 takes milliseconds, so its results are cached, under an
-/// HMAC of the credentials whose key never leaves the process.
+/// Checks the passwords of <c>Authorization: Basic</c> and SASL PLAIN against the users' SCRAM verifiers. PBKDF2 takes milliseconds, so its
+/// results are cached, under an HMAC of the credentials whose key never leaves the process.
 /// </summary>
 public sealed class BasicAuthenticator(TimeProvider time) : IDisposable
 {
@@ -73,6 +73,15 @@ public sealed class BasicAuthenticator(TimeProvider time) : IDisposable
         return await VerifyAsync(credentials, users, ct).ConfigureAwait(false)
             ?? await VerifyAsync(credentials, await refreshAsync(ct).ConfigureAwait(false), ct).ConfigureAwait(false)
             ?? throw Rejected();
+    }
+
+    /// <summary>The user with this name and password; null if <paramref name="users"/> has none.</summary>
+    /// <exception cref="ApiException">Overloaded beyond <see cref="MaxWaiting"/>.</exception>
+    public ValueTask<AuthenticatedUser?> MatchAsync(string name, ReadOnlySpan<byte> password, UserDirectory users, CancellationToken ct)
+    {
+        // The zeros keep the digest apart from that of any user's Basic credentials.
+        var digest = HMACSHA256.HashData(_key, (byte[])[0, .. Encoding.UTF8.GetBytes(name), 0, .. password]);
+        return VerifyAsync(new Credentials(name, password.ToArray(), new Guid(digest.AsSpan(0, 16))), users, ct);
     }
 
     /// <inheritdoc/>

@@ -38,13 +38,14 @@ internal static partial class KafkaDoor
         builder.Services.AddSingleton<OpenConnections>();
         builder.Services.AddJobs<ClusterWatch>();
         builder.Services.AddSingleton<Redirects>();
+        builder.Services.AddSingleton<SuperuserVerifiers>();
         builder.Services.AddSingleton<LoginSecrets>();
         builder.Services.AddSingleton<LeaderCalls>();
         builder.Services.AddSingleton<Catalogue>();
         builder.Services.AddSingleton(s =>
         {
             var routes = s.GetRequiredService<RouteTable>();
-            var topics = new TopicDirectory(s.GetRequiredService<Catalogue>(), routes);
+            var topics = new TopicDirectory(s.GetRequiredService<Catalogue>(), routes, s.GetRequiredService<TimeProvider>());
             routes.ChannelsDeleted = topics.ForgetTopicsOf;
             return topics;
         });

@@ -126,7 +126,7 @@ internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAu
                 : _mechanism == LoginSecrets.OAuthBearer ? await BearerAsync(token, ct)
                 : _mechanism == LoginSecrets.Plain ? await PlainAsync(token, ct)
                 : _scram is null ? await ChallengeAsync(token, ct)
-                : await ProofAsync(token, _scram);
+                : await ProofAsync(token, _scram, ct);
             return response;
         }
         finally
@@ -180,14 +180,13 @@ internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAu
         var rest = token[(token.Span.IndexOf((byte)0) + 1)..];
         var password = rest[(rest.Span.IndexOf((byte)0) + 1)..];
         var known = users.Current;
-        var identity = Match(known) ?? (await users.ReadAsync(ct) is var current && current != known ? Match(current) : null);
-        return identity is null ? null : Accept(identity, []);
+        var identity = await secrets.MatchAsync(known, name, password, ct);
+        if (identity is null && await users.ReadAsync(ct) is var current && current != known)
+        {
+            identity = await secrets.MatchAsync(current, name, password, ct);
+        }
 
-        Identity? Match(UserDirectory directory) => directory.Users.TryGetValue(name, out var user)
-            ? user.Verifiers.Select(v => v.Match(password.Span)).FirstOrDefault(k => k is not null) is { } keys
-                ? Identity.OfUser(name, keys)
-                : null
-            : secrets.IsClientSecret(password.Span) ? Identity.Superuser : null;
+        return identity is null ? null : Accept(identity, []);
     }
 
     // The salt is sent before a proof can fail, so a new password works at once only if the users are read first. They are read for
@@ -206,10 +205,10 @@ internal sealed class ClientLogin(LoginSecrets secrets, UserCache users, TokenAu
         return exchange.Challenge(salt, iterations);
     }
 
-    private async Task<byte[]?> ProofAsync(ReadOnlyMemory<byte> token, Challenged scram)
+    private async Task<byte[]?> ProofAsync(ReadOnlyMemory<byte> token, Challenged scram, CancellationToken ct)
     {
         var name = scram.Exchange.User;
-        if (secrets.VerifierOf(scram.Directory, name, scram.Mechanism) is { } verifier
+        if (await secrets.VerifierAsync(scram.Directory, name, scram.Mechanism, ct) is { } verifier
             && scram.Exchange.End(token.Span, verifier) is var (keys, response))
         {
             return Accept(scram.Directory.Users.ContainsKey(name) ? Identity.OfUser(name, keys) : Identity.Superuser, response);

@@ -11,7 +11,13 @@ namespace Baton.Gateway.Kafka.Login;
 
 /// <summary>What SASL accepts: a named user's password, the cluster's client secret with any other user name, and tokens.</summary>
 internal sealed class LoginSecrets(
-    IOptions<ClusterSettings> cluster, IOptions<KafkaSettings> settings, UserCache users, TokenAuthenticator tokens, TimeProvider time)
+    IOptions<ClusterSettings> cluster,
+    IOptions<KafkaSettings> settings,
+    UserCache users,
+    BasicAuthenticator passwords,
+    SuperuserVerifiers superuser,
+    TokenAuthenticator tokens,
+    TimeProvider time)
 {
     /// <summary>The mechanism that sends the password itself.</summary>
     public const string Plain = "PLAIN";
@@ -42,8 +48,17 @@ internal sealed class LoginSecrets(
         return new(this, users, tokens, new LoginSession(isAnonymous, settings.Value.MaxReauthMs, time), time);
     }
 
-    /// <summary>Whether <paramref name="password"/> is the client secret or its alternate, compared in constant time.</summary>
-    public bool IsClientSecret(ReadOnlySpan<byte> password) => _clientSecret.Is(SHA256.HashData(password));
+    /// <summary>Whom a PLAIN password proves; null if it is wrong. A wrong one costs the same whether or not the user exists.</summary>
+    /// <exception cref="Core.Api.ApiException">Too many passwords are waiting to be checked.</exception>
+    public async ValueTask<Identity?> MatchAsync(UserDirectory directory, string name, ReadOnlyMemory<byte> password, CancellationToken ct)
+    {
+        if (!directory.Users.ContainsKey(name) && _clientSecret.Is(SHA256.HashData(password.Span)))
+        {
+            return Identity.Superuser;
+        }
+
+        return (await passwords.MatchAsync(name, password.Span, directory, ct))?.Identity;
+    }
 
     /// <summary>
     /// What a SCRAM client is told before it has proved anything. A name without a verifier gets a salt of its own that never changes,
@@ -58,17 +73,14 @@ internal sealed class LoginSecrets(
     }
 
     /// <summary>What checks the proof for that challenge; null where the name has no password for this mechanism.</summary>
-    public ScramVerifier? VerifierOf(UserDirectory directory, string name, ScramMechanism mechanism) =>
-        directory.Users.TryGetValue(name, out var user)
-            ? user.Verifiers.FirstOrDefault(v => v.Mechanism == mechanism)
-            : cluster.Value.AcceptClientSecret ? SuperuserVerifier(mechanism, SaltOf(name, mechanism)) : null;
-
-    private ScramVerifier SuperuserVerifier(ScramMechanism mechanism, byte[] salt)
+    public async ValueTask<ScramVerifier?> VerifierAsync(UserDirectory directory, string name, ScramMechanism scram, CancellationToken ct)
     {
-        var secret = Encoding.UTF8.GetBytes(cluster.Value.ClientSecret);
-        return cluster.Value.AlternateClientSecret is { Length: > 0 } alternate
-            ? ScramVerifier.Of(mechanism, Encoding.UTF8.GetBytes(alternate), salt).RotatedTo(secret)
-            : ScramVerifier.Of(mechanism, secret, salt);
+        if (directory.Users.TryGetValue(name, out var user))
+        {
+            return user.Verifiers.FirstOrDefault(v => v.Mechanism == scram);
+        }
+
+        return cluster.Value.AcceptClientSecret ? await superuser.GetAsync(scram, SaltOf(name, scram), ct) : null;
     }
 
     // 32 bytes, like the salt of a password that Baton generates.

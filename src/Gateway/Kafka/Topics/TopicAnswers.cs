@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
@@ -13,13 +14,19 @@ namespace Baton.Gateway.Kafka.Topics;
 internal sealed class TopicAnswers(
     TopicDirectory topics, Brokers brokers, Redirects redirects, ClusterWatch watch, Catalogue catalogue, IOptions<KafkaSettings> settings)
 {
-    /// <summary>Topics of one request that are looked up side by side: each takes a connection to a node.</summary>
-    private const int AtOnce = 64;
+    /// <summary>Of one request. A larger one takes several shared reads, so that it does not hold up the others in them.</summary>
+    private const int LookupsAtOnce = 500;
+
+    /// <summary>Of one request.</summary>
+    private const int CreationsAtOnce = 64;
 
     private static readonly Dictionary<string, string> NoConfig = [];
 
     /// <summary>Kafka's own topics. Baton keeps their content elsewhere, so an empty topic of that name would mislead its reader.</summary>
     private static readonly string[] NeverCreated = ["__consumer_offsets", "__transaction_state", "__share_group_state"];
+
+    /// <summary>The creations in flight. Each ends within <c>Gateway:HoldMs</c> for each of its calls.</summary>
+    private readonly ConcurrentDictionary<string, Lazy<Task<Found>>> _creations = new(StringComparer.Ordinal);
 
     /// <exception cref="ApiException">Another broker must respond. That closes the connection.</exception>
     public async Task<MetadataResponse> AnswerAsync(MetadataRequest request, KafkaCall call)
@@ -66,17 +73,34 @@ internal sealed class TopicAnswers(
 
     private async Task<Found[]> FindAsync(MetadataRequest request, CancellationToken ct)
     {
-        MetadataRequestTopic[] asked = [.. request.Topics!.Distinct()];
-        var found = new Found[asked.Length];
-        await Parallel.ForAsync(
-            0,
-            asked.Length,
-            new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = ct },
-            async (i, end) => found[i] = asked[i] is { Name: { } name } && asked[i].TopicId == Guid.Empty
-                ? await FindAsync(name, request.AllowAutoTopicCreation && !NeverCreated.Contains(name), end)
-                : await FindAsync(asked[i].TopicId, end));
-        return found;
+        var found = new List<Found>();
+        foreach (var some in request.Topics!.Distinct().Chunk(LookupsAtOnce))
+        {
+            found.AddRange(await Task.WhenAll(
+                some.Select(t => t is { Name: { } name } && t.TopicId == Guid.Empty ? FindAsync(name, ct) : FindAsync(t.TopicId, ct))));
+        }
+
+        Found[] all = [.. found];
+        if (request.AllowAutoTopicCreation && settings.Value.CreatesTopics)
+        {
+            await CreateMissingAsync(all, ct);
+        }
+
+        return all;
     }
+
+    private Task CreateMissingAsync(Found[] found, CancellationToken ct)
+    {
+        var missing = Enumerable.Range(0, found.Length)
+            .Where(i => found[i] is { Error: KafkaError.UnknownTopicOrPartition, Name: { } name } && !NeverCreated.Contains(name));
+        return Parallel.ForEachAsync(
+            missing,
+            new ParallelOptions { MaxDegreeOfParallelism = CreationsAtOnce, CancellationToken = ct },
+            async (i, end) => found[i] = await SharedCreationAsync(found[i].Name!).WaitAsync(end));
+    }
+
+    private Task<Found> SharedCreationAsync(string name) =>
+        _creations.GetOrAdd(name, new Lazy<Task<Found>>(() => CreateOnceAsync(name))).Value;
 
     private async Task<Found> FindAsync(Guid id, CancellationToken ct)
     {
@@ -94,7 +118,7 @@ internal sealed class TopicAnswers(
         }
     }
 
-    private async Task<Found> FindAsync(string name, bool mayCreate, CancellationToken ct)
+    private async Task<Found> FindAsync(string name, CancellationToken ct)
     {
         if (!KafkaNames.IsValid(name))
         {
@@ -109,14 +133,30 @@ internal sealed class TopicAnswers(
 
         try
         {
-            return await topics.LookUpAsync(name, ct) is { } known ? Described(known)
-                : mayCreate && settings.Value.CreatesTopics ? await CreateAsync(name, ct)
-                : Missing(name, KafkaError.UnknownTopicOrPartition);
+            return await topics.LookUpAsync(name, ct) is { } known ? Described(known) : Missing(name, KafkaError.UnknownTopicOrPartition);
         }
         catch (ApiException)
         {
             // Clients ask again.
             return Missing(name, KafkaError.LeaderNotAvailable);
+        }
+    }
+
+    // All producers of a new topic ask for it at once. The first is its author, and the creation goes on if that one disconnects.
+    private async Task<Found> CreateOnceAsync(string name)
+    {
+        try
+        {
+            return await CreateAsync(name, CancellationToken.None);
+        }
+        catch (ApiException)
+        {
+            // Clients ask again.
+            return Missing(name, KafkaError.LeaderNotAvailable);
+        }
+        finally
+        {
+            _creations.TryRemove(name, out _);
         }
     }
 

@@ -9,22 +9,32 @@ namespace Baton.Gateway.Kafka.Topics;
 /// <summary>
 /// Which channels the partitions of a topic are. Each lookup is cached, so that batches and reads need none. An entry may be stale for any
 /// time: a request names the topic's id, and the topic is looked up again when the leader responds NotFound or the route lacks the channel.
+/// Concurrent lookups share their calls to the metadata leader, and so do concurrent listings.
 /// </summary>
-internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
+internal sealed class TopicDirectory
 {
     private const string Path = "/metadata/topics";
 
     private readonly ConcurrentDictionary<string, KnownTopic> _known = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Guid, KnownTopic> _byId = new();
     private readonly Lock _lock = new();
+    private readonly Catalogue _catalogue;
+    private readonly RouteTable _routes;
+    private readonly SharedRead<Dictionary<string, KnownTopic>> _lookups;
+    private readonly SharedRead<IReadOnlyList<KnownTopic>> _listings;
     private volatile bool _hasListed;
-    private Task _listing = Task.CompletedTask;
-    private Task? _nextListing;
+
+    public TopicDirectory(Catalogue catalogue, RouteTable routes, TimeProvider time)
+    {
+        (_catalogue, _routes) = (catalogue, routes);
+        _lookups = new(ReadAsync, time);
+        _listings = new(_ => ListAsync(), time);
+    }
 
     /// <summary>A partition; null where it is not there.</summary>
     /// <exception cref="ApiException">The catalogue gave no answer in time.</exception>
     public ValueTask<KnownPartition?> FindAsync(string topic, int partition, CancellationToken ct) =>
-        _known.TryGetValue(topic, out var known) && known.Find(partition) is { } found && routes.Find(found.Channel) is not null
+        _known.TryGetValue(topic, out var known) && known.Find(partition) is { } found && _routes.Find(found.Channel) is not null
             ? ValueTask.FromResult<KnownPartition?>(found)
             : new ValueTask<KnownPartition?>(LookUpAsync(topic, partition, ct));
 
@@ -35,9 +45,10 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     /// <exception cref="ApiException">The metadata leader did not respond in time.</exception>
     public async ValueTask<IReadOnlyDictionary<Guid, KnownTopic>> ByIdAsync(IEnumerable<Guid> ids, CancellationToken ct)
     {
+        // Nodes have no index by id.
         if (!ids.All(_byId.ContainsKey))
         {
-            await ListAgainAsync().WaitAsync(ct);
+            await _listings.NextAsync(null, ct);
         }
 
         return _byId;
@@ -54,13 +65,7 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
 
         try
         {
-            if (await catalogue.ReadAsync($"{Path}/{KafkaNames.TopicOf(name)}", QueryString.Empty, ct) is { Topic: { } view })
-            {
-                return Remember(view);
-            }
-
-            Forget(name);
-            return null;
+            return (await _lookups.NextAsync(name, ct)).GetValueOrDefault(name);
         }
         catch (ApiException) when (_known.ContainsKey(name))
         {
@@ -74,7 +79,7 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     {
         try
         {
-            return await ListAsync(ct);
+            return await _listings.NextAsync(null, ct);
         }
         catch (ApiException) when (_hasListed)
         {
@@ -84,7 +89,7 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
 
     /// <summary>The id that Kafka's clients know a topic by: the same on every cluster that mirrors it, and no other topic's.</summary>
     public Guid IdOf(KnownTopic topic) =>
-        TopicIds.Of(topic.View.Origin?.ClusterId ?? routes.ClusterId ?? "", topic.View.Origin?.TopicId ?? topic.View.TopicId);
+        TopicIds.Of(topic.View.Origin?.ClusterId ?? _routes.ClusterId ?? "", topic.View.Origin?.TopicId ?? topic.View.TopicId);
 
     /// <summary>Creates a topic, which then has its leaders.</summary>
     /// <param name="name">What Kafka's clients call it.</param>
@@ -100,7 +105,7 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         var settings = own == name
             ? config
             : new Dictionary<string, string>(config, StringComparer.Ordinal) { [KafkaNames.Setting] = name };
-        var created = await catalogue.WriteAsync(new CreateTopic(own, partitions, copies, settings.Count > 0 ? settings : null), ct);
+        var created = await _catalogue.WriteAsync(new CreateTopic(own, partitions, copies, settings.Count > 0 ? settings : null), ct);
         return Remember(created.Topics!.Single());
     }
 
@@ -146,28 +151,26 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
     /// <summary>The same by its id.</summary>
     public KnownTopic? Cached(Guid id) => _byId.GetValueOrDefault(id);
 
-    // Nodes have no index by id, and all consumers of a deleted topic ask for its id at once. They share one listing, which starts after
-    // they asked so that it cannot miss a new topic. Every call of it ends within Gateway:HoldMs.
-    private Task ListAgainAsync()
+    private async Task<Dictionary<string, KnownTopic>> ReadAsync(IReadOnlySet<string> names)
     {
-        lock (_lock)
+        var views = await new TopicBatches(_catalogue).ReadAsync(names.Select(KafkaNames.TopicOf));
+        var found = new Dictionary<string, KnownTopic>(StringComparer.Ordinal);
+        foreach (var name in names)
         {
-            return _nextListing ??= ListAfterAsync(_listing);
-        }
-
-        async Task ListAfterAsync(Task running)
-        {
-            await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-            lock (_lock)
+            if (views.TryGetValue(KafkaNames.TopicOf(name), out var view))
             {
-                (_listing, _nextListing) = (_nextListing!, null);
+                found[name] = Remember(view);
             }
-
-            await ListAsync(CancellationToken.None);
+            else
+            {
+                Forget(name);
+            }
         }
+
+        return found;
     }
 
-    private async Task<IReadOnlyList<KnownTopic>> ListAsync(CancellationToken ct)
+    private async Task<IReadOnlyList<KnownTopic>> ListAsync()
     {
         // A topic that is created while the pages are read may be missing from them, and is not gone.
         var before = _known.Keys;
@@ -175,7 +178,8 @@ internal sealed class TopicDirectory(Catalogue catalogue, RouteTable routes)
         string? after = null;
         do
         {
-            var page = await catalogue.ReadAsync(Path, after is null ? QueryString.Empty : QueryString.Create("after", after), ct);
+            var query = after is null ? QueryString.Empty : QueryString.Create("after", after);
+            var page = await _catalogue.ReadAsync(Path, query, CancellationToken.None);
             all.AddRange((page?.Topics ?? []).Select(Remember));
             after = page?.Next;
         }

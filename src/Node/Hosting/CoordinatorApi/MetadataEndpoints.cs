@@ -33,9 +33,11 @@ internal static class MetadataEndpoints
         Lists(
             routes,
             "topics",
-            (s, page, rights, a) =>
-                MetadataViews.Topics(s, page.After, page.Max, rights) is var rows ? a with { Topics = rows.Rows, Next = rows.Next } : a,
-            (s, id, rights, a) => MetadataViews.Topic(s, KafkaNames.Meant(id), rights) is { } topic ? a with { Topic = topic } : null);
+            (s, page, rights, a) => MetadataViews.Topics(s, page.After, page.Max, rights, page.Names?.Select(KafkaNames.Meant)) is var rows
+                ? a with { Topics = rows.Rows, Next = rows.Next }
+                : a,
+            (s, id, rights, a) => MetadataViews.Topic(s, KafkaNames.Meant(id), rights) is { } topic ? a with { Topic = topic } : null,
+            "names");
         Lists(
             routes,
             "nodes",
@@ -61,14 +63,15 @@ internal static class MetadataEndpoints
         IEndpointRouteBuilder routes,
         string what,
         Func<MetadataState, PageAsked, Rights, MetadataAnswer, MetadataAnswer> list,
-        Func<MetadataState, string, Rights, MetadataAnswer, MetadataAnswer?> one)
+        Func<MetadataState, string, Rights, MetadataAnswer, MetadataAnswer?> one,
+        params string[] filters)
     {
         routes.MapGet($"/metadata/{what}", (HttpContext context, MetadataReader reader, Drain drain) =>
         {
             var page = PageAsked.Of(context.Request.Query);
             return drain.AnswerAsync(context, ct => reader.ReadAsync(
                 context.Request, (state, answer) => list(state, page, context.UserOf().RightsIn(state), answer), ct));
-        }).Takes(Caller.Client).TakesQuery("after", "max", "local", "minLsn");
+        }).Takes(Caller.Client).TakesQuery(["after", "max", .. filters, "local", "minLsn"]);
         routes.MapGet($"/metadata/{what}/{{id}}", (string id, HttpContext context, MetadataReader reader, Drain drain) =>
             drain.AnswerAsync(context, ct => reader.ReadAsync(
                 context.Request,
@@ -125,7 +128,13 @@ internal static class MetadataEndpoints
             ct));
     }
 
-    private static IResult Status(HttpContext context, MetadataCopy copy, MetadataLeader leader, MetadataFollower follower, ChannelTable channels, IOptions<NodeSettings> node)
+    private static IResult Status(
+        HttpContext context,
+        MetadataCopy copy,
+        MetadataLeader leader,
+        MetadataFollower follower,
+        ChannelTable channels,
+        IOptions<NodeSettings> node)
     {
         var state = copy.State;
         var led = channels.Find(MetadataChannel.Name);
@@ -153,18 +162,21 @@ internal static class MetadataEndpoints
     }
 
     /// <summary>A page of a list, as asked for.</summary>
-    private sealed record PageAsked(string? After, int Max)
+    private sealed record PageAsked(string? After, int Max, IReadOnlyList<string>? Names)
     {
         public static PageAsked Of(IQueryCollection query)
         {
             var max = query["max"].ToString();
             var rows = MetadataLimits.MaxPage;
-            if (max.Length > 0 && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out rows) || rows is < 1 or > MetadataLimits.MaxPage))
+            if (max.Length > 0
+                && (!int.TryParse(max, NumberStyles.None, CultureInfo.InvariantCulture, out rows)
+                    || rows is < 1 or > MetadataLimits.MaxPage))
             {
                 throw new ApiException(ApiErrorCode.InvalidArgument, $"max must be a whole number from 1 to {MetadataLimits.MaxPage}");
             }
 
-            return new PageAsked(query["after"].ToString() is { Length: > 0 } after ? after : null, rows);
+            var names = query["names"].ToString() is { Length: > 0 } list ? list.Split(',') : null;
+            return new PageAsked(query["after"].ToString() is { Length: > 0 } after ? after : null, rows, names);
         }
     }
 }
