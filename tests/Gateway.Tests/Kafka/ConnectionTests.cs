@@ -24,7 +24,7 @@ public sealed class ConnectionTests
 
         await client.SendAsync(ApiVersions, 5, 77);
 
-        Assert.Equal("0000004D" + "0023" + "00000001" + "0012" + "0000" + "0003", Convert.ToHexString((await client.ReadAsync())!));
+        Assert.Equal("0000004D" + "0023" + "00000001" + "0012" + "0000" + "0004", Convert.ToHexString((await client.ReadAsync())!));
     }
 
     [Fact]
