@@ -232,6 +232,3 @@ public sealed record OffsetDeleteRequest(string GroupId, IReadOnlyList<TopicPart
 
 /// <summary>Which it has forgotten.</summary>
 public sealed record OffsetDeleteResponse(KafkaError Error, int ThrottleMs, IReadOnlyList<PartitionErrors> Topics);
-
-/// <summary>How every version begins of what a consumer says of itself when it joins.</summary>
-public sealed record Subscription(short Version, IReadOnlyList<string> Topics);

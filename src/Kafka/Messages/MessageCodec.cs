@@ -84,11 +84,6 @@ public static class MessageCodec
         return MessageShape.Of(api.Response).Read(reader);
     }
 
-    /// <summary>Reads what a member of a group of consumers has said of itself.</summary>
-    /// <exception cref="KafkaFormatException">It is something else.</exception>
-    public static Subscription ReadSubscription(ReadOnlyMemory<byte> metadata) =>
-        (Subscription)MessageShape.Of(typeof(Subscription)).Read(new MessageReader(metadata, 0, isFlexible: false));
-
     /// <summary>The body of a request or an answer in <see cref="KafkaApi.BodyVersion"/>.</summary>
     public static ReadOnlyMemory<byte> WriteBody(KafkaApi api, object message)
     {

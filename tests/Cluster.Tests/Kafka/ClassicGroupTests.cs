@@ -56,6 +56,7 @@ public sealed class ClassicGroupTests
         await s.CreateTopicAsync("t");
         await FormAsync(s.Client);
         await FormAsync(s.Client, "other");
+        Assert.Empty(await s.Client.ErrorsAsync(new ConsumerGroupHeartbeatRequest("modern", "m", 0, null, null, 1, ["t"], null, null, [])));
         await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         s.Node.Kill(downtime: TimeSpan.FromSeconds(15));
         await s.Node.UntilStartedAsync();
@@ -66,6 +67,8 @@ public sealed class ClassicGroupTests
         await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(16));
 
         Assert.Empty(await s.Client.ErrorsAsync(Commit(1)));
+        await s.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Empty(await s.Client.ErrorsAsync(Commit(1, "modern")));
     });
 
     [Fact]

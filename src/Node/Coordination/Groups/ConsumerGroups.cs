@@ -128,6 +128,16 @@ internal sealed partial class ConsumerGroups(
         }
 
         var (present, removals) = (sessions.Present, new List<Task>());
+        if (present.ShouldStartModern(Now))
+        {
+            // Dead members send nothing that would start their timeouts.
+            var state = store.Cached;
+            foreach (var groupId in state.Groups.Keys)
+            {
+                _ = Find(state, groupId);
+            }
+        }
+
         foreach (var (groupId, session) in present.Modern)
         {
             if (store.Cached.Groups.GetValueOrDefault(groupId)?.Modern is not { Members.IsEmpty: false } group)

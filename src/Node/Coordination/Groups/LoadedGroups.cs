@@ -18,7 +18,11 @@ internal sealed record ModernSession(MemberDeadlines Deadlines, TimeSpan LoadedA
 /// <param name="roleChanged">The cluster has been a secondary during this term.</param>
 internal sealed class LoadedGroups(long beganAt, bool roleChanged)
 {
+    /// <summary>A scan of all groups must not compete with the failover.</summary>
+    private static readonly TimeSpan StartModernAfter = TimeSpan.FromSeconds(2);
+
     private readonly Lock _gate = new();
+    private bool _hasStartedModern;
     private TimeSpan? _takenOverAt;
 
     /// <summary>The groups of the takeover that have not been loaded since.</summary>
@@ -58,6 +62,17 @@ internal sealed class LoadedGroups(long beganAt, bool roleChanged)
             var isInherited = _inherited?.GetValueOrDefault(groupId) is { Membership.Members.Count: > 0 };
             _inherited = _inherited?.Remove(groupId);
             return isInherited ? _takenOverAt!.Value : now;
+        }
+    }
+
+    /// <summary>True once, shortly after the takeover: the time to start the sessions of all groups of the consumer protocol.</summary>
+    public bool ShouldStartModern(TimeSpan now)
+    {
+        lock (_gate)
+        {
+            var isDue = !_hasStartedModern && now - _takenOverAt >= StartModernAfter;
+            _hasStartedModern |= isDue;
+            return isDue;
         }
     }
 
