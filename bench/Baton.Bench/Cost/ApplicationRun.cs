@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Baton.Bench.Kafka;
 using Baton.Bench.Promotion;
 using Baton.DevHost.Clusters;
@@ -63,7 +64,11 @@ internal sealed class ApplicationRun(LocalMachine machine, ReplicatedTopic topic
 
         if (application.IsCompacted)
         {
-            var compact = new Dictionary<string, string?>(StringComparer.Ordinal) { ["cleanup.policy"] = "compact" };
+            var compact = new Dictionary<string, string?>(StringComparer.Ordinal)
+            {
+                ["cleanup.policy"] = "compact",
+                ["segment.bytes"] = NumberedProducer.CompactionBytes.ToString(CultureInfo.InvariantCulture),
+            };
             await ReplicatedTopic.SendAsync(topic.Cluster, [new Core.Metadata.UpdateTopicConfig(ReplicatedTopic.Name, compact)], ct);
             await ClientThread.RunAsync(() => producer.StaggerCompaction(ct));
         }

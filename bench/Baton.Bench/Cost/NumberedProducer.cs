@@ -9,8 +9,8 @@ internal sealed class NumberedProducer : IDisposable
 {
     public const int CompactedKeysPerPartition = 10;
 
-    /// <summary>New data from which a node compacts a partition.</summary>
-    private const int CompactionBytes = 256 * 1024;
+    /// <summary>The topic's <c>segment.bytes</c>. It is small, so that passes use up the nodes' cleanup budget.</summary>
+    public const int CompactionBytes = 256 * 1024;
 
     private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(2);
 

@@ -12,7 +12,7 @@ using Spectre.Console;
 
 namespace Baton.Bench.Kafka;
 
-/// <summary>Updates of a compacted topic with default configs: what stays in the storage account, and what a restore reads.</summary>
+/// <summary>Updates of a compacted topic with short segments: what stays in the storage account, and what a restore reads.</summary>
 internal static class CompactionBench
 {
     private const string Topic = "table";
@@ -41,7 +41,7 @@ internal static class CompactionBench
             await using var machine = await LocalMachine.StartAsync(folder, ["a"], keepData: false, conditions.Storage, ct);
             var cluster = await machine.StartClusterAsync(
                 "a", o => conditions.Apply(machine, o) with { Nodes = 1, Channels = 1, KafkaPort = 0 }, ct);
-            var config = new Dictionary<string, string>(StringComparer.Ordinal) { ["cleanup.policy"] = "compact" };
+            var config = new Dictionary<string, string>(StringComparer.Ordinal) { ["cleanup.policy"] = "compact", ["segment.ms"] = "1000" };
             var create = ClusterClient.Json(new MetadataCommandsRequest([new CreateTopic(Topic, 1, 1, config)]));
             var channel = (await cluster.Client.NodeAsync<MetadataCommandsResponse>(
                 cluster.Gateway, HttpMethod.Post, "metadata/commands", create, false, ct)).Value.Topics![0].Partitions[0].Channel;

@@ -25,7 +25,7 @@ public sealed record ChannelLimits(
     public const int KafkaBatchBytes = (1 << 20) + 12;
 
     /// <summary>
-    /// The highest <c>max.message.bytes</c>. Replication of channels sends a batch in base64, a third longer, in a body of 8 MiB at most.
+    /// The largest batch of any topic. Replication of channels sends a batch in base64, a third longer, in a body of 8 MiB at most.
     /// </summary>
     public const int LargestKafkaBatchBytes = 6_000_000;
 

@@ -1,68 +1,98 @@
 namespace Baton.Core.Topics;
 
-/// <summary>A segment that is not compacted yet.</summary>
-/// <param name="LastLsn">Its last LSN.</param>
-/// <param name="Bytes">Its size.</param>
-/// <param name="SealedAtMs">When it was sealed; null for the open one.</param>
-public sealed record DirtySegment(long LastLsn, long Bytes, long? SealedAtMs);
+/// <summary>A blob of the log that is not compacted to its end. Until it is, it keeps every record that was written to it.</summary>
+/// <param name="FirstLsn">Its first LSN.</param>
+/// <param name="LastLsn">Its last.</param>
+/// <param name="FirstAppendMs">When its first record was appended, even if that one is compacted.</param>
+/// <param name="LastAppendMs">When its last was.</param>
+/// <param name="IsSealed">False for the one that takes appends.</param>
+public sealed record StoredSegment(long FirstLsn, long LastLsn, long FirstAppendMs, long LastAppendMs, bool IsSealed);
 
 /// <summary>A partition as compaction sees it.</summary>
 /// <param name="CompactedLsn">The last LSN that is compacted; 0 where none is.</param>
 /// <param name="CompactedBytes">The size of that part.</param>
 /// <param name="Tombstones">The marks of its tombstones.</param>
-/// <param name="Dirty">The segments with records behind it, in order.</param>
-/// <param name="DirtySinceMs">When the first of those records was appended.</param>
+/// <param name="Dirty">The records after it, as ranges of the time index.</param>
+/// <param name="Stored">The blobs that have those records, in order.</param>
 /// <param name="NeededFromLsn">The lowest LSN that an open transaction or a secondary needs as it is.</param>
 public sealed record CompactionState(
     long CompactedLsn,
     long CompactedBytes,
     IReadOnlyList<TombstoneMark> Tombstones,
-    IReadOnlyList<DirtySegment> Dirty,
-    long DirtySinceMs,
+    IEnumerable<TimeRange> Dirty,
+    IReadOnlyList<StoredSegment> Stored,
     long NeededFromLsn);
 
 /// <summary>
-/// What is due. Only sealed segments are compacted, so that they can be deleted afterwards. A pass rewrites the compacted part, and waits
-/// until the dirty part is in proportion to it: the work is linear in what is written.
+/// What is due. A pass reads only sealed blobs, and may end inside one. It rewrites the compacted part, so it waits until the cleanable
+/// part is in proportion to that: the work is linear in what is written.
+/// <code>
+/// a pass is due when                                              and goes through
+/// the closed logical segments exceed min.cleanable.dirty.ratio    the last of them
+/// a tombstone has expired                                         the last of them, if there is one
+/// a blob's first record has reached max.compaction.lag.ms         that blob too, which can then be erased
+/// a partly compacted blob's last record has reached segment.ms    that blob, which could else keep deleted values for ever
+/// </code>
+/// No pass reaches a record that is needed, or younger than <c>min.compaction.lag.ms</c>.
 /// </summary>
-/// <param name="Rolls">The open segment is to be sealed first.</param>
+/// <param name="Rolls">The open blob is to be sealed first, and the plan made again.</param>
 /// <param name="ThroughLsn">The LSN to compact through; 0 where no pass is due.</param>
 public sealed record CompactionPlan(bool Rolls, long ThroughLsn)
 {
-    /// <summary>A pass costs about twenty storage calls. A smaller dirty part waits for <c>segment.ms</c>.</summary>
-    public const long MinDirtyBytes = 256 * 1024;
+    /// <summary>Nothing is due.</summary>
+    public static CompactionPlan None { get; } = new(Rolls: false, 0);
+
+    /// <summary>Whether there is anything to do.</summary>
+    public bool IsDue => Rolls || ThroughLsn > 0;
+
+    /// <summary><c>max.compaction.lag.ms</c> requires it.</summary>
+    public bool IsOverdue { get; init; }
+
+    /// <summary>The size of the closed logical segments that may be compacted.</summary>
+    public long CleanableBytes { get; init; }
 
     /// <summary>The plan at <paramref name="nowMs"/>.</summary>
-    public static CompactionPlan Of(CompactionState state, TopicPolicy policy, long minDirtyBytes, long nowMs)
+    public static CompactionPlan Of(CompactionState state, TopicPolicy policy, long nowMs)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(policy);
         if (!policy.Compacts || state.NeededFromLsn <= state.CompactedLsn)
         {
-            return new CompactionPlan(Rolls: false, 0);
+            return None;
         }
 
-        DirtySegment[] ready =
-        [
-            .. state.Dirty.TakeWhile(s => s.LastLsn < state.NeededFromLsn && nowMs - s.SealedAtMs >= policy.MinCompactionLagMs),
-        ];
+        var cleanable = LogicalSegments.Closed(state.Dirty, policy, nowMs).TakeWhile(s => IsReady(s.LastLsn, s.LastAppendMs)).ToList();
+        var (cleanableLsn, bytes) = (cleanable.LastOrDefault().LastLsn, cleanable.Sum(s => s.Bytes));
+        var isDirtyEnough = bytes > policy.MinCleanableDirtyRatio * (bytes + state.CompactedBytes);
+        var hasExpiredTombstone = state.Tombstones is [var oldest, ..] && oldest.IsExpired(policy, nowMs);
 
-        // While a sealed segment waits for its lag or for a secondary, further rolls would only lengthen the manifest.
-        var rolls = state.Dirty.Skip(ready.Length).FirstOrDefault() is { SealedAtMs: null } && IsWorthAPass(state.Dirty);
-        var isDue = IsWorthAPass(ready) || (state.Tombstones is [var oldest, ..] && oldest.IsExpired(policy, nowMs));
-        return new CompactionPlan(rolls, !isDue ? 0 : ready is [.., var last] ? last.LastLsn : state.CompactedLsn);
+        var sealedLsn = state.Stored.LastOrDefault(s => s.IsSealed)?.LastLsn ?? 0;
+        var ready = state.Stored.TakeWhile(s => s.IsSealed && IsReady(s.LastLsn, s.LastAppendMs)).ToList();
+        var overdueLsn = ready.FindLast(HasMaxLag)?.LastLsn ?? 0;
 
-        bool IsWorthAPass(IReadOnlyList<DirtySegment> dirty)
+        // While a sealed blob waits for its lag or for a secondary, further rolls would only lengthen the manifest.
+        var isOpenOverdue = state.Stored.ElementAtOrDefault(ready.Count) is { IsSealed: false } open && HasMaxLag(open);
+
+        var throughLsn = Math.Max(overdueLsn, hasExpiredTombstone ? state.CompactedLsn : 0);
+        if (isDirtyEnough || throughLsn > 0)
         {
-            if (dirty.Count == 0)
-            {
-                return false;
-            }
-
-            var (bytes, ageMs) = (dirty.Sum(s => s.Bytes), nowMs - state.DirtySinceMs);
-            return ageMs >= policy.MaxCompactionLagMs
-                || (bytes >= policy.MinCleanableDirtyRatio * (bytes + state.CompactedBytes)
-                    && (bytes >= minDirtyBytes || ageMs >= policy.SegmentMs));
+            throughLsn = Math.Max(throughLsn, Math.Min(cleanableLsn, sealedLsn));
         }
+
+        if (ready is [var first, ..] && first.FirstLsn <= state.CompactedLsn && nowMs - first.LastAppendMs >= policy.SegmentMs)
+        {
+            throughLsn = Math.Max(throughLsn, first.LastLsn);
+        }
+
+        return new CompactionPlan(isOpenOverdue || (isDirtyEnough && cleanableLsn > sealedLsn), throughLsn)
+        {
+            IsOverdue = isOpenOverdue || overdueLsn > 0,
+            CleanableBytes = bytes,
+        };
+
+        bool IsReady(long lastLsn, long lastAppendMs) =>
+            lastLsn < state.NeededFromLsn && Math.Max(0, nowMs - lastAppendMs) >= policy.MinCompactionLagMs;
+
+        bool HasMaxLag(StoredSegment blob) => nowMs - blob.FirstAppendMs >= policy.MaxCompactionLagMs;
     }
 }

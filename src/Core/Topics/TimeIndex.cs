@@ -47,6 +47,8 @@ public sealed class TimeIndex
     /// <summary>No merge gives a larger range.</summary>
     private const long MergedBytes = 64L * 1024 * 1024;
 
+    private static readonly Comparer<TimeRange> ByLastLsn = Comparer<TimeRange>.Create((a, b) => a.LastLsn.CompareTo(b.LastLsn));
+
     private List<TimeRange> _ranges = [];
 
     /// <summary>In order, without a gap.</summary>
@@ -165,6 +167,13 @@ public sealed class TimeIndex
 
     /// <summary>Forgets the ranges that end below <paramref name="lsn"/>.</summary>
     public void ForgetBelow(long lsn) => Set([.. _ranges.SkipWhile(r => r.LastLsn < lsn)]);
+
+    /// <summary>The ranges from the one that has <paramref name="lsn"/> on.</summary>
+    public IEnumerable<TimeRange> From(long lsn)
+    {
+        var at = _ranges.BinarySearch(default(TimeRange) with { LastLsn = lsn }, ByLastLsn);
+        return _ranges.Skip(at < 0 ? ~at : at);
+    }
 
     /// <summary>Where to start reading for <paramref name="lsn"/>; LSN 0 where that is not known.</summary>
     public (long Lsn, long Offset) PlaceBefore(long lsn) => _ranges.FindLast(r => r.FirstLsn <= lsn).Place;

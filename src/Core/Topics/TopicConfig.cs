@@ -47,8 +47,11 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
     /// <summary>The broker config that Kafka takes its default from; null where there is none.</summary>
     public string? BrokerName { get; init; }
 
-    /// <summary>Its earlier name, whose value is in force where a topic has none under this name.</summary>
-    public string? EarlierName { get; init; }
+    /// <summary>The config whose value is in force where a topic has none under this name, such as its earlier name.</summary>
+    public string? Fallback { get; init; }
+
+    /// <summary>Kafka describes it only for a topic that has it.</summary>
+    public bool IsInternal { get; init; }
 
     /// <summary>The valid values, for error messages and the docs.</summary>
     public string Valid => Rule?.InWords ?? Type switch
@@ -57,7 +60,7 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
         TopicConfigType.Ratio => "a number from 0 to 1",
         TopicConfigType.Text => Words is null ? "any text" : $"one of {string.Join(", ", Words)}",
         TopicConfigType.List => Words is null ? "any list" : $"a list of {string.Join(", ", Words)}",
-        _ when Min == long.MinValue => "an integer",
+        _ when Min is int.MinValue or long.MinValue => "an integer",
         _ when Max is int.MaxValue or long.MaxValue => FormattableString.Invariant($"an integer, {Min} or more"),
         _ => FormattableString.Invariant($"an integer from {Min} to {Max}"),
     };
@@ -76,8 +79,9 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
         _ => long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out var n) && n >= Min && n <= Max,
     };
 
-    /// <summary>Why <paramref name="value"/> is not valid; null where it is.</summary>
-    public string? Problem(string value) => Accepts(value) ? null : $"Invalid value '{Names.Shown(value)}' for {Name}: give {Valid}.";
+    /// <summary>Why <paramref name="value"/> may not be set; null where it may.</summary>
+    public string? Problem(string value) =>
+        Accepts(value) && !HasEmptyWord(value) ? null : $"Invalid value '{Names.Shown(value)}' for {Name}: give {Valid}.";
 
     /// <summary>
     /// The topic's own value; null where it has none, or an invalid one, which earlier versions stored unchecked. An applied limit above
@@ -95,7 +99,11 @@ public sealed record TopicConfig(string Name, TopicConfigType Type, Func<TopicDe
 
     /// <summary>The value in force.</summary>
     public string InForce(IReadOnlyDictionary<string, string> config, TopicDefaults defaults) =>
-        Own(config) ?? (EarlierName is null ? null : TopicConfigTable.Find(EarlierName)!.Own(config)) ?? Default(defaults);
+        Own(config) ?? (Fallback is null ? null : TopicConfigTable.Find(Fallback)!.Own(config)) ?? Default(defaults);
+
+    // Kafka rejects "compact,". Where that is stored it stays in force: the default policy would delete the topic's records.
+    private bool HasEmptyWord(string value) =>
+        Words is not null && !string.IsNullOrWhiteSpace(value) && value.Split(',').Any(string.IsNullOrWhiteSpace);
 
     private string Normalized(string value) => Type switch
     {

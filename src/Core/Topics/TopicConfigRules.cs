@@ -82,11 +82,11 @@ public static class TopicConfigRules
         : stored.GetValueOrDefault(key) == value ? null
         : $"Unknown topic config '{Names.Shown(key)}': give one of Kafka's, as listed in docs/reference/topics.md.";
 
-    // A limit above Baton's own is valid in Kafka and is in force as far as it can be, so HTTP clients may go on sending it.
+    // Version 0.4.0 stored any size of a segment, and HTTP clients may go on sending it.
     private static string? AppliedProblem(IReadOnlyDictionary<string, string> stored, IReadOnlyDictionary<string, string?> changes)
     {
         var set = After(None, changes);
-        return set.Where(c => c.Value != stored.GetValueOrDefault(c.Key))
+        return set.Where(c => c.Value != stored.GetValueOrDefault(c.Key) && c.Key is not ("segment.bytes" or "internal.segment.bytes"))
             .Select(c => TopicConfigTable.Find(c.Key) is { Effect: not null } row && row.Own(set) is null ? row.Problem(c.Value) : null)
             .FirstOrDefault(p => p is not null);
     }

@@ -12,6 +12,7 @@ namespace Baton.Core.Topics;
 public static partial class TopicConfigTable
 {
     private const long Day = 24L * 60 * 60 * 1_000;
+    private const long DefaultSegmentBytes = 1L << 30;
     private const string TimestampDifference = "message.timestamp.difference.max.ms";
 
     /// <summary>All rows, by name.</summary>
@@ -43,23 +44,31 @@ public static partial class TopicConfigTable
         new("delete.retention.ms", Integer64, Is(Day), "a tombstone is kept this long after it was first compacted"),
         new("min.compaction.lag.ms", Integer64, Is(0), "a younger record is not compacted"),
         new("max.compaction.lag.ms", Integer64, Is(long.MaxValue), "an older record is compacted, whatever the dirty ratio") { Min = 1 },
-        new("min.cleanable.dirty.ratio", Ratio, _ => "0.5", "the share of a partition that is uncompacted when compaction starts"),
-        new("segment.ms", Integer64, Is(Day), "compaction waits this long at most for 256 KiB of new records") { Min = 1 },
-        new("max.message.bytes", Integer32, Is(ChannelLimits.KafkaBatchBytes), "the largest record batch")
+        new("min.cleanable.dirty.ratio", Ratio, _ => "0.5", "compaction starts when more than this share is uncompacted"),
+        new("segment.ms", Integer64, Is(7 * Day), "the active segment, which is not compacted, closes at this age") { Min = 1 },
+        new("segment.bytes", Integer32, Is(DefaultSegmentBytes), "the active segment closes at this size") { Min = 14 },
+        new("internal.segment.bytes", Integer32, Is(DefaultSegmentBytes), "replaces `segment.bytes`; Kafka has it for tests")
         {
-            Max = ChannelLimits.LargestKafkaBatchBytes,
+            Min = int.MinValue,
+            Fallback = "segment.bytes",
+            IsInternal = true,
         },
+        new(
+            "max.message.bytes",
+            Integer32,
+            Is(ChannelLimits.KafkaBatchBytes),
+            $"the largest record batch. A batch above {Digits(ChannelLimits.LargestKafkaBatchBytes)} bytes is rejected in any case"),
         new("message.timestamp.type", Text, _ => "CreateTime", "`LogAppendTime` replaces the producer's timestamps with the leader's")
         {
             Words = ["CreateTime", "LogAppendTime"],
         },
         new("message.timestamp.before.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be behind the leader's clock")
         {
-            EarlierName = TimestampDifference,
+            Fallback = TimestampDifference,
         },
         new("message.timestamp.after.max.ms", Integer64, Is(long.MaxValue), "how far a timestamp may be ahead of the leader's clock")
         {
-            EarlierName = TimestampDifference,
+            Fallback = TimestampDifference,
         },
         new(TimestampDifference, Integer64, Is(long.MaxValue), "the earlier name for both limits on timestamps"),
     ];
@@ -71,17 +80,17 @@ public static partial class TopicConfigTable
         {
             Min = -1,
             Max = 9,
-            Rule = (v => v.Trim() != "0", "an integer from 1 to 9, or -1"),
+            Rule = (v => v.AsSpan().ContainsAnyInRange('1', '9'), "an integer from 1 to 9, or -1"),
         },
         new("compression.lz4.level", Integer32, Is(9)) { Min = 1, Max = 17 },
         new("compression.zstd.level", Integer32, Is(3)) { Min = -131_072, Max = 22 },
+        new("errors.deadletterqueue.group.enable", Flag, _ => "false"),
         new("file.delete.delay.ms", Integer64, Is(60_000)),
         new("flush.messages", Integer64, Is(long.MaxValue)) { Min = 1 },
         new("flush.ms", Integer64, Is(long.MaxValue)),
         new("follower.replication.throttled.replicas", List, _ => "") { Rule = Replicas },
         new("leader.replication.throttled.replicas", List, _ => "") { Rule = Replicas },
         new("index.interval.bytes", Integer32, Is(4_096)),
-        new("internal.segment.bytes", Integer32, Is(1L << 30)),
         new("local.retention.bytes", Integer64, Is(-2)) { Min = -2 },
         new("local.retention.ms", Integer64, Is(-2)) { Min = -2 },
         new("message.downconversion.enable", Flag, _ => "true"),
@@ -93,14 +102,13 @@ public static partial class TopicConfigTable
         new("remote.log.copy.disable", Flag, _ => "false"),
         new("remote.log.delete.on.disable", Flag, _ => "false"),
         new("remote.storage.enable", Flag, _ => "false"),
-        new("segment.bytes", Integer32, Is(1L << 30)) { Min = 14 },
         new("segment.index.bytes", Integer32, Is(10L << 20)) { Min = 4 },
         new("segment.jitter.ms", Integer64, Is(0)),
         new("unclean.leader.election.enable", Flag, _ => "false"),
     ];
 
     private static (Func<string, bool>, string) Replicas =>
-        (v => v.Trim() == "*" || TopicConfig.Items(v).All(ReplicaPair().IsMatch), "a list of partition:broker, or *");
+        (v => TopicConfig.Items(v) is ["*"] || TopicConfig.Items(v).All(ReplicaPair().IsMatch), "a list of partition:broker, or *");
 
     private static string? BrokerNameOf(string name) => name switch
     {
@@ -116,7 +124,7 @@ public static partial class TopicConfigTable
         _ => name.Split('.')[0] switch
         {
             "compression" or "min" or "unclean" => name,
-            "follower" or "leader" or "internal" or "remote" => null,
+            "errors" or "follower" or "leader" or "internal" or "remote" => null,
             _ => $"log.{name}",
         },
     };

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Baton.Core.Channels;
 
 namespace Baton.Core.Topics;
 
@@ -32,7 +33,10 @@ public sealed record TopicPolicy
     /// <summary><c>segment.ms</c>.</summary>
     public long SegmentMs { get; init; }
 
-    /// <summary><c>max.message.bytes</c>.</summary>
+    /// <summary><c>segment.bytes</c>, or <c>internal.segment.bytes</c> where that is set.</summary>
+    public long SegmentBytes { get; init; }
+
+    /// <summary><c>max.message.bytes</c>, and at most <see cref="ChannelLimits.LargestKafkaBatchBytes"/>.</summary>
     public int MaxMessageBytes { get; init; }
 
     /// <summary><c>message.timestamp.type</c> is <c>LogAppendTime</c>.</summary>
@@ -62,7 +66,8 @@ public sealed record TopicPolicy
             MaxCompactionLagMs = Number("max.compaction.lag.ms"),
             MinCleanableDirtyRatio = double.Parse(Text("min.cleanable.dirty.ratio"), CultureInfo.InvariantCulture),
             SegmentMs = Number("segment.ms"),
-            MaxMessageBytes = (int)Number("max.message.bytes"),
+            SegmentBytes = Number("internal.segment.bytes"),
+            MaxMessageBytes = (int)Math.Min(Number("max.message.bytes"), ChannelLimits.LargestKafkaBatchBytes),
             UsesAppendTime = Text("message.timestamp.type") == "LogAppendTime",
             TimestampBeforeMaxMs = Number("message.timestamp.before.max.ms"),
             TimestampAfterMaxMs = Number("message.timestamp.after.max.ms"),

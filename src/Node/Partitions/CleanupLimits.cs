@@ -1,11 +1,10 @@
 using Baton.Node.Runtime.Settings;
-using Baton.Storage.Wal;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Partitions;
 
 /// <summary>Bounds what the retention and compaction of all partitions take of a node and its storage account at the same time.</summary>
-internal sealed class CleanupLimits(IOptions<NodeSettings> node, IOptions<WalOptions> wal, IOptions<MirrorSettings> mirror) : IDisposable
+internal sealed class CleanupLimits(IOptions<NodeSettings> node, IOptions<MirrorSettings> mirror) : IDisposable
 {
     /// <summary>For moving a start, sealing and deleting: a few calls each.</summary>
     public SemaphoreSlim Deletions { get; } = new(4);
@@ -21,9 +20,6 @@ internal sealed class CleanupLimits(IOptions<NodeSettings> node, IOptions<WalOpt
 
     /// <summary>Keys of one pass.</summary>
     public int MaxKeys => node.Value.MaxCompactionKeys;
-
-    /// <summary>A full segment is worth a pass, however small the setting makes it.</summary>
-    public long MaxSegmentBytes => wal.Value.MaxSegmentBytes;
 
     public void Dispose()
     {

@@ -99,14 +99,14 @@ internal sealed partial class PartitionCleanup(
             return;
         }
 
-        var compacts = IsCompactionDue(policy, bounds);
-        if (compacts && Compaction.IsOverdue(policy))
+        var pass = PlanCompaction(policy, bounds);
+        if (pass.IsOverdue)
         {
             await RunAsync(currentPolicy, ct);
             return;
         }
 
-        Waiting = Request(policy, bounds, compacts);
+        Waiting = Request(policy, bounds, pass);
         if (IsExpiryDue(policy, bounds))
         {
             await InSlotAsync(shared.Limits.Deletions, currentPolicy, IsExpiryDue, (p, b) => DeleteAsync(p, b, erases: false, ct), ct);
@@ -177,9 +177,9 @@ internal sealed partial class PartitionCleanup(
     private async Task<(TopicPolicy Policy, CleanupBounds Bounds)?> ReadAsync(Func<TopicPolicy?> currentPolicy) =>
         IsReady && await BoundsAsync() is { } bounds && currentPolicy() is { } policy ? (policy, bounds) : null;
 
-    private CleanupRequest? Request(TopicPolicy policy, CleanupBounds bounds, bool compacts)
+    private CleanupRequest? Request(TopicPolicy policy, CleanupBounds bounds, CompactionPlan pass)
     {
-        var runs = (IsErasureDue(bounds) ? 1 : 0) + (compacts ? 1 : 0);
+        var runs = (IsErasureDue(bounds) ? 1 : 0) + (pass.IsDue ? 1 : 0);
         if (runs == 0 && _isSwept)
         {
             _dueAt = null;
@@ -187,11 +187,12 @@ internal sealed partial class PartitionCleanup(
         }
 
         _dueAt ??= shared.Time.GetTimestamp();
-        var throughLsn = compacts ? long.MaxValue : log.Storage.ObsoleteThroughLsn(bounds.NeededFromLsn, KeptFromLsn);
+        var throughLsn = log.Storage.ObsoleteThroughLsn(bounds.NeededFromLsn, KeptFromLsn);
         var sealedBytes = log.Storage.Manifest.Segments.Where(s => s.LastLsn <= throughLsn).Sum(s => s.LengthBytes ?? 0);
+        var erasableBytes = sealedBytes + (OpenSegmentHasDeleted ? log.Storage.OpenSegment.LengthBytes ?? 0 : 0);
         return new CleanupRequest(
             Math.Max(runs * CleanupBudget.RunWrites, CleanupBudget.SweepWrites),
-            sealedBytes + (compacts || OpenSegmentHasDeleted ? log.Storage.OpenSegment.LengthBytes ?? 0 : 0),
+            Math.Max(erasableBytes, pass.IsDue ? pass.CleanableBytes : 0),
             shared.Time.GetElapsedTime(_dueAt.Value),
             TimeSpan.FromMilliseconds(Math.Min(MaxToleranceMs, Math.Min(policy.SegmentMs, policy.RetentionMs ?? long.MaxValue))));
     }
@@ -204,8 +205,10 @@ internal sealed partial class PartitionCleanup(
     private bool IsExpiryDue(TopicPolicy policy, CleanupBounds bounds) =>
         PlanRetention(policy, bounds) is var plan && (plan.StartLsn > log.StartLsn || plan.ToRefine is not null);
 
-    private bool IsCompactionDue(TopicPolicy policy, CleanupBounds bounds) =>
-        policy.Compacts && bounds.Compacts && Compaction.Plan(policy, bounds.NeededFromLsn) is { Rolls: true } or { ThroughLsn: > 0 };
+    private bool IsCompactionDue(TopicPolicy policy, CleanupBounds bounds) => PlanCompaction(policy, bounds).IsDue;
+
+    private CompactionPlan PlanCompaction(TopicPolicy policy, CleanupBounds bounds) =>
+        bounds.Compacts ? Compaction.Plan(policy, bounds.NeededFromLsn) : CompactionPlan.None;
 
     private RetentionPlan PlanRetention(TopicPolicy policy, CleanupBounds bounds)
     {

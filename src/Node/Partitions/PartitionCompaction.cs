@@ -23,30 +23,18 @@ internal sealed class PartitionCompaction(
 
     private long DirtyFromLsn => Math.Max(log.Storage.Manifest.CompactedLsn + 1, log.StartLsn);
 
-    /// <summary>Whether a record that is not compacted has reached <c>max.compaction.lag.ms</c>.</summary>
-    public bool IsOverdue(TopicPolicy policy) =>
-        DirtyFromLsn <= log.LastDurableLsn && NowMs - AppendMs(DirtyFromLsn) >= policy.MaxCompactionLagMs;
-
     /// <summary>What is due now. It costs no call.</summary>
     public CompactionPlan Plan(TopicPolicy policy, long neededFromLsn)
     {
-        if (neededFromLsn - 1 <= _stalledAtLsn)
+        if (!policy.Compacts || neededFromLsn - 1 <= _stalledAtLsn)
         {
-            return new CompactionPlan(Rolls: false, 0);
+            return CompactionPlan.None;
         }
 
-        var (open, manifest, fromLsn) = (log.Storage.OpenSegment, log.Storage.Manifest, DirtyFromLsn);
-        var dirty = manifest.Segments.Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
-            .Where(s => s.LastLsn >= Math.Max(fromLsn, s.FirstLsn))
-            .Select(s => new DirtySegment(s.LastLsn!.Value, s.LengthBytes ?? 0, s.SealedAt?.ToUnixTimeMilliseconds()));
-        var state = new CompactionState(
-            manifest.CompactedLsn,
-            manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0,
-            manifest.Compacted?.Tombstones ?? [],
-            [.. dirty],
-            AppendMs(fromLsn),
-            neededFromLsn);
-        return CompactionPlan.Of(state, policy, Math.Min(CompactionPlan.MinDirtyBytes, shared.Limits.MaxSegmentBytes), NowMs);
+        var (manifest, fromLsn, stored, nowMs) = (log.Storage.Manifest, DirtyFromLsn, StoredSegments(), NowMs);
+        var (bytes, tombstones) = (manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0, manifest.Compacted?.Tombstones ?? []);
+        return log.Index.Read(index => CompactionPlan.Of(
+            new CompactionState(manifest.CompactedLsn, bytes, tombstones, index.From(fromLsn), stored, neededFromLsn), policy, nowMs));
     }
 
     /// <summary>Compacts through an LSN, in as many passes as its keys need. Stops where the topic's policy changes meanwhile.</summary>
@@ -78,7 +66,23 @@ internal sealed class PartitionCompaction(
         }
     }
 
-    private long AppendMs(long lsn) => log.Index.Read(i => i.Ranges.FirstOrDefault(r => r.LastLsn >= lsn).FirstAppendMs);
+    private List<StoredSegment> StoredSegments()
+    {
+        var (open, manifest, fromLsn) = (log.Storage.OpenSegment, log.Storage.Manifest, DirtyFromLsn);
+        return
+        [
+            .. manifest.Segments.Where(s => s.Sealed && s.FirstLsn < open.FirstLsn).Append(open)
+                .Where(s => s.LastLsn >= Math.Max(fromLsn, s.FirstLsn))
+                .Select(s => new StoredSegment(
+                    s.FirstLsn, s.LastLsn!.Value, FirstAppendMs(s), RangeAt(s.LastLsn.Value).LastAppendMs, s.FirstLsn < open.FirstLsn)),
+        ];
+
+        long FirstAppendMs(WalSegment segment) => segment.FirstLsn <= manifest.CompactedLsn && manifest.Compacted?.UnerasedSinceMs is { } ms
+            ? ms
+            : RangeAt(Math.Max(fromLsn, segment.FirstLsn)).FirstAppendMs;
+    }
+
+    private TimeRange RangeAt(long lsn) => log.Index.Read(index => index.From(lsn).FirstOrDefault());
 
     private async Task<bool> PassAsync(
         WalCompaction output, long wantedLsn, SalvageHold salvage, TopicPolicy policy, Func<TopicPolicy?> currentPolicy,
@@ -108,7 +112,8 @@ internal sealed class PartitionCompaction(
         }
 
         var tombstones = pass.LastTombstoneLsn > cleanLsn ? new TombstoneMark(cleanLsn + 1, NowMs).AddTo(marks) : marks;
-        await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, ct);
+        var partlyCompacted = StoredSegments().Find(s => s.FirstLsn <= throughLsn && throughLsn < s.LastLsn);
+        await output.ListAsync(tombstones, pass.RemovedTombstoneLsn, partlyCompacted?.FirstAppendMs, ct);
         shared.Metrics.Compacted(log.Storage.Manifest.Compacted?.Segments.Sum(s => s.LengthBytes) ?? 0);
         return true;
     }

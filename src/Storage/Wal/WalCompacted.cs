@@ -5,7 +5,14 @@ namespace Baton.Storage.Wal;
 /// <summary>The compacted beginning of a log: the output of one pass, which the next pass replaces whole.</summary>
 /// <param name="Segments">At least one, in the format of all segments and without a gap. Holes take the LSNs of what was removed.</param>
 /// <param name="Tombstones">Since when the tombstones in them have been compacted.</param>
-public sealed record WalCompacted(IReadOnlyList<WalSegment> Segments, IReadOnlyList<TombstoneMark> Tombstones);
+public sealed record WalCompacted(IReadOnlyList<WalSegment> Segments, IReadOnlyList<TombstoneMark> Tombstones)
+{
+    /// <summary>
+    /// Where the pass ended inside a segment: when that segment's first record was appended. <c>max.compaction.lag.ms</c> counts from here,
+    /// since the segment still has what the pass removed. Versions before 0.5.0 write none, and drop it.
+    /// </summary>
+    public long? UnerasedSinceMs { get; init; }
+}
 
 /// <summary>The times of a compacted segment, in Unix milliseconds, so that retention and lookups need not read it.</summary>
 /// <param name="FirstAppendMs">When its first record was appended.</param>

@@ -94,7 +94,8 @@ public sealed class WalCompaction
     /// <summary>Makes the added records the log's compacted beginning. <see cref="WalStore.SweepAsync"/> deletes the old one.</summary>
     /// <exception cref="WalFencedException">Another opener has the channel.</exception>
     /// <exception cref="WalFaultedException">The storage did not answer: it is listed or not.</exception>
-    public async Task ListAsync(IReadOnlyList<TombstoneMark> tombstones, long removedTombstoneLsn, CancellationToken cancellationToken)
+    public async Task ListAsync(
+        IReadOnlyList<TombstoneMark> tombstones, long removedTombstoneLsn, long? unerasedSinceMs, CancellationToken cancellationToken)
     {
         if (_lastLsn < Math.Max(1, Math.Max(From.CompactedLsn, From.FirstLsn - 1)))
         {
@@ -109,7 +110,7 @@ public sealed class WalCompaction
         }
 
         // From here on the blobs may be the log, whatever this call is told.
-        var compacted = new WalCompacted(WalSegmentIndex.WithinLimit(_segments), tombstones);
+        var compacted = new WalCompacted(WalSegmentIndex.WithinLimit(_segments), tombstones) { UnerasedSinceMs = unerasedSinceMs };
         _segments.Clear();
         var change = await _fence.ChangeAsync(_from, List, cancellationToken).ConfigureAwait(false);
         _hold(change.Now);

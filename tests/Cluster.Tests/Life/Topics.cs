@@ -112,6 +112,9 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     private static string[] ConfigsOf(string name) => name switch
     {
         Expiring => [$"retention.ms={Retention.TotalMilliseconds}", "segment.ms=10000"],
+
+        // No life fills a default segment, so the ledger excuses no missing change here.
+        Kept => ["cleanup.policy=compact"],
         Compacted => ["cleanup.policy=compact", "max.compaction.lag.ms=20000"],
         _ => [],
     };

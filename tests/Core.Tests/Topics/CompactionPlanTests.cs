@@ -4,41 +4,79 @@ namespace Baton.Core.Tests.Topics;
 
 public sealed class CompactionPlanTests
 {
-    private const long Now = 1_000_000_000;
-    private const long Megabyte = 1 << 20;
-
-    private static readonly TopicPolicy Policy =
-        TopicPolicy.Of(new Dictionary<string, string> { ["cleanup.policy"] = "compact" }, TopicDefaults.Standard);
+    private const long Minute = 60_000, Week = 7 * 24 * 60 * Minute, Megabyte = 1 << 20;
 
     [Theory]
-    [InlineData(Megabyte - 1, 0, false)]
-    [InlineData(Megabyte, 0, true)]
-    [InlineData(1, 5_000, true)]
-    public void A_pass_waits_for_the_dirty_ratio_or_the_maximum_lag(long dirtyBytes, long ageMs, bool isDue)
+    [InlineData("", 9 * Minute, 0)]
+    [InlineData("", Week - 1, 0)]
+    [InlineData("", Week, 10)]
+    [InlineData("segment.bytes=10485760", 9 * Minute, 0)]
+    [InlineData("segment.bytes=10485759", 9 * Minute, 9)]
+    [InlineData("segment.bytes=4194304", 9 * Minute, 8)]
+    [InlineData("segment.bytes=4194304 internal.segment.bytes=7340032", 9 * Minute, 7)]
+    [InlineData("segment.bytes=14", 9 * Minute, 10)]
+    [InlineData("segment.ms=240000", 9 * Minute, 8)]
+    [InlineData("segment.ms=240000", 12 * Minute, 10)]
+    [InlineData("segment.ms=240000 min.compaction.lag.ms=120000", 9 * Minute, 8)]
+    [InlineData("segment.ms=240000 min.compaction.lag.ms=120001", 9 * Minute, 4)]
+    [InlineData("segment.ms=240000 min.cleanable.dirty.ratio=1", 9 * Minute, 0)]
+    [InlineData("segment.ms=1 cleanup.policy=delete", Week, 0)]
+    public void Only_closed_segments_are_compacted_however_often_the_leader_has_changed(string configs, long nowMs, long throughLsn)
     {
-        var state = new CompactionState(10, Megabyte, [], [new(20, dirtyBytes, Now)], Now - ageMs, 21);
-
-        Assert.Equal(new CompactionPlan(false, isDue ? 20 : 0), Plan(state, Policy with { MaxCompactionLagMs = 5_000 }));
+        Assert.Equal((false, throughLsn), Plan(Log(sealedAt: [10]), configs, nowMs));
+        Assert.Equal((false, throughLsn), Plan(Log(sealedAt: [1, 2, 5, 9, 10]), configs, nowMs));
+        Assert.Equal((throughLsn > 0, 0), Plan(Log(sealedAt: []), configs, nowMs));
     }
 
     [Theory]
-    [InlineData(999, false)]
-    [InlineData(1_000, true)]
-    public void A_small_open_segment_is_rolled_after_segment_ms(long ageMs, bool rolls)
-    {
-        var state = new CompactionState(0, 0, [], [new(20, 500, null)], Now - ageMs, 21);
+    [InlineData((8 * Megabyte) - 1, 8)]
+    [InlineData(8 * Megabyte, 0)]
+    public void The_dirty_ratio_leaves_out_the_active_segment(long compactedBytes, long throughLsn) => Assert.Equal(
+        (false, throughLsn), Plan(Log(sealedAt: [10]) with { CompactedBytes = compactedBytes }, "segment.bytes=4194304", 9 * Minute));
 
-        Assert.Equal(new CompactionPlan(rolls, 0), Plan(state, Policy with { SegmentMs = 1_000 }));
+    [Theory]
+    [InlineData(0, (20 * Minute) - 1, 0)]
+    [InlineData(0, 20 * Minute, 10)]
+    [InlineData(6, (20 * Minute) - 1, 0)]
+    [InlineData(6, 20 * Minute, 10)]
+    public void The_maximum_lag_counts_from_the_first_record_that_is_not_erased(long compactedLsn, long nowMs, long throughLsn)
+    {
+        const string Configs = "max.compaction.lag.ms=1200000 min.cleanable.dirty.ratio=1";
+        var log = Log(sealedAt: [10], compactedLsn);
+
+        Assert.Equal((false, throughLsn), Plan(log, Configs, nowMs));
+        Assert.Equal(throughLsn > 0, CompactionPlan.Of(log, Policy(Configs), nowMs).IsOverdue);
+    }
+
+    [Theory]
+    [InlineData(6, Week + (7 * Minute) - 1, 0)]
+    [InlineData(6, Week + (7 * Minute), 8)]
+    [InlineData(8, 9 * Week, 0)]
+    public void A_partly_compacted_blob_is_finished_after_segment_ms_whatever_the_ratio(long compactedLsn, long nowMs, long throughLsn) =>
+        Assert.Equal((false, throughLsn), Plan(Log(sealedAt: [8, 10], compactedLsn), "min.cleanable.dirty.ratio=1", nowMs));
+
+    [Fact]
+    public void An_expired_tombstone_is_removed_without_touching_the_active_segment() => Assert.Equal(
+        (false, 2), Plan(Log(sealedAt: [2, 10], compactedLsn: 2) with { Tombstones = [new(1, 0)] }, "delete.retention.ms=1", 9 * Minute));
+
+    [Fact]
+    public void Records_whose_times_a_repair_has_lost_count_as_young()
+    {
+        var log = Log(sealedAt: [10]) with { Dirty = [new(1, 10, Megabyte, 0, 9 * Week, long.MaxValue) { IsCoarse = true }] };
+
+        Assert.Equal((false, 0), Plan(log, "", 9 * Week));
+        Assert.Equal((false, 10), Plan(log, "", 10 * Week));
     }
 
     [Fact]
-    public void While_a_secondary_lacks_a_sealed_segment_nothing_is_compacted_or_rolled_and_no_tombstone_that_it_lacks_goes()
+    public void While_a_secondary_lacks_a_sealed_blob_nothing_is_compacted_or_rolled_and_no_tombstone_that_it_lacks_goes()
     {
-        var state = new CompactionState(10, 100, [], [new(20, Megabyte, Now), new(30, Megabyte, null)], 0, 20);
+        const string Configs = "max.compaction.lag.ms=600000";
+        var log = Log(sealedAt: [2, 6], compactedLsn: 2) with { NeededFromLsn = 6 };
 
-        Assert.Equal(new CompactionPlan(false, 0), Plan(state, Policy));
-        Assert.Equal(new CompactionPlan(false, 10), Plan(state with { Tombstones = [new(1, 0)] }, Policy));
-        Assert.Equal(new CompactionPlan(false, 0), Plan(state with { Tombstones = [new(1, 0)], NeededFromLsn = 10 }, Policy));
+        Assert.Equal((false, 0), Plan(log, Configs, Week));
+        Assert.Equal((false, 2), Plan(log with { Tombstones = [new(1, 0)] }, Configs, Week));
+        Assert.Equal((false, 0), Plan(log with { Tombstones = [new(1, 0)], NeededFromLsn = 2 }, Configs, Week));
     }
 
     [Fact]
@@ -55,6 +93,29 @@ public sealed class CompactionPlanTests
             Enumerable.Range(1, 500), lsn => Assert.InRange((marks.Last(m => m.FirstLsn <= lsn).CompactedAtMs / 1_000) - lsn, 0, 125));
     }
 
-    private static CompactionPlan Plan(CompactionState state, TopicPolicy policy) =>
-        CompactionPlan.Of(state, policy, CompactionPlan.MinDirtyBytes, Now);
+    /// <summary>LSNs 1 to 10, of a megabyte each and a minute apart, in blobs that are sealed at these LSNs.</summary>
+    private static CompactionState Log(long[] sealedAt, long compactedLsn = 0)
+    {
+        var records = Enumerable.Range(1, 10).Select(lsn => new TimeRange(lsn, lsn, Megabyte, AppendMs(lsn), AppendMs(lsn), 0));
+        var blobs = sealedAt.Prepend(0).Zip(
+            sealedAt.Union([10L]),
+            (before, last) => new StoredSegment(before + 1, last, AppendMs(before + 1), AppendMs(last), sealedAt.Contains(last)));
+        return new(compactedLsn, 0, [], records.Where(r => r.LastLsn > compactedLsn), [.. blobs.Where(b => b.LastLsn > compactedLsn)], 11);
+
+        static long AppendMs(long lsn) => (lsn - 1) * Minute;
+    }
+
+    private static TopicPolicy Policy(string configs)
+    {
+        var config = configs.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(c => c.Split('='))
+            .ToDictionary(c => c[0], c => c[1], StringComparer.Ordinal);
+        config.TryAdd("cleanup.policy", "compact");
+        return TopicPolicy.Of(config, TopicDefaults.Standard);
+    }
+
+    private static (bool Rolls, long ThroughLsn) Plan(CompactionState log, string configs, long nowMs)
+    {
+        var plan = CompactionPlan.Of(log, Policy(configs), nowMs);
+        return (plan.Rolls, plan.ThroughLsn);
+    }
 }

@@ -19,7 +19,10 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
     {
         // With few keys in memory, a segment takes several passes.
         await using var scene = await PartitionScene.StartAsync(fixture, ("Node:MaxCompactionKeys", seed % 2 == 0 ? "4" : "1000"));
-        scene.Configure("cleanup.policy=compact segment.ms=1 min.cleanable.dirty.ratio=0 delete.retention.ms=90000");
+        const string Configs = "cleanup.policy=compact min.cleanable.dirty.ratio=0 delete.retention.ms=90000";
+
+        // With segments of several minutes, passes end inside a blob.
+        scene.Configure($"{Configs} segment.ms={(seed % 4 < 2 ? 1 : 150_000)}");
         var history = new History(scene, new Random(seed));
         for (var step = 0; step < Steps; step++)
         {
@@ -28,6 +31,7 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
 
         await history.EndTransactionsAsync();
         await history.ProduceAsync([new Message("end", "end")]);
+        scene.Time.Pass(TimeSpan.FromMinutes(3));
         for (var pass = 0; pass < 3; pass++)
         {
             await history.CleanAsync();

@@ -19,6 +19,47 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
     public async Task DisposeAsync() => await _scene.DisposeAsync();
 
     [Fact]
+    public async Task A_default_topic_keeps_every_change_for_a_week_through_failovers_and_is_then_compacted_although_it_is_idle()
+    {
+        _scene.Configure("cleanup.policy=compact");
+        for (var day = 0; day < 3; day++)
+        {
+            await _scene.ProduceAsync(new Message("a", new string('x', 300_000)));
+            await _scene.FailOverAsync();
+            await PassAsync(minutes: 24 * 60);
+        }
+
+        Assert.Equal([0L, 1, 2], await OffsetsAsync());
+
+        await PassAsync(minutes: (4 * 24 * 60) + 1);
+
+        Assert.Equal([2L], await OffsetsAsync());
+    }
+
+    [Fact]
+    public async Task A_pass_stops_at_the_active_segment_and_the_next_leader_erases_the_rest_of_its_blob_within_the_maximum_lag()
+    {
+        _scene.Configure("cleanup.policy=compact segment.bytes=25000 max.compaction.lag.ms=3600000");
+        var padding = new string('x', 10_000);
+        await _scene.ProduceAsync(new Message("a", $"secret{padding}"));
+        await PassAsync(minutes: 30);
+        for (var i = 0; i < 3; i++)
+        {
+            await _scene.ProduceAsync(new Message("a", padding));
+        }
+
+        await _scene.CleanAsync();
+        Assert.Equal([1L, 2, 3], await OffsetsAsync());
+        await _scene.FailOverAsync();
+        await PassAsync(minutes: 20);
+        Assert.Equal([1L, 2, 3], await OffsetsAsync());
+
+        await PassAsync(minutes: 11);
+
+        Assert.DoesNotContain("secret", string.Concat((await _scene.BlobsAsync()).Values), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_tombstone_is_kept_for_delete_retention_after_it_was_first_compacted_also_by_the_next_leader()
     {
         _scene.Configure($"{Eager} delete.retention.ms=600000");
@@ -133,7 +174,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
     [Fact]
     public async Task Unique_keys_are_rewritten_a_bounded_number_of_times_however_often_the_log_is_checked()
     {
-        _scene.Configure("cleanup.policy=compact");
+        _scene.Configure("cleanup.policy=compact segment.bytes=262144");
         var value = new string('x', 1_000);
         for (var i = 0; i < 64; i++)
         {
@@ -149,6 +190,8 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
 
     private async Task<string> ConsumedAsync(Isolation isolation = Isolation.Committed) =>
         string.Join(' ', (await _scene.ConsumeAsync(isolation)).Select(m => $"{m.Offset}:{m.Key}={m.Value}"));
+
+    private async Task<IEnumerable<long>> OffsetsAsync() => (await _scene.ConsumeAsync()).Select(m => m.Offset);
 
     private Task PassAsync(int minutes)
     {

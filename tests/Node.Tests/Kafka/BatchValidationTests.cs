@@ -66,9 +66,8 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
     [InlineData("20000", 20_000)]
     [InlineData("3000000", 3_000_000)]
     [InlineData("104857600", ChannelLimits.LargestKafkaBatchBytes)]
-    public async Task Max_message_bytes_is_the_largest_batch_and_a_stored_value_above_the_highest_counts_as_that(string? value, int largest)
+    public async Task Max_message_bytes_is_the_largest_batch_and_no_value_allows_more_than_Batons_own_limit(string? value, int largest)
     {
-        // Past the validation of commands, as an earlier version stored it.
         var config = value is null ? null : new Dictionary<string, string> { ["max.message.bytes"] = value };
         await Node.Coordinator().Commands.WriteAsync([new CreateTopic("t", 1, 1, config)], producer: null, author: null, default);
 

@@ -157,7 +157,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
     [Fact]
     public async Task Compaction_waits_for_a_marker_that_the_secondary_lacks_without_trying_again_and_again()
     {
-        var configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["segment.ms"] = "1" };
+        var configs = new Dictionary<string, string> { ["cleanup.policy"] = "compact", ["max.compaction.lag.ms"] = "1" };
         var (policy, cleanup) = (TopicPolicy.Of(configs, TopicDefaults.Standard), _atA.Led.Partition!.Cleanup);
         await _atA.Leader.AppendAsync(_atA.Channel, "plain");
         await _atA.WriteAsync(await _producer.BeginAsync(0), "a=1 a=2");
@@ -171,7 +171,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         await CleanAsync();
 
         Assert.Equal("0:=plain 1:a=1 2:a=2 |3", await _atA.ConsumeAsync());
-        Assert.Equal(new CompactionPlan(Rolls: false, 0), cleanup.Compaction.Plan(policy, neededFromLsn: 4));
+        Assert.Equal(CompactionPlan.None, cleanup.Compaction.Plan(policy, neededFromLsn: 4));
         Tell(_a, 2, new(TopicFilter.All, null, []));
         await Eventually.HoldsAsync(() => _atA.Led.Mirror.NeededFromLsn() > 4, "b is detached");
         await CleanAsync();

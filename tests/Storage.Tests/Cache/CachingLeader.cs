@@ -60,7 +60,7 @@ internal sealed class CachingLeader : ILogInterceptor, IAsyncDisposable
             await pass.AddAsync(lsn, Message(lsn, bytes), 0, default);
         }
 
-        await pass.ListAsync([], 0, default);
+        await pass.ListAsync([], 0, null, default);
     }
 
     public async Task<JournalledWriter> OpenAsync(long term, string channel = "p0")

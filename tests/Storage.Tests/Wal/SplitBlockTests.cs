@@ -122,7 +122,7 @@ public sealed class SplitBlockTests
 
         var pass = await writer.BeginCompactionAsync(default);
         await pass.AddAsync(1, WalTestExtensions.Message(_large), 0, default);
-        await pass.ListAsync([], 0, default);
+        await pass.ListAsync([], 0, null, default);
 
         await using var read = node.Store.ReadCompactedAsync("ch", 1, 1, default).GetAsyncEnumerator();
         Assert.True(await read.MoveNextAsync());

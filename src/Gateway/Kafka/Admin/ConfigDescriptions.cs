@@ -27,7 +27,7 @@ internal static class ConfigDescriptions
 
     /// <summary>Every known config, and the topic's free-form keys. An invalid stored value is not in force, and is not shown.</summary>
     public static IEnumerable<DescribedConfig> OfTopic(IReadOnlyDictionary<string, string> stored, TopicDefaults defaults) =>
-        TopicConfigTable.All.Select(c => OfTopic(c, stored, defaults)).Concat(
+        TopicConfigTable.All.Where(c => !c.IsInternal || c.Own(stored) is not null).Select(c => OfTopic(c, stored, defaults)).Concat(
             stored.Where(c => c.Key != KafkaNames.Setting && TopicConfigTable.Find(c.Key) is null).Select(c => Described(
                 c.Key, [new(c.Key, c.Value, FromTopic)], TopicConfigType.Text, "A free-form key; has no effect", isReadOnly: false)));
 
@@ -42,7 +42,7 @@ internal static class ConfigDescriptions
 
     private static DescribedConfig OfTopic(TopicConfig config, IReadOnlyDictionary<string, string> stored, TopicDefaults defaults)
     {
-        var own = new[] { config, config.EarlierName is null ? null : TopicConfigTable.Find(config.EarlierName) }
+        var own = new[] { config, config.Fallback is null ? null : TopicConfigTable.Find(config.Fallback) }
             .Where(c => c?.Own(stored) is not null)
             .Select(c => new ConfigSynonym(c!.Name, c.Own(stored), FromTopic));
         return Described(config.Name, [.. own, .. Defaults(config, defaults)], config.Type, config.Effect ?? NoEffect, isReadOnly: false);

@@ -53,7 +53,8 @@ internal sealed class ProduceHandler(
         {
             throw new KafkaFormatException(
                 KafkaError.MessageTooLarge,
-                $"the batch has {records.Length} bytes, and no topic's max.message.bytes is above {ChannelLimits.LargestKafkaBatchBytes}")
+                $"the batch has {records.Length} bytes, and Baton takes at most {ChannelLimits.LargestKafkaBatchBytes}, whatever the "
+                    + "topic's max.message.bytes: send smaller batches")
             {
                 Limit = Caps.BatchBytes with { Max = ChannelLimits.LargestKafkaBatchBytes, Fix = "Send smaller batches." },
             };

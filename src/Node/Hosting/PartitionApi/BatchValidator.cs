@@ -48,15 +48,26 @@ internal sealed class BatchValidator(
         return batch with { Rejection = rejection, UsesAppendTime = policy.UsesAppendTime };
     }
 
-    private static Limit SizeLimit(TopicPolicy policy) =>
-        policy.MaxMessageBytes == Caps.BatchBytes.Max ? Caps.BatchBytes : Caps.BatchBytes with { Max = policy.MaxMessageBytes };
+    private static Limit SizeLimit(TopicPolicy policy) => policy.MaxMessageBytes switch
+    {
+        ChannelLimits.KafkaBatchBytes => Caps.BatchBytes,
+        ChannelLimits.LargestKafkaBatchBytes => Caps.BatchBytes with { Max = policy.MaxMessageBytes, Fix = "Send smaller batches." },
+        _ => Caps.BatchBytes with { Max = policy.MaxMessageBytes },
+    };
 
-    private static ApiError? CheckSize(KafkaBatch batch, TopicPolicy policy) => batch.Bytes.Length <= policy.MaxMessageBytes
-        ? null
-        : SizeLimit(policy).Exceeded(
-            ApiErrorCode.PayloadTooLarge,
-            $"the record batch has {batch.Bytes.Length} bytes, and the topic's max.message.bytes is {policy.MaxMessageBytes}: "
-                + $"send smaller batches, or raise it, to {ChannelLimits.LargestKafkaBatchBytes} at most");
+    private static ApiError? CheckSize(KafkaBatch batch, TopicPolicy policy)
+    {
+        if (batch.Bytes.Length <= policy.MaxMessageBytes)
+        {
+            return null;
+        }
+
+        const int Largest = ChannelLimits.LargestKafkaBatchBytes;
+        var limit = policy.MaxMessageBytes == Largest
+            ? $"Baton takes at most {Largest}, whatever the topic's max.message.bytes: send smaller batches"
+            : $"the topic's max.message.bytes is {policy.MaxMessageBytes}: send smaller batches, or raise it, to {Largest} at most";
+        return SizeLimit(policy).Exceeded(ApiErrorCode.PayloadTooLarge, $"the record batch has {batch.Bytes.Length} bytes, and {limit}");
+    }
 
     private static ApiError? CheckRecords(KafkaBatch batch, TopicPolicy policy, long nowMs)
     {
