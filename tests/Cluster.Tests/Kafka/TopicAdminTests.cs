@@ -18,12 +18,13 @@ public sealed class TopicAdminTests
     [Fact]
     public Task Each_topic_of_a_request_gets_Kafkas_error_and_only_valid_ones_are_created() => KafkaScenario.RunAsync(async s =>
     {
-        await CreateAsync(s.Client, Long, Topic("there"));
+        await CreateAsync(s.Client, Long, Topic("there"), Topic("used"));
         (NewTopic Topic, KafkaError Error)[] cases =
         [
             (Topic("good"), KafkaError.None),
             (Placed("placed", new(1, [1]), new(0, [1])), KafkaError.None),
             (Topic("there"), KafkaError.TopicAlreadyExists),
+            (Topic("used") with { ReplicationFactor = 99, Configs = [new("retention.ms", "soon")] }, KafkaError.TopicAlreadyExists),
             (Topic("twice"), KafkaError.InvalidRequest),
             (Topic("a/b"), KafkaError.InvalidTopicException),
             (Topic("value") with { Configs = [new("retention.ms", "soon")] }, KafkaError.InvalidConfig),
@@ -32,6 +33,7 @@ public sealed class TopicAdminTests
             (Topic("null") with { Configs = [new("retention.ms", null)] }, KafkaError.InvalidConfig),
             (Topic("none") with { Partitions = 0 }, KafkaError.InvalidPartitions),
             (Topic("factor") with { ReplicationFactor = -2 }, KafkaError.InvalidReplicationFactor),
+            (Topic("many") with { ReplicationFactor = 99 }, KafkaError.InvalidReplicationFactor),
             (Placed("counted", new NewTopicAssignment(0, [1])) with { Partitions = 1 }, KafkaError.InvalidRequest),
             (Placed("stranger", new NewTopicAssignment(0, [99])), KafkaError.InvalidReplicaAssignment),
             (Placed("doubled", new NewTopicAssignment(0, [1, 1])), KafkaError.InvalidReplicaAssignment),
@@ -47,9 +49,26 @@ public sealed class TopicAdminTests
             Assert.Equal(cases.Select(c => (c.Topic.Name, c.Error)), response.Topics.Select(t => (t.Name, t.Error)));
             Assert.Equal([(1, 3), (2, 1)], response.Topics.Take(2).Select(t => (t.Partitions, (int)t.ReplicationFactor)));
             Assert.Equal("delete", response.Topics[0].Configs!.Single(c => c.Name == "cleanup.policy").Value);
-            Assert.Equal(validateOnly ? "there" : "good placed there", await ListAsync(s.Client));
+            Assert.Equal(validateOnly ? "there used" : "good placed there used", await ListAsync(s.Client));
         }
     });
+
+    [Fact]
+    public Task A_topic_that_asks_for_more_than_Baton_can_do_is_created_with_its_configs() =>
+        KafkaScenario.RunAsync(["Kafka:BrokerIds=9"], async s =>
+        {
+            var topic = Topic("mirrored") with
+            {
+                ReplicationFactor = 9,
+                Configs = [new("cleanup.policy", "compact"), new("max.message.bytes", "10485760"), new("retention.ms", "-1")],
+            };
+
+            var created = (await CreateAsync(s.Client, Long, topic))[0];
+
+            Assert.Equal((KafkaError.None, 7), (created.Error, (int)created.ReplicationFactor));
+            Assert.All(topic.Configs, given => Assert.Equal(given.Value, created.Configs!.Single(c => c.Name == given.Name).Value));
+            Assert.DoesNotContain(created.Configs!, c => c.Name == "internal.segment.bytes");
+        });
 
     [Fact]
     public Task A_hundred_topics_are_in_flight_together() => KafkaScenario.RunAsync(async s =>

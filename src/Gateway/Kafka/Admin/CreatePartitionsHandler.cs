@@ -80,7 +80,7 @@ internal sealed class CreatePartitionsHandler(TopicChangeRunner runner, Catalogu
         var (added, factor) = (asked.Count - topic.Partitions.Count, topic.ReplicationFactor);
         return assignments.Count != added
                 ? ReplicaAssignments.Invalid($"The request adds {added} partitions and assigns {assignments.Count}: assign each new one.")
-            : first.BrokerIds.Count > factor
+            : ReplicaAssignments.Kept(first.BrokerIds.Count) > factor
                 ? ReplicaAssignments.Invalid($"A partition is assigned {first.BrokerIds.Count} replicas: the topic's factor is {factor}.")
             : ReplicaAssignments.Check([.. assignments.Select(a => a.BrokerIds)], await brokers.ReadAsync(ct));
     }

@@ -22,25 +22,27 @@ internal sealed class CreateTopicsHandler(
 
     public async Task<CreateTopicsResponse> HandleAsync(CreateTopicsRequest request, CancellationToken ct)
     {
-        var view = request.Topics.Any(t => t.Assignments.Count > 0) ? await brokers.ReadAsync(ct) : null;
+        var needsBrokers = request.Topics.Any(t => t.Assignments.Count > 0 || t.ReplicationFactor > MetadataLimits.MaxReplicationFactor);
+        var view = needsBrokers ? await brokers.ReadAsync(ct) : null;
         var defaults = new SharedDefaults();
         var created = request.Topics.GroupBy(t => t.Name, StringComparer.Ordinal).Select(async named =>
         {
             var topic = named.First();
-            var result = named.Skip(1).Any() ? AdminResult.Duplicate : Validate(topic, view);
-            if (result?.Error == KafkaError.InvalidPartitions && Wanted(topic).Partitions > Caps.PartitionsPerTopic.Max)
+            var result = named.Skip(1).Any() ? AdminResult.Duplicate : AdminResult.InvalidName(topic.Name);
+            result ??= await RunAsync(Wanted(topic), Validate(topic, view), request, defaults, ct);
+            if (result.Error == KafkaError.InvalidPartitions && Wanted(topic).Partitions > Caps.PartitionsPerTopic.Max)
             {
                 limits.Rejected(Caps.PartitionsPerTopic, $"topic {topic.Name}: {result.Message}");
             }
 
-            return Response(topic, result ?? await RunAsync(Wanted(topic), request, defaults, ct), defaults);
+            return Response(topic, result, defaults);
         });
         return new CreateTopicsResponse(0, await Task.WhenAll(created));
     }
 
-    private static AdminResult? Validate(NewTopic topic, BrokerView? brokers) =>
-        AdminResult.InvalidName(topic.Name) ?? CheckConfigs(topic)
-        ?? (topic.Assignments.Count > 0 ? CheckAssignments(topic, brokers!) : null) ?? CheckCounts(Wanted(topic));
+    private static AdminResult? Validate(NewTopic topic, BrokerView? brokers) => CheckConfigs(topic)
+        ?? (topic.Assignments.Count > 0 ? CheckAssignments(topic, brokers!) : CheckReplicationFactor(topic.ReplicationFactor, brokers))
+        ?? CheckPartitions(Wanted(topic).Partitions);
 
     private static AdminResult? CheckConfigs(NewTopic topic)
     {
@@ -57,13 +59,17 @@ internal sealed class CreateTopicsHandler(
             ? ReplicaAssignments.Invalid($"Assign each of the partitions 0 to {topic.Assignments.Count - 1} once.")
         : ReplicaAssignments.Check([.. topic.Assignments.Select(a => a.BrokerIds)], brokers);
 
-    private static AdminResult? CheckCounts(WantedTopicRequest topic) =>
-        topic.ReplicationFactor is < 1 or > MetadataLimits.MaxReplicationFactor ? new(
-            KafkaError.InvalidReplicationFactor,
-            $"Invalid replication factor {topic.ReplicationFactor}: give 1 to {MetadataLimits.MaxReplicationFactor}, or -1.")
-        : topic.Partitions is < 1 or > MetadataLimits.MaxPartitionsPerTopic ? new(
-            KafkaError.InvalidPartitions,
-            $"Invalid partition count {topic.Partitions}: give 1 to {MetadataLimits.MaxPartitionsPerTopic}, or -1.")
+    // Kafka takes one replica for each broker that it lists, and some tools ask for that many.
+    private static AdminResult? CheckReplicationFactor(int factor, BrokerView? brokers)
+    {
+        var most = Math.Max(MetadataLimits.MaxReplicationFactor, brokers?.All.Count ?? 0);
+        return factor == Default || (factor >= 1 && factor <= most)
+            ? null
+            : new(KafkaError.InvalidReplicationFactor, $"Invalid replication factor {factor}: give 1 to {most}, or -1.");
+    }
+
+    private static AdminResult? CheckPartitions(int? count) => count is < 1 or > MetadataLimits.MaxPartitionsPerTopic
+        ? new(KafkaError.InvalidPartitions, $"Invalid partition count {count}: give 1 to {MetadataLimits.MaxPartitionsPerTopic}, or -1.")
         : null;
 
     // Of a config that is given twice, the last value counts, as in Kafka.
@@ -71,11 +77,11 @@ internal sealed class CreateTopicsHandler(
         topic.Configs.GroupBy(c => c.Name, StringComparer.Ordinal).ToDictionary(g => g.Key, g => g.Last().Value!, StringComparer.Ordinal);
 
     private static WantedTopicRequest Wanted(NewTopic topic) => topic.Assignments is [var first, ..]
-        ? new(topic.Name, topic.Assignments.Count, first.BrokerIds.Count, ConfigOf(topic))
+        ? new(topic.Name, topic.Assignments.Count, ReplicaAssignments.Kept(first.BrokerIds.Count), ConfigOf(topic))
         : new(
             topic.Name,
             topic.Partitions == Default ? null : topic.Partitions,
-            topic.ReplicationFactor == Default ? null : topic.ReplicationFactor,
+            topic.ReplicationFactor == Default ? null : ReplicaAssignments.Kept(topic.ReplicationFactor),
             ConfigOf(topic));
 
     private static AdminResult Exists(string name) => new(KafkaError.TopicAlreadyExists, $"Topic '{name}' already exists.");
@@ -129,7 +135,8 @@ internal sealed class CreateTopicsHandler(
         return AdminResult.Ok with { Topic = (await held.FindAsync(topic.Name, ct))?.View };
     }
 
-    private Task<AdminResult> RunAsync(WantedTopicRequest topic, CreateTopicsRequest request, SharedDefaults defaults, CancellationToken ct)
+    private Task<AdminResult> RunAsync(
+        WantedTopicRequest topic, AdminResult? invalid, CreateTopicsRequest request, SharedDefaults defaults, CancellationToken ct)
     {
         var isWriting = false;
         return runner.RunAsync(
@@ -141,6 +148,12 @@ internal sealed class CreateTopicsHandler(
                 {
                     await held.ConfirmAsync(end);
                     return Exists(topic.Name);
+                }
+
+                // As in Kafka, this comes second: an application that creates its topics at every start goes on if they exist.
+                if (invalid is not null)
+                {
+                    return invalid;
                 }
 
                 await defaults.ReadAsync(held, end);

@@ -1,3 +1,4 @@
+using Baton.Core.Metadata;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Kafka;
 
@@ -27,6 +28,9 @@ internal static class ReplicaAssignments
 
         return null;
     }
+
+    /// <summary>How many of the requested replicas a partition gets. Blob Storage has every write, so more add no safety.</summary>
+    public static int Kept(int replicas) => Math.Min(replicas, MetadataLimits.MaxReplicationFactor);
 
     public static AdminResult Invalid(string message) => new(KafkaError.InvalidReplicaAssignment, message);
 }
