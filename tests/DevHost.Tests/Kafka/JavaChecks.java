@@ -203,6 +203,17 @@ public class JavaChecks {
             config(new ConfigResource(ConfigResource.Type.TOPIC, "inspected"), "retention.ms").type().name());
         var mistyped = new NewTopic("mistyped", 1, (short) 1).configs(Map.of("retention.ms", "soon"));
         expectError("invalid config", "InvalidConfigurationException", admin.createTopics(List.of(mistyped)).all());
+        expect("features", Set.of("group.version"), () ->
+            admin.describeFeatures().featureMetadata().get().finalizedFeatures().keySet());
+
+        // Clients before 4.0 do not know the type GROUP.
+        var group = new ConfigResource(ConfigResource.Type.forId((byte) 32), "Not Yet There");
+        if (group.type() != ConfigResource.Type.UNKNOWN) {
+            var timeout = new ConfigEntry("consumer.session.timeout.ms", "50000");
+            admin.incrementalAlterConfigs(Map.of(group, List.of(new AlterConfigOp(timeout, AlterConfigOp.OpType.SET)))).all().get();
+            expect("group config", "50000", () -> config(group, timeout.name()).value());
+            expect("its source", "DYNAMIC_GROUP_CONFIG", () -> config(group, timeout.name()).source().name());
+        }
 
         admin.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all().get();
         expect("deleted by id", false, () -> admin.listTopics().names().get().contains("inspected"));
