@@ -3643,6 +3643,7 @@ components:
         clientHost: {type: string}
         sessionTimeoutMs: {type: integer, format: int64}
         rebalanceTimeoutMs: {type: integer, format: int64}
+        formerGeneration: {type: integer, format: int32, description: Its generation before the group was downgraded to classic.}
         protocols: {type: array, items: {$ref: '#/components/schemas/KeptProtocol'}}
         assignment: {type: string, contentEncoding: base64}
     KeptProtocol:
@@ -4008,6 +4009,7 @@ components:
         sinceLsn: {type: integer, format: int64}
         waitMs: {type: integer, format: int32}
         readsLargeGroups: {type: boolean, description: The secondary reads partial groups and compressed members.}
+        readsConvertedGroups: {type: boolean, description: The secondary reads the fields of groups that change their protocol.}
         cutLsn: {type: integer, format: int64}
         cut: {$ref: '#/components/schemas/MirrorCut'}
         witnessUri: {type: string, description: The witness in the secondary's configuration.}
@@ -5148,6 +5150,15 @@ components:
         targets: {type: object, additionalProperties: {type: array, items: {$ref: '#/components/schemas/TopicAssignment'}}}
         subscriptions: {type: object, additionalProperties: {$ref: '#/components/schemas/Subscription'}}
         topics: {type: object, additionalProperties: {type: string}}
+    ClassicMember:
+      description: Marks a member that uses the classic protocol.
+      type: object
+      required: [sessionTimeoutMs, protocols, version]
+      additionalProperties: false
+      properties:
+        sessionTimeoutMs: {type: integer, format: int32}
+        protocols: {type: array, items: {type: string}}
+        version: {type: integer, format: int32}
     ModernMember:
       type: object
       required: [clientId, clientHost, subscription, rebalanceTimeoutMs]
@@ -5157,6 +5168,7 @@ components:
         clientHost: {type: string}
         subscription: {type: string}
         rebalanceTimeoutMs: {type: integer, format: int32}
+        classic: {$ref: '#/components/schemas/ClassicMember'}
         instanceId: {type: string}
         rackId: {type: string}
         assignor: {type: string}

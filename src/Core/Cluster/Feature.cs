@@ -24,6 +24,9 @@ public sealed record Feature(string Name, FeatureLevel Level)
     /// <summary>Groups of Kafka's consumer protocol (KIP-848).</summary>
     public static Feature ConsumerProtocol { get; } = new("group.protocol=consumer", FeatureLevel.Version04);
 
+    /// <summary>Classic members in a group of the consumer protocol, and their generations after its downgrade.</summary>
+    public static Feature GroupConversion { get; } = new("protocol changes of running groups", FeatureLevel.Version05);
+
     /// <summary>Group memberships that are stored compressed.</summary>
     public static Feature LargeGroups { get; } = new("groups above 1 MiB or 1,000 members", FeatureLevel.Version04);
 

@@ -110,6 +110,8 @@ public sealed partial class GroupCoordination
     // A gateway has sent the join again that created this member.
     private GroupJoined? Repeat(Member member, GroupJoin join, TimeSpan now)
     {
+        // If that join has downgraded the group, the stored subscription is only a rebuilt one.
+        member.Join = join;
         member.Heard(now);
         return State switch
         {

@@ -45,13 +45,14 @@ public sealed partial class GroupCoordination
                 [.. member.Protocols.Select(p => new GroupProtocol(p.Name, p.Metadata))],
                 KnowsItsId: true);
             var restored = new Member(member.MemberId, join, now) { Assignment = member.Assignment, IsRestored = true };
+            restored.FormerGeneration = member.FormerGeneration;
             group._members.Add(member.MemberId, restored);
         }
 
         group.State = group._members.Count == 0 ? GroupState.Empty : GroupState.Stable;
-        if (group.Count > limits.MaxMembers)
+        if (group.Count > limits.MaxMembers || group is { Count: > 0, Leader: null })
         {
-            // The limit was lowered. The members can commit before the last to join are rejected.
+            // The limit was lowered, or the group was downgraded from the consumer protocol. The members can commit before they join.
             group.Prepare(now);
         }
 
@@ -128,6 +129,9 @@ public sealed partial class GroupCoordination
                 (long)m.Join.SessionTimeout.TotalMilliseconds,
                 (long)m.Join.RebalanceTimeout.TotalMilliseconds,
                 [.. m.Join.Protocols.Select(p => new KeptProtocol(p.Name, ArrayOf(p.Metadata)))],
-                ArrayOf(m.Assignment))),
+                ArrayOf(m.Assignment))
+            {
+                FormerGeneration = m.FormerGeneration,
+            }),
         ]);
 }

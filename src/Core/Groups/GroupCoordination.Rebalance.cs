@@ -103,7 +103,7 @@ public sealed partial class GroupCoordination
         (State, _syncBy) = (GroupState.CompletingRebalance, now + RebalanceTimeout);
         foreach (var member in _members.Values)
         {
-            member.OwesSync = true;
+            (member.OwesSync, member.FormerGeneration) = (true, null);
             member.RestartSession(now);
         }
 

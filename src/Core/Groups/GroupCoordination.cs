@@ -227,7 +227,8 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
     {
         if (_members.TryGetValue(memberId, out var member) && (instanceId is null || member.InstanceId == instanceId))
         {
-            return generation is null || generation == Generation ? GroupError.None : GroupError.IllegalGeneration;
+            var isCurrent = generation is null || generation == Generation || generation == member.FormerGeneration;
+            return isCurrent ? GroupError.None : GroupError.IllegalGeneration;
         }
 
         if (FindInstance(instanceId) is not { } holder || (member is null && MayHaveReplaced(holder, generation)))

@@ -40,7 +40,14 @@ public sealed record KeptMember(
     long SessionTimeoutMs,
     long RebalanceTimeoutMs,
     IReadOnlyList<KeptProtocol> Protocols,
-    byte[] Assignment);
+    byte[] Assignment)
+{
+    /// <summary>
+    /// Its generation before the group was downgraded from the consumer protocol, where each member has its own. It is accepted until the
+    /// next generation begins.
+    /// </summary>
+    public int? FormerGeneration { get; init; }
+}
 
 /// <summary>One way to share.</summary>
 /// <param name="Name">Its name.</param>

@@ -42,6 +42,9 @@ internal sealed class Member(string id, GroupJoin join, TimeSpan now)
     /// <summary>It has not sent the SyncGroup of this generation.</summary>
     public bool OwesSync { get; set; }
 
+    /// <summary>See <see cref="KeptMember.FormerGeneration"/>.</summary>
+    public int? FormerGeneration { get; set; }
+
     /// <summary>The id of the static member that it has replaced.</summary>
     public string? FormerId { get; init; }
 

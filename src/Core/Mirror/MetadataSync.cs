@@ -147,7 +147,7 @@ public sealed class MetadataSync(MetadataState own, PortableMetadata primary, st
         }
     }
 
-    // A group changes its protocol only while it is empty, but the secondary may not have seen that moment.
+    // A group is emptied before it changes its protocol, but the secondary may not have seen that moment.
     private static IEnumerable<MetadataCommand> Members(MetadataState state, ConsumerGroup? group, PortableGroup theirs)
     {
         var id = theirs.GroupId;

@@ -99,6 +99,9 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>It reads <see cref="PortableGroup.IsPartial"/> and compressed members, as versions from 0.4.0 on do.</summary>
     public bool ReadsLargeGroups { get; init; }
 
+    /// <summary>All its nodes can store groups that change their protocol: see <see cref="ConvertedGroups"/>.</summary>
+    public bool ReadsConvertedGroups { get; init; }
+
     /// <summary>As <see cref="SinceLsn"/>, for <see cref="PortableMetadata.Cut"/>. Null while it has a node before 0.4.0.</summary>
     public long? CutLsn { get; init; }
 

@@ -10,16 +10,26 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, (TimeSpan At, TimeSpan Timeout)> _heard = new(StringComparer.Ordinal);
     private readonly Dictionary<string, (int Epoch, TimeSpan Since)> _revoking = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, TimeSpan> _askedToRejoin = new(StringComparer.Ordinal);
 
     /// <summary>
     /// A member's heartbeat was accepted. A changed <paramref name="timeout"/> applies from here on and not before, since only the response
-    /// tells the member its new interval.
+    /// tells the member its new interval. A classic member has its own timeout, and its rebalance timeout to join again
+    /// once it is told that it <paramref name="mustRejoin"/>.
     /// </summary>
-    public void Heard(string memberId, TimeSpan now, TimeSpan? timeout = null)
+    public void Heard(string memberId, TimeSpan now, TimeSpan? timeout = null, bool mustRejoin = false)
     {
         lock (_gate)
         {
             _heard[memberId] = (now, timeout ?? sessionTimeout);
+            if (mustRejoin)
+            {
+                _askedToRejoin.TryAdd(memberId, now);
+            }
+            else
+            {
+                _askedToRejoin.Remove(memberId);
+            }
         }
     }
 
@@ -33,6 +43,7 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
             {
                 _heard.Remove(gone);
                 _revoking.Remove(gone);
+                _askedToRejoin.Remove(gone);
             }
 
             foreach (var (id, member) in group.Members)
@@ -40,18 +51,23 @@ public sealed class MemberDeadlines(TimeSpan sessionTimeout)
                 _heard.TryAdd(id, (now, sessionTimeout));
 
                 // A member revokes at most once in an epoch.
-                if (member.Revoking.Count > 0 && _revoking.GetValueOrDefault(id).Epoch != member.Epoch)
+                if (member.Revoking.Count > 0 && (!_revoking.TryGetValue(id, out var known) || known.Epoch != member.Epoch))
                 {
                     _revoking[id] = (member.Epoch, now);
                 }
 
-                if (now - _heard[id].At >= _heard[id].Timeout)
+                var timeout = member.Classic is { } classic ? TimeSpan.FromMilliseconds(classic.SessionTimeoutMs) : _heard[id].Timeout;
+                if (now - _heard[id].At >= timeout)
                 {
-                    expired.Add((id, $"it sent no heartbeat for {(long)_heard[id].Timeout.TotalMilliseconds} ms"));
+                    expired.Add((id, $"it sent no heartbeat for {(long)timeout.TotalMilliseconds} ms"));
                 }
                 else if (member.Revoking.Count > 0 && (now - _revoking[id].Since).TotalMilliseconds >= member.RebalanceTimeoutMs)
                 {
                     expired.Add((id, $"it did not revoke its partitions within {member.RebalanceTimeoutMs} ms"));
+                }
+                else if (_askedToRejoin.TryGetValue(id, out var askedAt) && (now - askedAt).TotalMilliseconds >= member.RebalanceTimeoutMs)
+                {
+                    expired.Add((id, $"it did not join again within {member.RebalanceTimeoutMs} ms"));
                 }
             }
         }

@@ -50,8 +50,14 @@ public sealed record MemberHeartbeat(string MemberId, int Epoch)
     /// <summary>Whose ACLs apply; null for the superuser.</summary>
     public IReadOnlyList<string>? Principals { get; init; }
 
+    /// <summary>Set if it stands for a classic member's JoinGroup.</summary>
+    public ClassicMember? Classic { get; init; }
+
     /// <summary>Clients send every field after an error, and then expect their assignment.</summary>
     public bool IsFull => RebalanceTimeoutMs is not null && (Names is not null || Pattern is not null) && Owned is not null;
+
+    /// <summary>A client id or host, cut to <see cref="MaxIdLength"/>.</summary>
+    public static string Shortened(string text) => string.Concat(text.EnumerateRunes().Take(MaxIdLength));
 
     /// <summary>Why no group would accept it; null if it is well-formed.</summary>
     public HeartbeatResult? Validate()

@@ -44,6 +44,9 @@ public sealed record ModernGroup
     /// <summary>Whether every member owns its target.</summary>
     public bool IsStable => Members.Keys.All(IsReconciled);
 
+    /// <summary>Whether it has members, and all use the classic protocol. Such a group is stored as a classic one.</summary>
+    public bool IsAllClassic => !Members.IsEmpty && Members.Values.All(m => m.Classic is not null);
+
     /// <summary>What a member is to own.</summary>
     public IReadOnlyList<TopicAssignment> TargetOf(string memberId) => Targets.GetValueOrDefault(memberId) ?? [];
 
@@ -51,8 +54,24 @@ public sealed record ModernGroup
     public bool IsReconciled(string memberId) => Members[memberId] is { Revoking.Count: 0 } member
         && TopicAssignment.Flatten(member.Assigned).ToHashSet().SetEquals(TopicAssignment.Flatten(TargetOf(memberId)));
 
-    /// <summary>The epoch that a member is told. A reconciled member follows the group's epoch without a write.</summary>
-    public int EpochOf(string memberId) => !Members[memberId].IsAway && IsReconciled(memberId) ? Epoch : Members[memberId].Epoch;
+    /// <summary>The epoch that a member is told. A reconciled one follows the group's without a write, unless it is classic.</summary>
+    public int EpochOf(string memberId) =>
+        Members[memberId] is { IsAway: false, Classic: null } && IsReconciled(memberId) ? Epoch : Members[memberId].Epoch;
+
+    /// <summary>The partitions by their topics' names. Those of a deleted topic are left out.</summary>
+    public IReadOnlyList<NamedPartitions> NamesOf(IEnumerable<TopicAssignment> partitions) =>
+    [
+        .. TopicAssignment.Of(TopicAssignment.Flatten(partitions)).Where(t => Topics.ContainsKey(t.TopicId))
+            .Select(t => new NamedPartitions(Topics[t.TopicId], t.Partitions)),
+    ];
+
+    /// <summary>Of the assignors that all classic members have, the one that most prefer. It needs a classic member.</summary>
+    public string ElectClassicProtocol()
+    {
+        var offers = Members.Values.Select(m => m.Classic?.Protocols).OfType<IReadOnlyList<string>>().ToList();
+        var common = offers[0].Where(name => offers.TrueForAll(offer => offer.Contains(name))).ToList();
+        return common.MaxBy(name => offers.Count(offer => offer.First(common.Contains) == name))!;
+    }
 
     /// <summary>The id of the static member with <paramref name="instanceId"/>, or null.</summary>
     public string? FindInstance(string instanceId) => Members.FirstOrDefault(m => m.Value.InstanceId == instanceId).Key;
@@ -68,9 +87,12 @@ public sealed record ModernGroup
             return epoch < 0 && Members.IsEmpty ? GroupError.None : GroupError.UnknownMember;
         }
 
-        return IsCurrent(member, epoch) || (epoch > 0 && epoch < member.Epoch && OwnedSince().IsSupersetOf(partitions))
-            ? GroupError.None
-            : GroupError.StaleMemberEpoch;
+        if (IsCurrent(member, epoch) || (epoch > 0 && epoch < member.Epoch && OwnedSince().IsSupersetOf(partitions)))
+        {
+            return GroupError.None;
+        }
+
+        return member.Classic is null ? GroupError.StaleMemberEpoch : GroupError.IllegalGeneration;
 
         HashSet<PartitionId> OwnedSince() => [.. TopicAssignment.Flatten(member.Owned().Where(t => t.Since <= epoch))];
     }
@@ -90,7 +112,8 @@ public sealed record ModernGroup
 
     private static ImmutableSortedDictionary<string, T> Table<T>() => ImmutableSortedDictionary.Create<string, T>(StringComparer.Ordinal);
 
-    private bool IsCurrent(ModernMember member, int epoch) => !member.IsAway && epoch >= member.Epoch && epoch <= Epoch;
+    private bool IsCurrent(ModernMember member, int epoch) =>
+        !member.IsAway && epoch >= member.Epoch && epoch <= (member.Classic is null ? Epoch : member.Epoch);
 }
 
 /// <summary>A member of a <see cref="ModernGroup"/>.</summary>
@@ -109,6 +132,9 @@ public sealed record ModernMember(string ClientId, string ClientHost, string Sub
 
     /// <summary>The assignor that it prefers.</summary>
     public string? Assignor { get; init; }
+
+    /// <summary>Set if it uses the classic protocol.</summary>
+    public ClassicMember? Classic { get; init; }
 
     /// <summary>The group's epoch when it last gained or released partitions; −2 while it is away.</summary>
     public int Epoch { get; init; }

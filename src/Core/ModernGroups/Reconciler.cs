@@ -52,10 +52,33 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
     public ModernGroup Remove(ModernGroup group, IEnumerable<string> memberIds) =>
         TargetAssignment.Compute(group with { Epoch = NextEpoch(group), Members = group.Members.RemoveRange(memberIds) }, catalog);
 
+    /// <summary>
+    /// Whether a join would move a classic member. As in Kafka, one that waits is not called before all of its target is free: each join
+    /// costs an eager member all its partitions.
+    /// </summary>
+    internal bool HasNextStep(ModernGroup group, string memberId)
+    {
+        var member = group.Members[memberId];
+        if (member.Revoking.Count > 0 || member.Epoch < Math.Max(1, MinEpoch) || HaveTopicsChanged(group, member.Subscription))
+        {
+            return true;
+        }
+
+        if (group.IsReconciled(memberId))
+        {
+            return false;
+        }
+
+        var target = TopicAssignment.Flatten(group.TargetOf(memberId)).ToHashSet();
+        var assigned = TopicAssignment.Flatten(member.Assigned).ToHashSet();
+        return !assigned.IsSubsetOf(target) || assigned.Count + Free(group, memberId, member.Assigned).Count == target.Count;
+    }
+
     private static HeartbeatResult? CheckIdentity(ModernGroup group, MemberHeartbeat request)
     {
         var member = group.Members.GetValueOrDefault(request.MemberId);
-        if (member is not null && (request.InstanceId is null || request.InstanceId == member.InstanceId))
+        if (member is not null && (request.InstanceId is null || request.InstanceId == member.InstanceId)
+            && (member.Classic is null) == (request.Classic is null))
         {
             return null;
         }
@@ -73,7 +96,7 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
             || request.Owned?.SetEquals(assigned) == false;
         return new(GroupError.None)
         {
-            Epoch = isReconciled ? after.Epoch : Math.Max(request.Epoch, member.Epoch),
+            Epoch = isReconciled && member.Classic is null ? after.Epoch : Math.Max(request.Epoch, member.Epoch),
             Assignment = mayNotKnow ? TopicAssignment.Of(assigned) : null,
             IsWaiting = !isReconciled && member.Revoking.Count == 0,
             Next = ReferenceEquals(before, after) ? null : after,
@@ -90,7 +113,9 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
         var id = request.MemberId;
         var formerId = request.InstanceId is { } instance ? group.FindInstance(instance) ?? id : id;
         var former = group.Members.GetValueOrDefault(formerId);
-        if (formerId != id && !former!.IsAway)
+
+        // A classic member does not say that it stops, and replaces its former self without asking.
+        if (formerId != id && former is { IsAway: false, Classic: null } && request.Classic is null)
         {
             return new(
                 GroupError.UnreleasedInstanceId,
@@ -104,12 +129,16 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
         }
 
         // The join may be a late copy, whose sender has used its partitions since. So they stay with the member if they can.
-        var stays = former is { IsAway: false, Revoking.Count: 0 } && former.InstanceId == request.InstanceId;
+        var stays = formerId == id && former is { IsAway: false, Revoking.Count: 0 } && former.InstanceId == request.InstanceId;
+
+        // A static member that is back with the same subscription needs no new targets.
+        var subscription = formerId != id && former!.Assignor == request.Assignor ? former.Subscription : "";
         var next = stays ? group : group with
         {
-            Members = group.Members.Remove(formerId).SetItem(id, new(request.ClientId, request.ClientHost, "", 0)
+            Members = group.Members.Remove(formerId).SetItem(id, new(request.ClientId, request.ClientHost, subscription, 0)
             {
                 InstanceId = request.InstanceId,
+                Assignor = request.Assignor,
             }),
             Targets = group.Targets.Remove(formerId).SetItem(id, group.TargetOf(formerId)),
         };
@@ -170,9 +199,10 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
             RebalanceTimeoutMs = request.RebalanceTimeoutMs ?? before.RebalanceTimeoutMs,
             RackId = request.RackId ?? before.RackId,
             Assignor = request.Assignor ?? before.Assignor,
+            Classic = request.Classic,
         };
         var next = With(group, request.MemberId, member);
-        return (key, member.Assignor) == (before.Subscription, before.Assignor) && known!.TopicsHash == catalog.Resolve(key, known).Hash
+        return (key, member.Assignor) == (before.Subscription, before.Assignor) && !HaveTopicsChanged(group, key)
             ? next
             : TargetAssignment.Compute(
                 next with
@@ -183,11 +213,20 @@ public sealed class Reconciler(TopicCatalog catalog, int maxMembers)
                 catalog);
     }
 
+    private bool HaveTopicsChanged(ModernGroup group, string key) =>
+        group.Subscriptions[key].TopicsHash != catalog.Resolve(key, group.Subscriptions[key]).Hash;
+
     // What the member lacks of its target, and nobody owns.
+    private HashSet<PartitionId> Free(ModernGroup group, string memberId, IReadOnlyList<TopicAssignment> kept)
+    {
+        var free = TopicAssignment.Flatten(WithholdsPartitions ? [] : group.TargetOf(memberId)).ToHashSet();
+        free.ExceptWith(TopicAssignment.Flatten(group.Members.Remove(memberId).Values.SelectMany(m => m.Owned()).Concat(kept)));
+        return free;
+    }
+
     private HashSet<PartitionId> Available(ModernGroup group, MemberHeartbeat request, IReadOnlyList<TopicAssignment> kept)
     {
-        var free = TopicAssignment.Flatten(WithholdsPartitions ? [] : group.TargetOf(request.MemberId)).ToHashSet();
-        free.ExceptWith(TopicAssignment.Flatten(group.Members.Remove(request.MemberId).Values.SelectMany(m => m.Owned()).Concat(kept)));
+        var free = Free(group, request.MemberId, kept);
 
         // Kafka resolves a pattern in the background, so named topics come first. librdkafka's tests rely on that order.
         if (request is { Epoch: MemberHeartbeat.Join, Names: { Count: > 0 } names, Pattern.Length: > 0 })

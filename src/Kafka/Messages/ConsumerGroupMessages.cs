@@ -62,7 +62,7 @@ public sealed record DescribedConsumerGroup(
         new(error, message, groupId, "", 0, 0, "", []);
 }
 
-/// <summary>A member of a KIP-848 group. Its <c>MemberType</c> is 1, as 0 stands for a member that uses the classic protocol.</summary>
+/// <summary>A member of a KIP-848 group.</summary>
 public sealed record DescribedConsumer(
     string MemberId,
     string? InstanceId,
@@ -74,7 +74,14 @@ public sealed record DescribedConsumer(
     string? SubscribedTopicRegex,
     DescribedAssignment Assignment,
     DescribedAssignment TargetAssignment,
-    [Since(1)] sbyte MemberType = 1);
+    [Since(1)] sbyte MemberType = DescribedConsumer.ConsumerType)
+{
+    /// <summary>The type of a member that uses the classic protocol.</summary>
+    public const sbyte ClassicType = 0;
+
+    /// <summary>The type of a member that uses the consumer protocol.</summary>
+    public const sbyte ConsumerType = 1;
+}
 
 /// <summary>A member's current or target partitions.</summary>
 public sealed record DescribedAssignment(IReadOnlyList<AssignedTopic> TopicPartitions);

@@ -153,6 +153,17 @@ internal sealed class MetadataMirror(
                 (request, lacksGroupConfigs) = (request with { SinceLsn = 0 }, false);
             }
 
+            // What was mirrored before this cluster's upgrade lacks the details of classic members.
+            if (features.Supports(Feature.GroupConversion) != request.ReadsConvertedGroups)
+            {
+                request = request with
+                {
+                    ReadsConvertedGroups = !request.ReadsConvertedGroups,
+                    SinceLsn = 0,
+                    CutLsn = request.CutLsn is null ? null : 0,
+                };
+            }
+
             // A topic that has diverged was retired meanwhile. Only the complete metadata has it again.
             var own = copy.State;
             request = request with { SinceLsn = ReferenceEquals(retired, own.Retired) ? request.SinceLsn : 0, Cut = own.Cut };

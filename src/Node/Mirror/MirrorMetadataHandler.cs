@@ -47,7 +47,7 @@ internal sealed class MirrorMetadataHandler(
 
         var news = await WaitForNewsAsync(coordinator, request, ct);
         trips.Responding(request.ClusterId, time.GetElapsedTime(0));
-        return news;
+        return request.ReadsConvertedGroups ? news : news.WithoutConvertedGroups();
     }
 
     /// <summary>Who leads what.</summary>

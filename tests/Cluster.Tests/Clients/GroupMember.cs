@@ -1,10 +1,11 @@
+using Baton.Core.ModernGroups;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Clients;
 
-/// <summary>A member of a classic group that consumes one topic. The leader deals the partitions out in turn.</summary>
-internal sealed class GroupMember(KafkaClient client, string group, string topic)
+/// <summary>A group member that consumes one topic. With the classic protocol, the leader deals the partitions out in turn.</summary>
+internal sealed partial class GroupMember(KafkaClient client, string group, string topic)
 {
     private const string Protocol = "roundrobin", ProtocolType = "consumer";
     private const int RebalanceTimeoutMs = 20_000;
@@ -26,23 +27,35 @@ internal sealed class GroupMember(KafkaClient client, string group, string topic
     public async Task<Partition[]> JoinAsync()
     {
         var partitions = Partition.Of(await client.RetryAsync(() => client.TopicAsync(topic))).ToArray();
+        if (client.UsesConsumerProtocol)
+        {
+            await client.RetryAsync(ReconcileAsync);
+            return Array.FindAll(partitions, p => _assigned.Any(t => t.Partitions.Contains(p.Index)));
+        }
+
         var joined = await client.RetryAsync(JoinOnceAsync);
         SyncGroupAssignment[] assignments =
         [
             .. joined.Members.Select((member, place) => new SyncGroupAssignment(
-                member.MemberId, partitions.Where(p => p.Index % joined.Members.Count == place).Select(p => (byte)p.Index).ToArray())),
+                member.MemberId,
+                ConsumerProtocol.WriteAssignment(
+                    0, [new(topic, [.. partitions.Select(p => p.Index).Where(index => index % joined.Members.Count == place)])]))),
         ];
         var request = new SyncGroupRequest(group, Generation, Id, InstanceId, ProtocolType, Protocol, assignments);
         var synced = await CallAsync<SyncGroupResponse>(request, TimeSpan.FromMilliseconds(RebalanceTimeoutMs));
         KafkaException.ThrowIf(synced.Error);
-        return Array.FindAll(partitions, p => synced.Assignment.Span.Contains((byte)p.Index));
+        var assigned = ConsumerProtocol.ReadAssignment(synced.Assignment)!.Partitions;
+        return Array.FindAll(partitions, p => assigned.Any(t => t.Partitions.Contains(p.Index)));
     }
 
     /// <exception cref="KafkaException">The member must join again.</exception>
-    public Task HeartbeatAsync() =>
-        client.InsistAsync(async () => (await CallAsync<HeartbeatResponse>(new HeartbeatRequest(group, Generation, Id, null))).Error);
+    public Task HeartbeatAsync() => client.InsistAsync(async () => client.UsesConsumerProtocol
+        ? await ReconcileAsync() ? KafkaError.RebalanceInProgress : KafkaError.None
+        : (await CallAsync<HeartbeatResponse>(new HeartbeatRequest(group, Generation, Id, null))).Error);
 
-    public Task LeaveAsync() => CallAsync<LeaveGroupResponse>(new LeaveGroupRequest(group, "", [new(Id, null)]));
+    public Task LeaveAsync() => client.UsesConsumerProtocol
+        ? CallAsync<ConsumerGroupHeartbeatResponse>(new ConsumerGroupHeartbeatRequest(group, Id, MemberHeartbeat.Leave))
+        : CallAsync<LeaveGroupResponse>(new LeaveGroupRequest(group, "", [new(Id, null)]));
 
     /// <summary>The stable committed offsets; -1 where there is none.</summary>
     public Task<Dictionary<int, long>> FetchOffsetsAsync(IEnumerable<Partition> partitions) => client.RetryAsync(async () =>

@@ -17,6 +17,9 @@ internal sealed record ClientOptions
     /// <summary>Gateways treat some libraries specially.</summary>
     public string Software { get; init; } = "apache-kafka-java";
 
+    /// <summary>Its <c>group.protocol</c> is <c>consumer</c>.</summary>
+    public bool UsesConsumerProtocol { get; init; }
+
     public string User { get; init; } = "test";
 
     public string Password { get; init; } = Region.ClientSecret;
@@ -63,6 +66,8 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     public VirtualProcess Process { get; } = cluster.Network.Spawn($"client-{name}");
 
     public string Name => name;
+
+    public bool UsesConsumerProtocol => options.UsesConsumerProtocol;
 
     public bool IsPinned => options.PinnedTo is not null;
 

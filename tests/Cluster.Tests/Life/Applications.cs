@@ -22,6 +22,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     private TaskCompletionSource _nextRush = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TimeSpan _rushUntil;
     private int _started;
+    private bool _usesConsumerProtocol;
 
     public void Start()
     {
@@ -78,6 +79,14 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         StartMember(choice % 2 == 0 ? client.Name : $"copier{_started++}");
     }
 
+    /// <summary>One step of a rolling restart: a member is replaced by one of the other group protocol, which later ones use too.</summary>
+    public void SwitchGroupProtocol(int choice)
+    {
+        _usesConsumerProtocol = !_usesConsumerProtocol;
+        TakeMember(choice).Stop();
+        StartMember($"copier{_started++}");
+    }
+
     public void PauseClient(int choice, TimeSpan duration) =>
         (choice == 0 ? _members[0].Client : _steady[choice % _steady.Count]).Process.Pause(duration);
 
@@ -99,7 +108,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
     private void StartMember(string name)
     {
-        var client = new KafkaClient(cluster, name, Java);
+        var client = new KafkaClient(cluster, name, Java with { UsesConsumerProtocol = _usesConsumerProtocol });
         _members.Add(new Copier(client, Topics.Orders, Topics.Copy) { OnCommit = polled => NoteProgress("copier", polled) });
         cluster.Clock.Watch(_members[^1].RunAsync());
     }

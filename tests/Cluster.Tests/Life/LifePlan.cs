@@ -33,6 +33,7 @@ internal enum EventKind
     StopMember,
     KillMember,
     RestartStaticMembers,
+    SwitchGroupProtocol,
     Replay,
 
     // These disturb.

@@ -54,7 +54,7 @@ internal sealed class LifeRun
         {
             Seed = plan.Seed,
             Regions = plan.Shape == Shape.OneRegion ? 1 : 2,
-            Settings = plan.Settings,
+            Settings = ["Metadata:ConsumerSessionTimeoutMs=15000", .. plan.Settings],
             Timeout = RecoveryTimeout * (plan.Events.Count + 2),
             OnLog = log,
             LogLevel = level,
@@ -103,6 +103,7 @@ internal sealed class LifeRun
             EventKind.StopMember => () => _applications.StopMember(next.Choice),
             EventKind.KillMember => () => _applications.KillMember(next.Choice),
             EventKind.RestartStaticMembers => () => Enqueue(ref _administrator, _staticMembers.RestartAsync),
+            EventKind.SwitchGroupProtocol => () => _applications.SwitchGroupProtocol(next.Choice),
             EventKind.Replay => _applications.Replay,
             EventKind.RollingRestart => () => Enqueue(ref _deployer, () => RestartAsync(region)),
             EventKind.Switchover => () => Enqueue(ref _operator, _pair!.SwitchOverAsync),

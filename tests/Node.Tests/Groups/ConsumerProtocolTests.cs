@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Users;
@@ -75,7 +76,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     }
 
     [Fact]
-    public async Task Only_an_empty_group_changes_its_protocol_and_it_keeps_its_offsets()
+    public async Task A_group_whose_members_are_not_plain_consumers_changes_its_protocol_only_when_it_is_empty()
     {
         await using var scene = await StartAsync();
         var (modern, classic) = (new TestConsumer(scene, "a"), await scene.JoinAsync(CoordinatorScene.Join()));
@@ -100,6 +101,35 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
 
         async Task<IReadOnlyList<ListedGroup>> ListAsync(string type) =>
             (await CallAsync<ListGroupsResponse>(scene, "list", 5, new ListGroupsRequest([], [type]))).Groups;
+    }
+
+    [Fact]
+    public async Task A_running_group_changes_its_protocol_only_when_every_node_can_store_that()
+    {
+        await using var scene = await StartAsync();
+        var join = CoordinatorScene.Join(metadata: Core.ModernGroups.ConsumerProtocol.WriteSubscription(new(0, [Topic], [])));
+        var modern = new TestConsumer(scene, "a");
+        await SetLevelAsync(FeatureLevel.Version04);
+        await modern.JoinAsync();
+        Assert.Equal(KafkaError.InconsistentGroupProtocol, (await scene.JoinAsync(join)).Error);
+        await modern.LeaveAsync();
+        Assert.Equal(KafkaError.None, (await scene.JoinAsync(join)).Error);
+
+        var refused = await modern.JoinAsync();
+        await SetLevelAsync(FeatureLevel.Version05);
+
+        Assert.Equal(KafkaError.GroupIdNotFound, refused.Error);
+        Assert.Contains("Upgrade them all", refused.ErrorMessage, StringComparison.Ordinal);
+        Assert.Equal(KafkaError.None, (await modern.JoinAsync()).Error);
+        Assert.Equal(2, (await DescribeAsync(scene)).Members.Count);
+
+        Task SetLevelAsync(FeatureLevel level)
+        {
+            scene.Cluster.Plane.SetLevel(scene.Cluster.Leader.Id, level);
+            return Eventually.HoldsAsync(
+                () => scene.Service<ClusterFeatures>().Supports(Feature.GroupConversion) == (level == FeatureLevel.Version05),
+                "the node knows the level");
+        }
     }
 
     [Fact]

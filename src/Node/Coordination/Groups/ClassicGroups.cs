@@ -44,6 +44,9 @@ internal sealed partial class ClassicGroups(
     /// <summary>What a member is told if <see cref="Find"/> has no group.</summary>
     public static GroupError ErrorWithout(string name) => name.Length == 0 ? GroupError.InvalidGroupId : GroupError.UnknownMember;
 
+    /// <summary>For a request that meets an upgrade or a downgrade of its group. The gateway repeats it.</summary>
+    public static ApiException ChangesProtocol() => new(ApiErrorCode.Unavailable, "the group is changing its protocol: retry");
+
     /// <summary>The group, if it is in memory or has stored members. A secondary has none.</summary>
     /// <exception cref="ApiException">NotLeader; the limit of groups.</exception>
     public GroupSession? Find(string name) => role.IsCopy ? null : Load(name, create: false);
@@ -166,7 +169,13 @@ internal sealed partial class ClassicGroups(
             return Renewed(known);
         }
 
-        var stored = store.Cached.Groups.GetValueOrDefault(groupId)?.Membership;
+        var (queued, durable) = (store.Queued.Groups.GetValueOrDefault(groupId), store.Cached.Groups.GetValueOrDefault(groupId));
+        if (queued is { Modern.Members.IsEmpty: false } || durable is { Modern.Members.IsEmpty: false })
+        {
+            throw ChangesProtocol();
+        }
+
+        var stored = durable?.Membership;
         if (stored is not { Members.Count: > 0 } && !create)
         {
             return null;

@@ -23,6 +23,7 @@ internal sealed partial class ConsumerGroups(
     ClassicGroups classic,
     TopicCatalogs catalogs,
     MirrorRole role,
+    ClusterFeatures features,
     LimitMonitor limits,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
@@ -37,9 +38,10 @@ internal sealed partial class ConsumerGroups(
     public async Task<HeartbeatResult> HeartbeatAsync(string name, MemberHeartbeat request, CancellationToken ct)
     {
         var (state, groupId) = (store.Cached, KafkaNames.GroupOf(name));
-        if (request is { Epoch: MemberHeartbeat.Join } && CheckJoin(name, state.Groups.GetValueOrDefault(groupId)) is { } refused)
+        if (request is { Epoch: MemberHeartbeat.Join } && state.Groups.GetValueOrDefault(groupId)?.Modern is null
+            && !role.ServesConsumerProtocol)
         {
-            return refused;
+            return new(GroupError.UnsupportedVersion, "Not every node of this cluster supports group.protocol=consumer. Upgrade them all.");
         }
 
         // Compiles a new pattern outside the log's lock.
@@ -97,25 +99,30 @@ internal sealed partial class ConsumerGroups(
     }
 
     /// <summary>Removes the members that <paramref name="choose"/> finds in the latest state of the group.</summary>
-    public async Task RemoveAsync(
+    /// <returns>False if the group has become classic meanwhile.</returns>
+    public async Task<bool> RemoveAsync(
         string groupId, Func<ModernGroup, IReadOnlyList<(string MemberId, string Reason)>> choose, CancellationToken ct)
     {
-        var (name, removed) = (groupId, (IReadOnlyList<(string MemberId, string Reason)>)[]);
+        var (name, removed, isModern) = (groupId, (IReadOnlyList<(string MemberId, string Reason)>)[], false);
         await store.WriteAsync(MetadataWrite.Decided(Without), ct);
         foreach (var (memberId, reason) in removed)
         {
             LogRemoved(log, Names.Shown(memberId), Names.Shown(name), reason);
         }
 
+        return isModern;
+
         IReadOnlyList<MetadataCommand> Without(MetadataState head)
         {
-            if (head.Groups.GetValueOrDefault(groupId) is not { Modern: { } group } stored || (removed = choose(group)).Count == 0)
+            var stored = head.Groups.GetValueOrDefault(groupId);
+            isModern = stored?.Modern is not null;
+            if (stored?.Modern is not { } group || (removed = choose(group)).Count == 0)
             {
                 return [];
             }
 
             name = stored.Name!;
-            return IdleState.Dated(head, groupId, name, Rules(head).Remove(group, removed.Select(r => r.MemberId)));
+            return CommandsOf(head, name, Rules(head).Remove(group, removed.Select(r => r.MemberId)));
         }
     }
 
@@ -171,33 +178,10 @@ internal sealed partial class ConsumerGroups(
         }
     }
 
-    private HeartbeatResult? CheckJoin(string name, ConsumerGroup? stored)
-    {
-        if (stored?.Modern is null && !role.ServesConsumerProtocol)
-        {
-            return new(GroupError.UnsupportedVersion, "Not every node of this cluster supports group.protocol=consumer. Upgrade them all.");
-        }
-
-        var count = classic.Find(name)?.Ask((g, _) => g.Count);
-        if (stored is { Modern.Members.IsEmpty: false } || (count is null or 0 && stored is null or { Members.IsEmpty: true }))
-        {
-            return null;
-        }
-
-        if (count == 0)
-        {
-            throw new ApiException(ApiErrorCode.Unavailable, "the last classic member is just leaving the group: retry");
-        }
-
-        return new(
-            GroupError.GroupIdNotFound,
-            $"Group '{Names.Shown(name)}' has members that use the classic protocol, and only an empty group can change its protocol. "
-                + "Stop them all first, or use group.protocol=classic.");
-    }
-
     private async Task<HeartbeatResult> WriteAsync(string name, MemberHeartbeat request, CancellationToken ct)
     {
         var (groupId, wanted, result) = (KafkaNames.GroupOf(name), new List<MetadataCommand>(), (HeartbeatResult)null!);
+        GroupSession? upgraded = null;
         try
         {
             await store.WriteAsync(MetadataWrite.Decided(Commands) with { RoomFor = wanted }, ct);
@@ -207,26 +191,30 @@ internal sealed partial class ConsumerGroups(
         {
             return HeartbeatResult.Exceeds(GroupError.GroupMaxSizeReached, limit);
         }
+        finally
+        {
+            if (upgraded is not null)
+            {
+                sessions.Present.Classic.TryRemove(new(groupId, upgraded));
+            }
+        }
 
         IReadOnlyList<MetadataCommand> Commands(MetadataState head)
         {
             wanted.Clear();
-            result = Decide(head, groupId, request);
-            wanted.AddRange(result.Next is { } next ? IdleState.Dated(head, groupId, name, next) : []);
-            if (wanted.Count > 0 && head.Groups.GetValueOrDefault(groupId) is { Modern: null, Members.IsEmpty: false })
-            {
-                throw new ApiException(ApiErrorCode.Unavailable, "a classic member has just joined the group: retry");
-            }
-
+            result = request.Epoch == MemberHeartbeat.Join && Find(head, groupId) is null
+                ? DecideFirstJoin(head, name, request, ref upgraded)
+                : Decide(head, groupId, request);
+            wanted.AddRange(result.Next is { } next ? CommandsOf(head, name, next) : []);
             return wanted;
         }
     }
 
-    private HeartbeatResult Decide(MetadataState state, string groupId, MemberHeartbeat request)
+    private HeartbeatResult Decide(MetadataState state, string groupId, MemberHeartbeat request, ModernGroup? upgraded = null)
     {
-        // A converted group continues from its classic generation.
+        // An empty classic group continues from its generation.
         var stored = state.Groups.GetValueOrDefault(groupId);
-        var group = stored?.Modern ?? ModernGroup.Empty with { Epoch = stored?.Membership?.Generation ?? 0 };
+        var group = upgraded ?? stored?.Modern ?? ModernGroup.Empty with { Epoch = stored?.Membership?.Generation ?? 0 };
         var session = request.Epoch == MemberHeartbeat.Join || !group.Members.IsEmpty ? SessionOf(groupId) : null;
         var result = Rules(state, withholds: Now < session?.WithholdsUntil).Heartbeat(group, request);
         if (result.Error == GroupError.None)

@@ -103,17 +103,20 @@ internal sealed class GroupSession(
     }
 
     /// <summary>Ends the session as <see cref="End"/> does, if the group is idle.</summary>
-    public bool EndIfIdle(ApiException reason)
+    public bool EndIfIdle(ApiException reason) => EndIf(_ => IsIdle, reason);
+
+    /// <summary>Ends the session if <paramref name="decide"/> says so. No request changes the group in between.</summary>
+    public bool EndIf(Func<GroupCoordination, bool> decide, ApiException reason)
     {
         lock (_gate)
         {
-            var isIdle = IsIdle;
-            if (isIdle)
+            var ends = decide(group);
+            if (ends)
             {
                 End(reason);
             }
 
-            return isIdle;
+            return ends;
         }
     }
 

@@ -46,7 +46,8 @@ internal sealed class ConsumerGroupDescribeHandler : IReportHandler<ConsumerGrou
         group.Subscriptions.GetValueOrDefault(member.Subscription)?.Names ?? [],
         group.Subscriptions.GetValueOrDefault(member.Subscription)?.Pattern,
         Describe(group, member.Assigned),
-        Describe(group, group.TargetOf(id)));
+        Describe(group, group.TargetOf(id)),
+        member.Classic is null ? DescribedConsumer.ConsumerType : DescribedConsumer.ClassicType);
 
     // As in Kafka, partitions of a deleted topic are left out.
     private static DescribedAssignment Describe(ModernGroup group, IEnumerable<TopicAssignment> partitions) => new(

@@ -50,12 +50,10 @@ internal sealed partial class ConsumerGroupHeartbeatHandler(
             Pattern = request.SubscribedTopicRegex,
             Assignor = request.ServerAssignor,
             Owned = request.TopicPartitions?.SelectMany(t => t.Partitions.Select(p => new PartitionId(t.TopicId, p))).ToHashSet(),
-            ClientId = Shortened(client.ClientId),
-            ClientHost = Shortened(client.ClientHost),
+            ClientId = MemberHeartbeat.Shortened(client.ClientId),
+            ClientHost = MemberHeartbeat.Shortened(client.ClientHost),
             Principals = client.Principals.Count == 0 ? null : [.. client.Principals.Order(StringComparer.Ordinal)],
         };
-
-    private static string Shortened(string text) => string.Concat(text.EnumerateRunes().Take(MemberHeartbeat.MaxIdLength));
 
     private void Report(ConsumerGroupHeartbeatRequest request, RequestContext client, HeartbeatResult result)
     {

@@ -13,10 +13,11 @@ internal sealed class HeartbeatHandler(MirrorRole role) : IKafkaHandler<Heartbea
     public ValueTask<ApiError?> CheckRoleAsync(Coordinator coordinator, HeartbeatRequest request, CancellationToken ct) =>
         new(role.Mirror is { HandingOverTo: not null } ? null : coordinator.Store.CheckRole());
 
-    public Task<object> HandleAsync(Coordinator coordinator, HeartbeatRequest request, RequestContext context, CancellationToken ct)
+    public async Task<object> HandleAsync(Coordinator coordinator, HeartbeatRequest request, RequestContext context, CancellationToken ct)
     {
-        var group = coordinator.ClassicGroups.Find(request.GroupId);
-        var error = group?.Ask((g, now) => g.Heartbeat(request.MemberId, request.InstanceId, request.Generation, now));
-        return Task.FromResult<object>(new HeartbeatResponse(0, (error ?? ClassicGroups.ErrorWithout(request.GroupId)).ToKafka()));
+        var (name, memberId, instanceId, generation) = (request.GroupId, request.MemberId, request.InstanceId, request.Generation);
+        var error = await coordinator.ConsumerGroups.HeartbeatAsync(name, memberId, instanceId, generation, ct)
+            ?? coordinator.ClassicGroups.Find(name)?.Ask((g, now) => g.Heartbeat(memberId, instanceId, generation, now));
+        return new HeartbeatResponse(0, (error ?? ClassicGroups.ErrorWithout(name)).ToKafka());
     }
 }

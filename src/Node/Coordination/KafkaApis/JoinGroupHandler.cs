@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
 using Baton.Core.Groups;
-using Baton.Core.Metadata;
 using Baton.Edge.Limits;
 using Baton.Kafka.Messages;
 
@@ -49,11 +48,6 @@ internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<Join
             return new GroupJoined(GroupError.InvalidGroupId, request.MemberId);
         }
 
-        if (coordinator.ConsumerGroups.Find(coordinator.Store.Cached, KafkaNames.GroupOf(request.GroupId)) is not null)
-        {
-            return new GroupJoined(GroupError.InconsistentProtocol, request.MemberId);
-        }
-
         // The protocols are copied, because the group keeps them beyond the request's buffer.
         var join = new GroupJoin(
             request.MemberId,
@@ -70,6 +64,7 @@ internal sealed class JoinGroupHandler(LimitMonitor limits) : IKafkaHandler<Join
         };
         limits.Observe(GroupCaps.SessionTimeout, request.SessionTimeoutMs);
         var newId = NewMemberId(request, client);
-        return await coordinator.ClassicGroups.FindOrCreate(request.GroupId).JoinAsync(join, newId, ct);
+        return await coordinator.ConsumerGroups.JoinAsync(request.GroupId, join, newId, ct)
+            ?? await coordinator.ClassicGroups.FindOrCreate(request.GroupId).JoinAsync(join, newId, ct);
     }
 }

@@ -3,6 +3,7 @@ using Baton.Core.Metadata;
 using Baton.Core.ModernGroups;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
+using Baton.Node.Coordination.Groups;
 
 namespace Baton.Node.Coordination.KafkaApis;
 
@@ -31,8 +32,12 @@ internal sealed class LeaveGroupHandler : IKafkaHandler<LeaveGroupRequest>
                 }
             }
 
-            await coordinator.ConsumerGroups.RemoveAsync(
+            var isModern = await coordinator.ConsumerGroups.RemoveAsync(
                 groupId, latest => [.. removed.Where(latest.Members.ContainsKey).Select(id => (id, "LeaveGroup"))], ct);
+            if (!isModern)
+            {
+                throw ClassicGroups.ChangesProtocol();
+            }
         }
         else
         {

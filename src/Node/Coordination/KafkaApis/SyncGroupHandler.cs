@@ -9,16 +9,17 @@ internal sealed class SyncGroupHandler : IKafkaHandler<SyncGroupRequest>
 {
     public async Task<object> HandleAsync(Coordinator coordinator, SyncGroupRequest request, RequestContext context, CancellationToken ct)
     {
-        if (coordinator.ClassicGroups.Find(request.GroupId) is not { } group)
-        {
-            return Respond(new GroupSynced(ClassicGroups.ErrorWithout(request.GroupId)));
-        }
-
         var assignments = request.Assignments.DistinctBy(a => a.MemberId, StringComparer.Ordinal)
             .ToDictionary(a => a.MemberId, a => (ReadOnlyMemory<byte>)a.Assignment.ToArray(), StringComparer.Ordinal);
         var sync = new GroupSync(
             request.MemberId, request.InstanceId, request.Generation, request.ProtocolType, request.ProtocolName, assignments);
-        return Respond(await group.SyncAsync(sync, ct));
+        if (await coordinator.ConsumerGroups.SyncAsync(request.GroupId, sync, ct) is { } synced)
+        {
+            return Respond(synced);
+        }
+
+        var group = coordinator.ClassicGroups.Find(request.GroupId);
+        return Respond(group is null ? new GroupSynced(ClassicGroups.ErrorWithout(request.GroupId)) : await group.SyncAsync(sync, ct));
     }
 
     private static SyncGroupResponse Respond(GroupSynced synced) =>
