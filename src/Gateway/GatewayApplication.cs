@@ -126,6 +126,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<ILinks, ReleasedNodeLinks>();
         services.AddSingleton<Attempts>();
         services.AddSingleton<Forwarder>();
+        services.AddSingleton<Outages>();
         services.AddSingleton<PartitionPaths>();
         services.AddSingleton<BasicAuthenticator>();
         services.AddOidc();

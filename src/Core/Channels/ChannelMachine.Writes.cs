@@ -20,6 +20,9 @@ public sealed partial class ChannelMachine
         return request.Kafka is { } batch ? PrepareKafka(batch, request.Producer, now) : PrepareMessages(request, txnId: null, now);
     }
 
+    /// <summary>Prepares a write of nothing. Like a repeat, it is acknowledged when all earlier writes are.</summary>
+    public Prepared<WriteAnswer> PrepareProbe() => new(null, new WriteAnswer(LastLsn, LastLsn, 0), [], LastLsn, exclusive: false);
+
     /// <summary>Prepares the begin of a transaction. The answer's expiry holds until its first message.</summary>
     public Prepared<BeginTransactionResponse> PrepareBegin(BeginTransactionRequest request, Moment now)
     {

@@ -26,6 +26,7 @@ public sealed record BatchResponse(AppendResponse? Written, Problem? Problem = n
 /// request    term:8 producerId:8 sequence:4 flags:1 channelLength:1 txnId:8, the channel, topicId:8 if flagged, the record batch
 /// response   firstLsn:8 lastLsn:8 timeTick:8 term:8 startLsn:8 appendTimeMs:8, the problem as JSON
 /// </code>
+/// A request without a batch is a probe. It writes nothing, and gets the response that a valid batch would get.
 /// </remarks>
 public static class ProduceMessages
 {

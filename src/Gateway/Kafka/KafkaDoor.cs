@@ -97,6 +97,8 @@ internal static partial class KafkaDoor
         services.AddSingleton<ListConfigResourcesHandler>();
         services.AddSingleton<GroupConfigs>();
         services.AddSingleton<BatchSender>();
+        services.AddSingleton<WriteProbes>();
+        services.AddSingleton<PartitionQueueFactory>();
         services.AddSingleton<ProducerSpread>();
         services.AddSingleton<ProduceHandler>();
         services.AddSingleton<InitProducerIdHandler>();

@@ -57,7 +57,10 @@ internal sealed class KafkaSettings
     /// <summary>Milliseconds after which a connection without a request is closed, as Kafka's <c>connections.max.idle.ms</c>.</summary>
     public int MaxIdleMs { get; set; } = DefaultMaxIdleMs;
 
-    /// <summary>Milliseconds that a batch may wait for a leader. Below the 30 s after which kafkajs and Python's client give up.</summary>
+    /// <summary>
+    /// Milliseconds that a batch may wait for a leader if it delays nothing else. Below the 30 s after which kafkajs and Python's client
+    /// give up.
+    /// </summary>
     public int HoldMs { get; set; } = 20_000;
 
     /// <summary>Milliseconds that a mirrored cluster may fail to serve before its gateway drops Kafka clients, which then move.</summary>

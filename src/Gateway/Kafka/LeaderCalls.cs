@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Settings;
@@ -9,8 +10,11 @@ using Microsoft.Extensions.Options;
 namespace Baton.Gateway.Kafka;
 
 /// <summary>Asks the leader of a channel, or without one that of the catalogue, as an HTTP client of this gateway does.</summary>
-internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings> settings)
+internal sealed class LeaderCalls(Forwarder forwarder, Outages outages, IOptions<GatewaySettings> settings)
 {
+    /// <summary>A read of the metadata was held in vain, and none has succeeded since. A caller that can do without one does.</summary>
+    public bool IsMetadataUnavailable => outages.Since(OutageKind.MetadataReads, MetadataChannel.Name) is not null;
+
     /// <summary>How long a call is held; null for <c>Gateway:HoldMs</c>.</summary>
     private TimeSpan? Hold { get; init; }
 
@@ -21,19 +25,26 @@ internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings>
     private long[]? TopicIds { get; init; }
 
     /// <summary>The same calls for a partition. Its leader responds NotFound if the channel carries another topic.</summary>
-    public LeaderCalls OfTopic(long topicId) => new(forwarder, settings) { Hold = Hold, Slack = Slack, TopicIds = [topicId] };
+    public LeaderCalls OfTopic(long topicId) => new(forwarder, outages, settings) { Hold = Hold, Slack = Slack, TopicIds = [topicId] };
 
     /// <summary>The same calls for a request with a timeout of its own. A call is retried until then, with the same sequence.</summary>
-    public LeaderCalls Within(TimeSpan hold, TimeSpan slack) => new(forwarder, settings) { Hold = hold, Slack = slack };
+    public LeaderCalls Within(TimeSpan hold, TimeSpan slack) => new(forwarder, outages, settings) { Hold = hold, Slack = slack };
 
     /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
     /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
     public async Task<T?> GetAsync<T>(string? channel, string path, QueryString query, CancellationToken ct)
         where T : class
     {
-        using var answer = await AskAsync(
-            new ForwardedRequest(HttpMethod.Get, channel, path, query, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null)), ct);
-        return answer.Status == HttpStatusCode.NotFound ? null : await ReadAsync<T>(answer, ct);
+        try
+        {
+            using var answer = await AskAsync(GetOf(channel, path, query), ct);
+            return answer.Status == HttpStatusCode.NotFound ? null : await ReadAsync<T>(answer, ct);
+        }
+        catch (ApiException e) when (e.Error.Code == ApiErrorCode.Unavailable && channel is null && Hold is null)
+        {
+            outages.Begin(OutageKind.MetadataReads, MetadataChannel.Name, ServesMetadataAsync);
+            throw;
+        }
     }
 
     /// <summary>The answer to <paramref name="body"/>, which may be sent more than once: an append gets a stamp for that.</summary>
@@ -49,6 +60,23 @@ internal sealed class LeaderCalls(Forwarder forwarder, IOptions<GatewaySettings>
         };
         using var answer = await AskAsync(request, ct);
         return await ReadAsync<T>(answer, ct);
+    }
+
+    private static ForwardedRequest GetOf(string? channel, string path, QueryString query) =>
+        new(HttpMethod.Get, channel, path, query, new RepeatableBody(ReadOnlyMemory<byte>.Empty, null));
+
+    private async Task<bool> ServesMetadataAsync(CancellationToken ct)
+    {
+        try
+        {
+            // The page behind the last topic is empty.
+            using var answer = await AskAsync(GetOf(null, "/metadata/topics", QueryString.Create("after", "~")), ct);
+            return true;
+        }
+        catch (ApiException)
+        {
+            return false;
+        }
     }
 
     private Task<NodeAnswer> AskAsync(ForwardedRequest request, CancellationToken ct) =>

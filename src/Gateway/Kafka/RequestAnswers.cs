@@ -105,6 +105,11 @@ internal sealed class RequestAnswers(
 
         call.Client.HasWritten |= request is ProduceRequest or InitProducerIdRequest or DeleteRecordsRequest or JoinGroupRequest
             or ConsumerGroupHeartbeatRequest { MemberEpoch: 0 };
+        if (request is not ProduceRequest)
+        {
+            call.Client.Queues.OnOtherRequest();
+        }
+
         var order = call.Client.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
         var answer = request is FetchRequest fetch

@@ -58,6 +58,12 @@ internal sealed class GatewaySettings
 
     /// <summary>How logs are printed: <c>text</c>, a line each to read; <c>json</c>, an object a line with every named property, for machines.</summary>
     public string LogFormat { get; set; } = LogOutput.Text;
+
+    /// <summary>
+    /// How long an unavailable partition may delay a Kafka client's other requests. It outlasts the failover of a silent host, also where
+    /// <see cref="HoldMs"/> was raised to a second above a longer heartbeat timeout.
+    /// </summary>
+    public TimeSpan StallTimeout() => TimeSpan.FromMilliseconds(Math.Max(HoldMs - 1_000, 4_000));
 }
 
 /// <summary>Section <c>Cluster</c>: what opens the nodes' doors, and this one.</summary>

@@ -53,6 +53,16 @@ public static class RecordBatchFilter
         return RecordBatch.First(bytes);
     }
 
+    /// <summary>A batch of no producer with <paramref name="records"/>, numbered from 0.</summary>
+    public static RecordBatch Repack(ReadOnlySpan<KafkaRecord> records, Compression compression)
+    {
+        var plain = RecordBatchBuilder.Build([.. records.ToArray().Select((record, i) => record with { Offset = i })], (short)compression);
+        byte[] bytes = [.. plain.AsSpan(..HeaderBytes), .. Pack(compression, plain.AsSpan(HeaderBytes))];
+        BinaryPrimitives.WriteInt32BigEndian(bytes.AsSpan(LengthAt), bytes.Length - UncountedBytes);
+        BinaryPrimitives.WriteUInt32BigEndian(bytes.AsSpan(ChecksumAt), Crc32C.Compute(bytes.AsSpan(ChecksummedFrom)));
+        return RecordBatch.First(bytes);
+    }
+
     private static ReadOnlySpan<byte> Pack(Compression compression, ReadOnlySpan<byte> records)
     {
         switch (compression)

@@ -100,6 +100,17 @@ internal sealed class Partition
         };
     }
 
+    /// <summary>Writes nothing, and completes or fails as <see cref="AppendAsync"/> would for a valid batch.</summary>
+    public async Task<AppendResponse> ProbeAsync(Action deciding)
+    {
+        var end = await Writes.WriteAsync(WriteKind.Client, _ =>
+        {
+            deciding();
+            return Log.Machine.PrepareProbe();
+        });
+        return new AppendResponse(end.FirstLsn, end.LastLsn, end.TimeTick, Log.Term);
+    }
+
     /// <summary>Where it is, for a request to another cluster.</summary>
     public Task<PartitionPosition> PositionAsync(int index) => Log.LockedAsync(() => new PartitionPosition(
         index, Log.Machine.End, Log.LastDurableLsn, Log.Storage.WantedFromLsn, Cleanup.Compaction.ThroughLsn, Mirror.RemovedTombstoneLsn)

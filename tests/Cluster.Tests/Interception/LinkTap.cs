@@ -39,10 +39,11 @@ internal static class LinkTap
     public static Tap DeclineProduceStreams(Server node) =>
         Tap.Reject(node, $"GET {ProduceStreamFrames.Path}", StatusCodes.Status404NotFound);
 
-    private static TappedBatch ReadBatch(ReadOnlyMemory<byte> request)
+    // A probe has no batch, and passes untapped.
+    private static TappedBatch? ReadBatch(ReadOnlyMemory<byte> request)
     {
         var (header, batchAt) = ProduceMessages.ReadHeader(request.Span);
-        return new TappedBatch(header, RecordBatch.First(request[batchAt..]));
+        return batchAt == request.Length ? null : new TappedBatch(header, RecordBatch.First(request[batchAt..]));
     }
 }
 
@@ -51,13 +52,13 @@ internal sealed class LinkTap<TRequest>
 {
     private readonly Server _node;
     private readonly LinkApi _api;
-    private readonly Func<ReadOnlyMemory<byte>, TRequest> _read;
+    private readonly Func<ReadOnlyMemory<byte>, TRequest?> _read;
     private readonly LinkInterceptor<TRequest, IReadOnlyList<ReadOnlyMemory<byte>>>? _handle;
 
     public LinkTap(
         Server node,
         LinkApi api,
-        Func<ReadOnlyMemory<byte>, TRequest> read,
+        Func<ReadOnlyMemory<byte>, TRequest?> read,
         LinkInterceptor<TRequest, IReadOnlyList<ReadOnlyMemory<byte>>>? handle)
     {
         (_node, _api, _read, _handle) = (node, api, read, handle);
@@ -74,7 +75,11 @@ internal sealed class LinkTap<TRequest>
     {
         // The link reuses its buffer when the call has ended.
         var copy = bytes.ToArray();
-        var request = _read(copy);
+        if (_read(copy) is not { } request)
+        {
+            return next(copy, ct);
+        }
+
         Requests.Add(request);
         return _handle is null ? next(copy, ct) : _handle(request, () => next(copy, ct)).WaitAsync(ct);
     };

@@ -11,7 +11,7 @@ namespace Baton.Gateway.Kafka.Messages;
 
 /// <summary>Looks up offsets in many channels, with one request to each leader, and again for those that got no result.</summary>
 internal sealed class ChannelReads(
-    RouteTable routes, RouteDemand demand, Attempts attempts, IOptions<GatewaySettings> settings, TimeProvider time)
+    RouteTable routes, RouteDemand demand, Attempts attempts, Outages outages, IOptions<GatewaySettings> settings, TimeProvider time)
 {
     private const long Latest = -1;
 
@@ -38,13 +38,51 @@ internal sealed class ChannelReads(
         }
     }
 
-    /// <summary>The results, in order; null where no leader has given one within <c>Gateway:HoldMs</c>.</summary>
+    /// <summary>
+    /// The results, in order; null where no leader has given one within <c>Gateway:HoldMs</c>. Such a channel is not waited for again until
+    /// it has recovered.
+    /// </summary>
+    /// <param name="wanted">The lookups.</param>
+    /// <param name="isolation">What counts as a channel's end.</param>
+    /// <param name="delaysFetches">The connection also fetches, so the wait ends with the stall timeout.</param>
+    /// <param name="ct">The client has gone.</param>
     /// <exception cref="ApiException">A leader rejects the request.</exception>
-    public async Task<FoundOffset?[]> LookUpAsync(IReadOnlyList<ChannelTime> wanted, Isolation isolation, CancellationToken ct)
+    public async Task<FoundOffset?[]> LookUpAsync(
+        IReadOnlyList<ChannelTime> wanted, Isolation isolation, bool delaysFetches, CancellationToken ct)
     {
-        var (began, most) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(settings.Value.HoldMs) + ReadTimeOf(wanted));
+        var asked = wanted.Index().Where(w => outages.Since(OutageKind.OffsetLookups, w.Item.Channel) is null).ToList();
         var found = new FoundOffset?[wanted.Count];
-        var wantsRoute = false;
+        var offsets = await HoldAsync(asked.ConvertAll(w => w.Item), isolation, delaysFetches, ct);
+        foreach (var ((index, lookup), offset) in asked.Zip(offsets))
+        {
+            found[index] = offset;
+            if (offset is null)
+            {
+                outages.Begin(OutageKind.OffsetLookups, lookup.Channel, stop => RespondsAsync(lookup with { Timestamp = Latest }, stop));
+            }
+        }
+
+        return found;
+    }
+
+    private async Task<bool> RespondsAsync(ChannelTime lookup, CancellationToken ct)
+    {
+        try
+        {
+            return await HoldAsync([lookup], Isolation.All, delaysFetches: false, ct) is [not null];
+        }
+        catch (ApiException)
+        {
+            // The leader has rejected it, and would reject a client's lookup as fast.
+            return true;
+        }
+    }
+
+    private async Task<FoundOffset?[]> HoldAsync(List<ChannelTime> wanted, Isolation isolation, bool delaysFetches, CancellationToken ct)
+    {
+        var (began, hold, stall) = (time.GetTimestamp(), TimeSpan.FromMilliseconds(settings.Value.HoldMs), settings.Value.StallTimeout());
+        var found = new FoundOffset?[wanted.Count];
+        var (wantsRoute, left) = (false, TimeSpan.MaxValue);
         try
         {
             while (true)
@@ -53,7 +91,8 @@ internal sealed class ChannelReads(
                     .Where(w => found[w.Index] is null && w.Route?.Leader is not null)
                     .GroupBy(w => w.Route.Leader!.NodeId, StringComparer.Ordinal);
                 await Task.WhenAll(byLeader.SelectMany(ofNode => ofNode.Chunk(FetchRequest.MaxChannels)).Select(AskAsync));
-                var left = Left(began, most);
+                var delaysOthers = delaysFetches || Array.Exists(found, offset => offset is not null);
+                left = Left(began, (delaysOthers && stall < hold ? stall : hold) + ReadTimeOf(wanted));
                 if (Array.TrueForAll(found, offset => offset is not null) || left == TimeSpan.Zero)
                 {
                     return found;
@@ -80,7 +119,7 @@ internal sealed class ChannelReads(
         async Task AskAsync((int Index, Destination Route)[] asked)
         {
             var body = new OffsetsRequest([.. asked.Select(w => wanted[w.Index] with { Term = w.Route.Leader!.Term })], isolation);
-            foreach (var ((index, _), offset) in asked.Zip((await SendAsync(asked[0].Route, body, ct))?.Channels ?? []))
+            foreach (var ((index, _), offset) in asked.Zip((await SendAsync(asked[0].Route, body, left, ct))?.Channels ?? []))
             {
                 found[index] = offset.Error is null or ApiErrorCode.CorruptMessage or ApiErrorCode.NotFound ? offset : null;
             }
@@ -91,7 +130,7 @@ internal sealed class ChannelReads(
         wanted.Count(w => w.Timestamp is not (Latest or ChannelTime.Earliest)) * TimePerLookup;
 
     /// <summary>One request to a leader; null where it does not respond. Others then wait for their turn at it.</summary>
-    private async Task<OffsetsAnswer?> SendAsync(Destination destination, OffsetsRequest body, CancellationToken ct)
+    private async Task<OffsetsAnswer?> SendAsync(Destination destination, OffsetsRequest body, TimeSpan holdLeft, CancellationToken ct)
     {
         var wait = ReadTimeOf(body.Channels!);
         if (!destination.Turns.AreOpen)
@@ -113,7 +152,7 @@ internal sealed class ChannelReads(
 
         // The terms are in the body, one a channel.
         var (answer, setback) = await attempts.SendAsync(
-            request, null, destination.Leader! with { Term = 0 }, destination, wait, isFirst: true, TimeSpan.MaxValue, ct);
+            request, null, destination.Leader! with { Term = 0 }, destination, wait, isFirst: true, holdLeft, ct);
         if (answer is null)
         {
             if (setback!.Reason is not (RetryReason.RouteChanged or RetryReason.Stopping))

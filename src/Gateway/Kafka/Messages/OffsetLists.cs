@@ -39,7 +39,7 @@ internal sealed class OffsetLists(TopicDirectory topics, ChannelReads reads, Bro
         var isolation = request.IsolationLevel == 0 ? Isolation.All : Isolation.Committed;
         var known = wanted.FindAll(w => w.Partition is not null);
         var lookups = known.ConvertAll(w => new ChannelTime(w.Partition!.Channel, w.Asked.Timestamp) { TopicId = w.Partition.TopicId });
-        var found = new Queue<FoundOffset?>(await reads.LookUpAsync(lookups, isolation, ct));
+        var found = new Queue<FoundOffset?>(await reads.LookUpAsync(lookups, isolation, reader is { ToldEnds.Count: > 0 }, ct));
         var stale = known.Zip(found).Where(pair => pair.Second?.Error == ApiErrorCode.NotFound).ToList();
         stale.ForEach(pair => topics.Forget(pair.First.Partition!));
         var answers = new Queue<ListedOffset>(wanted.Select(w => (w.Partition is null ? null : found.Dequeue()) switch

@@ -1,5 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Topics;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -7,12 +9,12 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Messages;
 
 /// <summary>Moves the beginnings of partitions on, for admin clients and for stream processors that clear what they have read.</summary>
-internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets, LeaderCalls leaders)
+internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets, LeaderCalls leaders, WriteProbes probes)
 {
     /// <summary>The offset that stands for a partition's end.</summary>
     private const long End = -1;
 
-    /// <summary>Each partition takes a storage write. One at a time, a thousand would outlast the client's timeout.</summary>
+    /// <summary>For each leader. A partition takes a storage write: one at a time, a thousand would outlast the client's timeout.</summary>
     private const int MaxRunning = 32;
 
     public async Task<DeleteRecordsResponse> AnswerAsync(DeleteRecordsRequest request, CancellationToken ct)
@@ -22,16 +24,41 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
         // One lookup for each topic, since its response lists all partitions.
         var lookups = request.Topics.Select(t => t.Name).Distinct(StringComparer.Ordinal)
             .ToDictionary(name => name, name => new Lazy<Task<KnownTopic?>>(() => topics.LookUpAsync(name, ct)), StringComparer.Ordinal);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxRunning, CancellationToken = ct };
+        await Parallel.ForEachAsync(lookups.Values, options, async (lookup, _) =>
+            await ((Task)lookup.Value).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing));
+
         var deleted = new DeletedRecordsPartition[asked.Count];
-        await Parallel.ForAsync(
-            0,
-            asked.Count,
-            new ParallelOptions { MaxDegreeOfParallelism = MaxRunning, CancellationToken = ct },
-            async (i, end) => deleted[i] = await DeleteAsync(asked[i].Topic, lookups[asked[i].Topic].Value, asked[i].Partition, end));
+        await Task.WhenAll(Enumerable.Range(0, asked.Count)
+            .GroupBy(i => probes.LeaderOf(asked[i].Topic, asked[i].Partition.Index), StringComparer.Ordinal)
+            .Select(DeleteAtLeaderAsync));
 
         var results = new Queue<DeletedRecordsPartition>(deleted);
         return new DeleteRecordsResponse(
             0, [.. request.Topics.Select(t => new DeletedRecordsTopic(t.Name, [.. t.Partitions.Select(_ => results.Dequeue())]))]);
+
+        // A leader that does not respond costs one hold, however many partitions it has.
+        Task DeleteAtLeaderAsync(IEnumerable<int> indexes)
+        {
+            var hasTimedOut = false;
+            return Parallel.ForEachAsync(indexes, options, async (i, end) =>
+            {
+                var (topic, partition) = asked[i];
+                var isUnavailable = probes.UnavailableSince(OutageKind.Deletions, topic, partition.Index) is not null
+                    || probes.UnavailableSince(OutageKind.Writes, topic, partition.Index) is not null;
+                deleted[i] = isUnavailable || hasTimedOut
+                    ? new DeletedRecordsPartition(partition.Index, -1, KafkaError.RequestTimedOut)
+                    : await DeleteAsync(topic, lookups[topic].Value, partition, end);
+                if (!isUnavailable && deleted[i].Error == KafkaError.RequestTimedOut)
+                {
+                    hasTimedOut = true;
+                    if (topics.Cached(topic)?.Find(partition.Index) is not null)
+                    {
+                        probes.MarkUnavailable(OutageKind.Deletions, topic, partition.Index);
+                    }
+                }
+            });
+        }
     }
 
     private async Task<DeletedRecordsPartition> DeleteAsync(

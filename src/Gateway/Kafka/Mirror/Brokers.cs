@@ -46,8 +46,8 @@ internal sealed class Brokers(
     {
         // A node's doubt closes connections, so it is not kept.
         var freshFor = _known is { Role.IsAttaching: true } ? TimeSpan.Zero : FreshFor;
-        await Refresh(freshFor).WaitAsync(_known is null ? Timeout.InfiniteTimeSpan : UsableFor, time, ct)
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var wait = _known is null ? Timeout.InfiniteTimeSpan : leader.IsMetadataUnavailable ? TimeSpan.Zero : UsableFor;
+        await Refresh(freshFor).WaitAsync(wait, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         ct.ThrowIfCancellationRequested();
         return View();
     }

@@ -40,6 +40,7 @@ internal sealed class BatchSender(
     private static readonly AppendResponse UnknownOffset = new(0, 0, 0, 0);
 
     /// <exception cref="ApiException">The batch has failed.</exception>
+    /// <exception cref="OperationCanceledException">Its client has gone, or the queue has given it up.</exception>
     public async ValueTask<AppendResponse> WriteAsync(PartitionQueue queue, QueuedBatch batch)
     {
         await (redirects.IsCopy(queue.Topic) ? TxnIdAtCopyAsync(queue, batch) : batch.TxnId);
@@ -50,11 +51,12 @@ internal sealed class BatchSender(
             return pipelined;
         }
 
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(batch.Aborted, queue.GivenUp);
         while (true)
         {
-            batch.Aborted.ThrowIfCancellationRequested();
+            end.Token.ThrowIfCancellationRequested();
             redirects.CheckWrite(queue.Topic, queue.Partition);
-            var known = await topics.FindAsync(queue.Topic, queue.Partition, batch.Aborted);
+            var known = await topics.FindAsync(queue.Topic, queue.Partition, end.Token);
             queue.Exists = known is not null;
             if (known is null)
             {
@@ -74,17 +76,17 @@ internal sealed class BatchSender(
                     redirects.IsCopy(queue.Topic) ? RedirectCheckEvery : LeftFor(batch),
                     (to, destination, holdLeft) => AttemptAsync(queue, batch, known, to, destination, holdLeft),
                     outcome => outcome.Setback,
-                    batch.Aborted);
+                    end.Token);
                 return outcome.Written ?? throw outcome.Error!.ToException();
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
             {
-                await AwaitCreationAsync(queue, batch, known);
+                await AwaitCreationAsync(queue, batch, known, end.Token);
             }
             catch (ApiException e) when (e.ToKafka() == KafkaError.RequestTimedOut && LeftFor(batch) > LastTry)
             {
                 // The client would retry it too, but behind the batches that it has sent since.
-                await Task.Delay(Backoff, time, batch.Aborted);
+                await Task.Delay(Backoff, time, end.Token);
             }
             catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && batch.Stamp?.FirstSequence > 0)
             {
@@ -113,7 +115,8 @@ internal sealed class BatchSender(
         PartitionQueue queue, QueuedBatch batch, KnownPartition partition, RouteEntry to, Destination destination, TimeSpan holdLeft)
     {
         redirects.CheckWrite(queue.Topic, queue.Partition);
-        queue.Open(new Pipeline(links.To(NodeConnections.PeerOf(to)), partition, to, destination, routes, time, batch.Aborted));
+        var link = links.To(NodeConnections.PeerOf(to));
+        queue.Open(new Pipeline(link, partition, to, destination, routes, time, batch.Aborted, queue.GivenUp));
         return await OutcomeAsync(queue, batch, holdLeft);
     }
 
@@ -128,16 +131,18 @@ internal sealed class BatchSender(
             return outcome;
         }
 
+        batch.MayBeWritten |= outcome.Setback?.Reason.MayBeDone() == true;
         batch.Aborted.ThrowIfCancellationRequested();
+        queue.GivenUp.ThrowIfCancellationRequested();
         attempts.Record(outcome.Setback, pipeline.Leader, pipeline.Destination);
         queue.Rewind();
         return outcome;
     }
 
     // The topic was deleted or replaced, or is still being created: a partition is in the metadata before it has a channel.
-    private async Task AwaitCreationAsync(PartitionQueue queue, QueuedBatch batch, KnownPartition missing)
+    private async Task AwaitCreationAsync(PartitionQueue queue, QueuedBatch batch, KnownPartition missing, CancellationToken ct)
     {
-        if ((await topics.LookUpAsync(queue.Topic, batch.Aborted))?.Find(queue.Partition)?.TopicId != missing.TopicId)
+        if ((await topics.LookUpAsync(queue.Topic, ct))?.Find(queue.Partition)?.TopicId != missing.TopicId)
         {
             return;
         }
@@ -150,7 +155,7 @@ internal sealed class BatchSender(
                 + "send it again");
         }
 
-        await Task.Delay(Backoff, time, batch.Aborted);
+        await Task.Delay(Backoff, time, ct);
     }
 
     private TimeSpan LeftFor(QueuedBatch batch) =>

@@ -1,9 +1,8 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using Baton.Core.Api;
-using Baton.Gateway.Kafka.Transactions;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Kafka.Produce;
 
@@ -17,15 +16,23 @@ namespace Baton.Gateway.Kafka.Produce;
 /// is written                         stay in flight, and more are sent
 /// has any other outcome              are taken back, and sent again when the oldest is written
 /// fails, and its client retries it   fail with the same error, so that the client retries all in order
+/// is given up by the guard           the same
 /// is rejected for good               go on; the leader finds the gap, and those with the queue's id get a new one
 /// </code>
 /// A batch that is sent behind another is marked as pipelined, so no leader accepts it before that one. Therefore nothing is written
 /// behind a batch that is not, and renumbering cannot write a batch twice. A batch that <see cref="MayHaveOvertaken"/> is marked too.
+/// After a timeout, <see cref="UnconfirmedBatches"/> and <see cref="RetryGate"/> handle the retries of a client without idempotence.
 /// </remarks>
-internal sealed class PartitionQueue(string topic, int partition, BatchSender sender)
+[SuppressMessage("Design", "CA1001", Justification = "The token source has no timer.")]
+internal sealed class PartitionQueue(string topic, int partition, BatchSender sender, StallGuard guard, TimeProvider time)
 {
+    private const string PreviousNotWritten = "the previous batch was not written";
+
     private readonly Lock _lock = new();
     private readonly List<QueuedBatch> _batches = [];
+    private readonly UnconfirmedBatches _unconfirmed = new(time);
+    private readonly RetryGate _gate = new(time);
+    private CancellationTokenSource _givenUp = new();
 
     /// <summary>Where the first <see cref="_inFlight"/> batches were sent; null while there are none.</summary>
     private Pipeline? _pipeline;
@@ -49,17 +56,26 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Whether the last lookup found the partition.</summary>
     public bool Exists { get; set; }
 
+    /// <summary>When its last batch arrived, as a timestamp.</summary>
+    public long UsedAt { get; private set; }
+
+    /// <summary>Is cancelled when the oldest batch is given up.</summary>
+    public CancellationToken GivenUp => _givenUp.Token;
+
     /// <summary>It has no batches and no partition.</summary>
     public bool IsUnused => IsEmpty && !Exists;
 
     /// <summary>It has no batches.</summary>
-    public bool IsEmpty
+    public bool IsEmpty => Oldest is null;
+
+    /// <summary>The batch that all others wait for.</summary>
+    public QueuedBatch? Oldest
     {
         get
         {
             lock (_lock)
             {
-                return _batches.Count == 0;
+                return _batches.Count > 0 ? _batches[0] : null;
             }
         }
     }
@@ -67,24 +83,57 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Queues a batch. Its bytes are not read any more when the task ends.</summary>
     public Task<ProducedPartition> AddAsync(QueuedBatch batch)
     {
-        bool isOldest;
+        List<QueuedBatch>? parts;
+        QueuedBatch? first;
         lock (_lock)
         {
-            _batches.Add(batch);
-            isOldest = _batches.Count == 1;
+            (UsedAt, batch.OtherRequestsBefore) = (batch.Arrived, guard.OtherRequests);
+            var wasEmpty = _batches.Count == 0;
+            if (wasEmpty && batch.WantsResponse && ReasonToReject(batch) is { } reason)
+            {
+                Complete(batch, KafkaError.RequestTimedOut);
+                ExpectRetry(batch);
+                batch.Response.SetResult(new ProducedPartition(partition, KafkaError.RequestTimedOut, ErrorMessage: reason));
+                return batch.Response.Task;
+            }
+
+            parts = _unconfirmed.Split(batch);
+            if (parts is null)
+            {
+                _batches.Add(batch);
+            }
+            else
+            {
+                _batches.AddRange(parts);
+            }
+
+            first = wasEmpty ? NextOldest() : null;
             SendMore();
         }
 
-        if (isOldest)
+        if (first is not null)
         {
-            _ = RunAsync(batch);
+            _ = RunAsync(first);
         }
         else if (batch.IsTransactional)
         {
             _ = SendWhenKnownAsync(batch.TxnId);
         }
 
-        return batch.Response.Task;
+        return parts is null ? batch.Response.Task : JoinAsync(parts);
+    }
+
+    /// <summary>Has <paramref name="batch"/> time out now, if it is still the oldest and that is safe.</summary>
+    public void GiveUp(QueuedBatch batch)
+    {
+        lock (_lock)
+        {
+            if (_batches.Count > 0 && _batches[0] == batch && batch.CanBeGivenUp)
+            {
+                // Its callbacks run on another thread, outside the lock.
+                _ = _givenUp.CancelAsync();
+            }
+        }
     }
 
     /// <summary>
@@ -122,12 +171,14 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         }
     }
 
-    /// <summary>Gives all batches a new producer id. The leader has said that the oldest is not written and cannot be.</summary>
+    /// <summary>Gives the oldest batch and its successors a new producer id. The leader has said that it cannot be written.</summary>
     public void Renumber()
     {
         lock (_lock)
         {
-            _batches.ForEach(batch => batch.Stamp = null);
+            // A retry that is further behind may be in the log, and keeps its id.
+            var successors = _batches.Zip(_batches.Skip(1)).TakeWhile(pair => Follows(pair.First, pair.Second.Stamp)).Count();
+            _batches[..(successors + 1)].ForEach(batch => batch.Stamp = null);
             (_producerId, _sequence) = (NewProducerId(), 0);
         }
     }
@@ -136,6 +187,55 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     private static bool IsRetriable(KafkaError error) =>
         error is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower or KafkaError.UnknownTopicOrPartition;
+
+    private static bool Follows(QueuedBatch previous, KafkaStamp? next) =>
+        previous.Stamp is { } stamp && next == stamp with { FirstSequence = (stamp.FirstSequence + previous.Records.Count) & int.MaxValue };
+
+    private string Unavailable() => $"partition {partition} of topic {topic} does not accept writes now: send the batch again";
+
+    private string? ReasonToReject(QueuedBatch batch)
+    {
+        var isInOrder = _gate.Admits(batch);
+        return guard.Rejects(this) ? Unavailable() : isInOrder ? null : PreviousNotWritten;
+    }
+
+    private void ExpectRetry(QueuedBatch batch)
+    {
+        _unconfirmed.OnTimedOut(batch);
+        _gate.OnTimedOut(batch);
+    }
+
+    private QueuedBatch? NextOldest()
+    {
+        if (_givenUp.IsCancellationRequested)
+        {
+            _givenUp = new CancellationTokenSource();
+        }
+
+        var next = _batches.Count > 0 ? _batches[0] : null;
+        next?.OldestSince = time.GetTimestamp();
+        return next;
+    }
+
+    /// <summary>The response to a retry that was cut into <paramref name="parts"/>. It has an offset only if they are adjacent.</summary>
+    private async Task<ProducedPartition> JoinAsync(List<QueuedBatch> parts)
+    {
+        var results = await Task.WhenAll(parts.Select(part => part.Response.Task));
+        var failed = Array.Find(results, result => result.Error != KafkaError.None);
+        lock (_lock)
+        {
+            _unconfirmed.OnCompleted(parts, hasTimedOut: failed?.Error == KafkaError.RequestTimedOut);
+        }
+
+        if (failed is not null)
+        {
+            return parts.Count == 1 ? failed : failed with { RecordErrors = null };
+        }
+
+        var areAdjacent = Enumerable.Range(1, parts.Count - 1)
+            .All(i => results[i].BaseOffset == results[i - 1].BaseOffset + parts[i - 1].Records.Count);
+        return areAdjacent ? results[0] : results[0] with { BaseOffset = -1 };
+    }
 
     private async Task SendWhenKnownAsync(Task transaction)
     {
@@ -150,11 +250,18 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Runs while the queue has batches. Every failure goes to a batch's response.</summary>
     private async Task RunAsync(QueuedBatch first)
     {
+        using var timer = guard.CreateTimer(this);
         for (var next = first; next is { } oldest;)
         {
+            guard.Restart(timer, this);
             try
             {
                 next = Written(oldest, await sender.WriteAsync(this, oldest));
+                guard.OnWritten();
+            }
+            catch (OperationCanceledException) when (GivenUp.IsCancellationRequested)
+            {
+                next = Failed(oldest, new ApiException(ApiErrorCode.Unavailable, Unavailable()));
             }
             catch (Exception e)
             {
@@ -180,7 +287,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
             batch.Response.SetResult(new ProducedPartition(
                 partition, KafkaError.None, written.FirstLsn - 1, written.AppendTimeMs ?? -1, written.StartLsn - 1 ?? -1));
-            return _batches.Count > 0 ? _batches[0] : null;
+            return NextOldest();
         }
     }
 
@@ -200,9 +307,15 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
             // An idempotent producer retries a corrupt batch too.
             var retried = error == KafkaError.CorruptMessage && batch.IsIdempotent ? KafkaError.RequestTimedOut : error;
             Complete(batch, error == KafkaError.DuplicateSequenceNumber ? KafkaError.None : retried ?? KafkaError.RequestTimedOut);
+            if (retried == KafkaError.RequestTimedOut)
+            {
+                ExpectRetry(batch);
+                _batches.ForEach(ExpectRetry);
+            }
+
             if (retried is { } retriable && IsRetriable(retriable))
             {
-                var behind = new ProducedPartition(partition, retriable, ErrorMessage: "the previous batch was not written");
+                var behind = new ProducedPartition(partition, retriable, ErrorMessage: PreviousNotWritten);
                 _batches.ForEach(later => later.Response.SetResult(behind));
                 _batches.Clear();
             }
@@ -217,7 +330,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
                 batch.Response.SetException(failure);
             }
 
-            return _batches.Count > 0 ? _batches[0] : null;
+            return NextOldest();
         }
     }
 
@@ -227,7 +340,14 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         while (_pipeline is not null && _inFlight < _batches.Count && _batches[_inFlight] is { TxnId.IsCompletedSuccessfully: true } batch
             && _inFlight < (_isProbing ? 1 : batch.IsIdempotent ? KafkaBatch.MostUnderWay : KafkaBatch.MaxInFlightOfGateway))
         {
-            var isPipelined = _inFlight > 0 || MayHaveOvertaken(batch);
+            // A leader orders only the batches of one producer id.
+            if (_inFlight > 0 && !batch.IsIdempotent && _batches[_inFlight - 1] is { IsIdempotent: false } previous
+                && !Follows(previous, batch.Stamp ?? new KafkaStamp(_producerId, 0, _sequence)))
+            {
+                return;
+            }
+
+            var isPipelined = _inFlight > 0 || MayHaveOvertaken(batch) || batch is { HasOvertaken: true, Stamp.FirstSequence: > 0 };
             batch.Sent = _pipeline.Send(Number(batch), isPipelined, batch.TxnId.Result, batch.Records.Bytes);
             _inFlight++;
         }
@@ -293,40 +413,4 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Completed(long ProducerId, short Epoch, int FirstSequence, int Count, KafkaError Error);
-}
-
-/// <summary>A batch in a <see cref="PartitionQueue"/>.</summary>
-/// <param name="records">The batch as the client sent it.</param>
-/// <param name="arrived">When, as a timestamp.</param>
-/// <param name="aborted">The client no longer wants it written.</param>
-internal sealed class QueuedBatch(RecordBatch records, long arrived, CancellationToken aborted)
-{
-    public static readonly Task<long> NoTransaction = Task.FromResult(0L);
-
-    public RecordBatch Records => records;
-
-    public long Arrived => arrived;
-
-    /// <summary>The transaction that it belongs to, asked for when it arrived; 0 for none. It is not sent before that is known.</summary>
-    public Task<long> TxnId { get; init; } = NoTransaction;
-
-    /// <summary>What has bound it to that transaction.</summary>
-    public BatchLookups? Lookups { get; init; }
-
-    public bool IsTransactional => !ReferenceEquals(TxnId, NoTransaction);
-
-    /// <summary>After a change of leader, its client can send to the new one while an earlier batch is in flight to the old one.</summary>
-    public bool CanOvertake { get; init; }
-
-    public CancellationToken Aborted => aborted;
-
-    public bool IsIdempotent => records.ProducerId >= 0;
-
-    /// <summary>The queue's producer id and sequence, from the first attempt on; null for an idempotent producer.</summary>
-    public KafkaStamp? Stamp { get; set; }
-
-    /// <summary>Its attempt in flight.</summary>
-    public Task<ReadOnlyMemory<byte>>? Sent { get; set; }
-
-    public TaskCompletionSource<ProducedPartition> Response { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 }

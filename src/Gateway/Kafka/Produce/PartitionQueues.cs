@@ -1,3 +1,6 @@
+using Baton.Gateway.Settings;
+using Microsoft.Extensions.Options;
+
 namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>The queues of one client connection. A queue outlives its batches, so that the leader sees one producer.</summary>
@@ -8,8 +11,12 @@ internal sealed class PartitionQueues
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Topic, int Partition), PartitionQueue> _queues = [];
     private int _sweepAt = FirstSweepAt;
+    private volatile StallGuard? _guard;
 
-    public PartitionQueue Of(string topic, int partition, BatchSender sender)
+    /// <summary>A request other than Produce has arrived. Its response would wait behind any held batch.</summary>
+    public void OnOtherRequest() => _guard?.OnOtherRequest();
+
+    public PartitionQueue Of(string topic, int partition, PartitionQueueFactory factory)
     {
         lock (_lock)
         {
@@ -29,7 +36,26 @@ internal sealed class PartitionQueues
                 _sweepAt = Math.Max(FirstSweepAt, 2 * _queues.Count);
             }
 
-            return _queues[(topic, partition)] = new PartitionQueue(topic, partition, sender);
+            _guard ??= factory.CreateGuard(All);
+            return _queues[(topic, partition)] = factory.CreateQueue(topic, partition, _guard);
         }
     }
+
+    private PartitionQueue[] All()
+    {
+        lock (_lock)
+        {
+            return [.. _queues.Values];
+        }
+    }
+}
+
+/// <summary>Gives the queues of a connection the gateway's services.</summary>
+internal sealed class PartitionQueueFactory(
+    BatchSender sender, WriteProbes probes, IOptions<GatewaySettings> settings, TimeProvider time, ILogger<StallGuard> log)
+{
+    public StallGuard CreateGuard(Func<IReadOnlyList<PartitionQueue>> queues) =>
+        new(queues, probes, settings.Value.StallTimeout(), time, log);
+
+    public PartitionQueue CreateQueue(string topic, int partition, StallGuard guard) => new(topic, partition, sender, guard, time);
 }

@@ -28,10 +28,11 @@ internal sealed class Pipeline : IDisposable
         Destination destination,
         RouteTable routes,
         TimeProvider time,
-        CancellationToken aborted)
+        CancellationToken aborted,
+        CancellationToken givenUp = default)
     {
         (_link, _partition, Leader, Destination) = (link, partition, to, destination);
-        _over = new Deadline(Timeout.InfiniteTimeSpan, time, aborted);
+        _over = new Deadline(Timeout.InfiniteTimeSpan, time, aborted, givenUp);
         _watch = new LeaveWatch(destination, () => routes.Find(partition.Channel), to.Term, _over);
     }
 

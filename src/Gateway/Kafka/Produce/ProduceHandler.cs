@@ -12,7 +12,7 @@ namespace Baton.Gateway.Kafka.Produce;
 
 /// <summary>Produce: puts each batch into its connection's <see cref="PartitionQueue"/>, unchanged.</summary>
 internal sealed class ProduceHandler(
-    BatchSender sender, ProducerSpread spread, TransactionRequests transactions, LimitMonitor limits, TimeProvider time)
+    PartitionQueueFactory factory, ProducerSpread spread, TransactionRequests transactions, LimitMonitor limits, TimeProvider time)
 {
     /// <summary>What became of each batch; null where the producer does not want to know.</summary>
     /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
@@ -89,15 +89,13 @@ internal sealed class ProduceHandler(
             return Task.FromResult(new ProducedPartition(partition.Index, e.Error, ErrorMessage: e.Message));
         }
 
-        // With acks=0 a client may disconnect at once, and takes the batch for sent.
-        var queued = new QueuedBatch(batch, time.GetTimestamp(), request.Acks == 0 ? default : call.Aborted)
+        var queued = new QueuedBatch(batch, time.GetTimestamp(), call, wantsResponse: request.Acks != 0)
         {
             TxnId = batch.IsTransactional ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
-            CanOvertake = call.Client.Library is ClientLibrary.Librdkafka or ClientLibrary.Java,
             Lookups = batch.IsTransactional ? lookups : null,
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
-        var queue = call.Client.Queues.Of(topic, partition.Index, sender);
+        var queue = call.Client.Queues.Of(topic, partition.Index, factory);
         return spread.TryRedirect(queue, queued, call) ? queued.Response.Task : queue.AddAsync(queued);
     }
 }

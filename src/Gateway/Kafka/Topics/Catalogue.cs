@@ -18,6 +18,16 @@ internal sealed class Catalogue(LeaderCalls leader, Brokers brokers, TimeProvide
     /// <summary>The same calls, each held for <paramref name="hold"/> instead of <c>Gateway:HoldMs</c>.</summary>
     public Catalogue Within(TimeSpan hold) => new(leader.Within(hold, Placement), brokers, time);
 
+    /// <summary>Spares a caller that can do without the metadata a hold that has already failed.</summary>
+    /// <exception cref="ApiException">The metadata leader is known not to respond.</exception>
+    public void ThrowIfUnavailable()
+    {
+        if (leader.IsMetadataUnavailable)
+        {
+            throw new ApiException(ApiErrorCode.Unavailable, "the metadata leader has not responded for Gateway:HoldMs");
+        }
+    }
+
     /// <summary>What is at <paramref name="path"/>; null where nothing is.</summary>
     /// <exception cref="ApiException">No answer in time, or a refusal.</exception>
     public Task<MetadataAnswer?> ReadAsync(string path, QueryString query, CancellationToken ct) =>

@@ -65,6 +65,7 @@ internal sealed class TopicDirectory
 
         try
         {
+            _catalogue.ThrowIfUnavailable();
             return (await _lookups.NextAsync(name, ct)).GetValueOrDefault(name);
         }
         catch (ApiException) when (_known.ContainsKey(name))
@@ -172,6 +173,8 @@ internal sealed class TopicDirectory
 
     private async Task<IReadOnlyList<KnownTopic>> ListAsync()
     {
+        _catalogue.ThrowIfUnavailable();
+
         // A topic that is created while the pages are read may be missing from them, and is not gone.
         var before = _known.Keys;
         var all = new List<KnownTopic>();

@@ -13,6 +13,7 @@ namespace Baton.Node.Hosting.PartitionApi;
 /// <summary>
 /// The Kafka batches of one gateway. A batch is validated, decided and queued for the journal's next block on the link's read loop, and
 /// gets its response when that block is durable. One that has to wait holds up only its own channel. The gateway does all retries.
+/// An empty batch is a probe: the gateway asks whether the partition accepts writes.
 /// </summary>
 /// <remarks>
 /// <code>
@@ -71,7 +72,8 @@ internal sealed class ProduceHandler(
                 limits.Observe(ChannelMachine.OpenTransactionsLimit, led.Log.OpenTransactions);
             }
 
-            response = new BatchResponse(await led.AppendAsync(append, () => Decided(null)));
+            void Deciding() => Decided(null);
+            response = new BatchResponse(await (append is null ? led.ProbeAsync(Deciding) : led.AppendAsync(append, Deciding)));
         }
         catch (Exception e)
         {
@@ -102,7 +104,7 @@ internal sealed class ProduceHandler(
         }
     }
 
-    private async ValueTask<AppendRequest> ValidateAsync(BatchHeader header, ReadOnlyMemory<byte> bytes, CancellationToken stop)
+    private async ValueTask<AppendRequest?> ValidateAsync(BatchHeader header, ReadOnlyMemory<byte> bytes, CancellationToken stop)
     {
         ChannelNames.Check(header.Channel);
         if (follower.OnTerm(header.Channel, header.Term))
@@ -112,6 +114,11 @@ internal sealed class ProduceHandler(
 
         // Only a leader waits for the topic's policy.
         _ = topics.Partition(header.Channel, header.TopicId);
+        if (bytes.IsEmpty)
+        {
+            return null;
+        }
+
         if (bytes.Length > BodyLimits.SmallBytes)
         {
             // Large batches are checked and decompressed in parallel, off the read loop.

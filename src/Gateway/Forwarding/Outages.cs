@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+
+namespace Baton.Gateway.Forwarding;
+
+/// <summary>What is unavailable. A partition that waits for a secondary still serves reads, so each kind is probed by itself.</summary>
+internal enum OutageKind
+{
+    Writes,
+    Deletions,
+    OffsetLookups,
+    MetadataReads,
+}
+
+/// <summary>
+/// What has stayed unavailable for a whole hold. Later requests need not wait for it again. A probe without side effects waits in their
+/// place, so the node is still reported, the route is still polled, and the outage ends as soon as a held request would have succeeded.
+/// </summary>
+internal sealed partial class Outages(Stopping stopping, TimeProvider time, ILogger<Outages> log)
+{
+    /// <summary>An outage is forgotten when no request has met it for this long, which is above the clients' longest backoff.</summary>
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(40);
+
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(100);
+
+    private readonly ConcurrentDictionary<(OutageKind Kind, string Name), Outage> _outages = new();
+
+    /// <summary>There is no outage at all.</summary>
+    public bool IsEmpty => _outages.IsEmpty;
+
+    /// <summary>When the outage was recorded, as a timestamp; null if there is none. Asking keeps its probe running.</summary>
+    public long? Since(OutageKind kind, string name)
+    {
+        if (!_outages.TryGetValue((kind, name), out var outage))
+        {
+            return null;
+        }
+
+        outage.AskedAt = time.GetTimestamp();
+        return outage.Since;
+    }
+
+    /// <summary>Records an outage, unless it is known.</summary>
+    /// <param name="kind">What is unavailable.</param>
+    /// <param name="name">The partition or channel.</param>
+    /// <param name="isOverAsync">The probe. It takes a bounded time, and is repeated until it returns true.</param>
+    public void Begin(OutageKind kind, string name, Func<CancellationToken, Task<bool>> isOverAsync)
+    {
+        var outage = new Outage(time.GetTimestamp());
+        if (_outages.TryAdd((kind, name), outage))
+        {
+            LogBegan(log, name, kind);
+            _ = ProbeAsync(kind, name, outage, isOverAsync);
+        }
+    }
+
+    private async Task ProbeAsync(OutageKind kind, string name, Outage outage, Func<CancellationToken, Task<bool>> isOverAsync)
+    {
+        try
+        {
+            while (time.GetElapsedTime(outage.AskedAt) < IdleTimeout)
+            {
+                if (await isOverAsync(stopping.Token))
+                {
+                    LogEnded(log, name, kind);
+                    return;
+                }
+
+                await Task.Delay(Backoff, time, stopping.Token);
+            }
+        }
+        catch (Exception e)
+        {
+            if (!stopping.Token.IsCancellationRequested)
+            {
+                LogFault(log, e, name);
+            }
+        }
+        finally
+        {
+            _outages.TryRemove((kind, name), out _);
+        }
+    }
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
+        Message = "{Name} is unavailable for {Kind}. Until it recovers, it holds up no other request of a Kafka client")]
+    private static partial void LogBegan(ILogger log, string name, OutageKind kind);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Name} is available again for {Kind}")]
+    private static partial void LogEnded(ILogger log, string name, OutageKind kind);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Unexpected error while probing {Name}; its requests are held again")]
+    private static partial void LogFault(ILogger log, Exception exception, string name);
+
+    private sealed class Outage(long since)
+    {
+        public long Since { get; } = since;
+
+        public long AskedAt { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = since;
+    }
+}
