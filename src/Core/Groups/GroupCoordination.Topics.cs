@@ -27,7 +27,7 @@ public sealed partial class GroupCoordination
         {
             // A member may have joined with other protocols than the one that the last generation selected.
             var protocol = member.Join.Protocols.FirstOrDefault(p => p.Name == Protocol) ?? member.Join.Protocols[0];
-            if (ConsumerBytes.TopicsOf(protocol.Metadata.Span) is not { } topics)
+            if (ConsumerProtocol.ReadTopics(protocol.Metadata) is not { } topics)
             {
                 return null;
             }
@@ -41,8 +41,8 @@ public sealed partial class GroupCoordination
     // The rest of a subscription changes with every restart: it has the owned partitions and the generation.
     private bool HasOtherTopics(Member former, Member member) =>
         ProtocolType == ConsumerType
-        && ConsumerBytes.TopicsOf(former.MetadataOf(Protocol).Span) is { } before
-        && ConsumerBytes.TopicsOf(member.MetadataOf(Protocol).Span) is { } after
+        && ConsumerProtocol.ReadTopics(former.MetadataOf(Protocol)) is { } before
+        && ConsumerProtocol.ReadTopics(member.MetadataOf(Protocol)) is { } after
         && !before.SetEquals(after);
 
     // Only the leader watches for new partitions. After a restart it takes those that it finds for assigned.
@@ -56,14 +56,14 @@ public sealed partial class GroupCoordination
         var highest = new Dictionary<string, int>(StringComparer.Ordinal);
         foreach (var member in _members.Values)
         {
-            if (ConsumerBytes.PartitionsOf(member.Assignment.Span) is not { } assigned)
+            if (ConsumerProtocol.ReadAssignment(member.Assignment) is not { } assignment)
             {
                 return false;
             }
 
-            foreach (var (topic, partition) in assigned)
+            foreach (var (topic, partitions) in assignment.Partitions)
             {
-                highest[topic] = Math.Max(partition, highest.GetValueOrDefault(topic));
+                highest[topic] = partitions.Append(highest.GetValueOrDefault(topic, -1)).Max();
             }
         }
 

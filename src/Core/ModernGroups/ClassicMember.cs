@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Baton.Core.Groups;
 
 namespace Baton.Core.ModernGroups;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
+using Baton.Core.Groups;
 using Baton.Core.Users;
 
 namespace Baton.Core.ModernGroups;

@@ -107,7 +107,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
     public async Task A_running_group_changes_its_protocol_only_when_every_node_can_store_that()
     {
         await using var scene = await StartAsync();
-        var join = CoordinatorScene.Join(metadata: Core.ModernGroups.ConsumerProtocol.WriteSubscription(new(0, [Topic], [])));
+        var join = CoordinatorScene.Join(metadata: Core.Groups.ConsumerProtocol.WriteSubscription(new(0, [Topic], [])));
         var modern = new TestConsumer(scene, "a");
         await SetLevelAsync(FeatureLevel.Version04);
         await modern.JoinAsync();

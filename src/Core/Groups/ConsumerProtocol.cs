@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Baton.Core.ModernGroups;
+namespace Baton.Core.Groups;
 
 /// <summary>Some partitions of one topic, by its Kafka name.</summary>
 public sealed record NamedPartitions(string Topic, IReadOnlyList<int> Partitions);
@@ -44,6 +44,15 @@ public static class ConsumerProtocol
         var generation = version >= 2 ? reader.Int32() : -1;
         var rack = version >= 3 ? reader.Text() : null;
         return reader.HasFailed || version < 0 ? null : new(version, topics, owned, generation, rack is "" ? null : rack);
+    }
+
+    /// <summary>Only a subscription's topics. As in Kafka, what follows them may be anything. Null if they are unreadable.</summary>
+    public static HashSet<string>? ReadTopics(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new Reader(bytes);
+        reader.Int16();
+        var topics = reader.List(reader.Name);
+        return reader.HasFailed ? null : new(topics, StringComparer.Ordinal);
     }
 
     /// <summary>Null if the bytes are something else. No bytes are no partitions.</summary>
