@@ -47,12 +47,12 @@ public static class ConsumerProtocol
     }
 
     /// <summary>Only a subscription's topics. As in Kafka, what follows them may be anything. Null if they are unreadable.</summary>
-    public static HashSet<string>? ReadTopics(ReadOnlyMemory<byte> bytes)
+    public static IReadOnlySet<string>? ReadTopics(ReadOnlyMemory<byte> bytes)
     {
         var reader = new Reader(bytes);
         reader.Int16();
         var topics = reader.List(reader.Name);
-        return reader.HasFailed ? null : new(topics, StringComparer.Ordinal);
+        return reader.HasFailed ? null : topics.ToHashSet(StringComparer.Ordinal);
     }
 
     /// <summary>Null if the bytes are something else. No bytes are no partitions.</summary>

@@ -15,7 +15,7 @@ public sealed partial class GroupCoordination
         State == GroupState.Empty || ProtocolType == ConsumerType ? GroupError.None : GroupError.NonEmptyGroup;
 
     /// <summary>The topics that members subscribe to. Null before the first generation, or if a subscription is unreadable.</summary>
-    public HashSet<string>? SubscribedTopics()
+    public IReadOnlySet<string>? SubscribedTopics()
     {
         if (Generation == 0 && State != GroupState.Empty)
         {

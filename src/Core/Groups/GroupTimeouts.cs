@@ -1,8 +1,10 @@
+using System.Runtime.InteropServices;
 using Baton.Core.Metadata;
 
 namespace Baton.Core.Groups;
 
 /// <summary>The session timeout and the heartbeat interval of the members that use the consumer protocol.</summary>
+[StructLayout(LayoutKind.Auto)]
 public readonly record struct GroupTimeouts(int SessionTimeoutMs, int HeartbeatIntervalMs)
 {
     /// <summary>How long a member may be silent.</summary>

@@ -13,6 +13,9 @@ namespace Baton.Core.ModernGroups;
 [JsonUnmappedMemberHandling(JsonUnmappedMemberHandling.Disallow)]
 public sealed record ClassicMember(int SessionTimeoutMs, IReadOnlyList<string> Protocols, int Version)
 {
+    /// <summary>Whether it has the assignor.</summary>
+    public bool Supports(string protocol) => Protocols.Contains(protocol, StringComparer.Ordinal);
+
     /// <summary>Compares the protocols by name, so that a join that repeats them writes nothing.</summary>
     public bool Equals(ClassicMember? other) => other is not null && (SessionTimeoutMs, Version) == (other.SessionTimeoutMs, other.Version)
         && Protocols.SequenceEqual(other.Protocols, StringComparer.Ordinal);

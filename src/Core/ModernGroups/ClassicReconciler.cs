@@ -69,7 +69,7 @@ public sealed class ClassicReconciler(Reconciler rules, TopicCatalog catalog)
 
         var member = group.Members[sync.MemberId];
         var classic = member.Classic!;
-        if (sync.ProtocolType is not (null or ModernGroup.Type) || (sync.Protocol is { } name && !classic.Protocols.Contains(name)))
+        if (sync.ProtocolType is not (null or ModernGroup.Type) || (sync.Protocol is { } name && !classic.Supports(name)))
         {
             return new(GroupError.InconsistentProtocol);
         }
@@ -131,7 +131,12 @@ public sealed class ClassicReconciler(Reconciler rules, TopicCatalog catalog)
         // The group may become classic again, and then needs an assignor that all of them have.
         var others = group.Members.Where(m => m.Key != join.MemberId && (join.InstanceId is null || m.Value.InstanceId != join.InstanceId))
             .Select(m => m.Value.Classic).OfType<ClassicMember>().ToList();
-        return join.Protocols.Any(p => others.TrueForAll(other => other.Protocols.Contains(p.Name))) ? null : new(
+        if (join.Protocols.Any(p => others.TrueForAll(other => other.Supports(p.Name))))
+        {
+            return null;
+        }
+
+        return new(
             GroupError.InconsistentProtocol, "Its partition.assignment.strategy includes no assignor that all classic members have.");
     }
 

@@ -73,7 +73,7 @@ public static class GroupConversion
     }
 
     private static ModernGroup With(
-        ModernGroup group, KeptMember kept, ClassicSubscription subscribed, HashSet<PartitionId> assigned, TopicCatalog catalog)
+        ModernGroup group, KeptMember kept, ClassicSubscription subscribed, IReadOnlySet<PartitionId> assigned, TopicCatalog catalog)
     {
         var subscription = new Subscription([.. subscribed.Topics.Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal)]);
         var (key, epoch) = (subscription.Key(), kept.FormerGeneration ?? group.Epoch);

@@ -69,7 +69,7 @@ public sealed record ModernGroup
     public string ElectClassicProtocol()
     {
         var offers = Members.Values.Select(m => m.Classic?.Protocols).OfType<IReadOnlyList<string>>().ToList();
-        var common = offers[0].Where(name => offers.TrueForAll(offer => offer.Contains(name))).ToList();
+        var common = offers[0].Where(name => offers.TrueForAll(offer => offer.Contains(name, StringComparer.Ordinal))).ToList();
         return common.MaxBy(name => offers.Count(offer => offer.First(common.Contains) == name))!;
     }
 

@@ -51,14 +51,12 @@ public sealed class TopicCatalog(IEnumerable<CatalogTopic> topics, UserDirectory
     public CatalogTopic? Find(string name) => _topics.GetValueOrDefault(name);
 
     /// <summary>Those of the partitions that exist.</summary>
-    public HashSet<PartitionId> IdsOf(IEnumerable<NamedPartitions> partitions) =>
-    [
-        .. from named in partitions
-           let topic = Find(named.Topic)
-           from index in named.Partitions
-           where index >= 0 && index < topic?.Partitions
-           select new PartitionId(topic.Id, index),
-    ];
+    public IReadOnlySet<PartitionId> IdsOf(IEnumerable<NamedPartitions> partitions) => new HashSet<PartitionId>(
+        from named in partitions
+        let topic = Find(named.Topic)
+        from index in named.Partitions
+        where index >= 0 && index < topic?.Partitions
+        select new PartitionId(topic.Id, index));
 
     /// <summary>Why <paramref name="pattern"/> cannot be used; null if it can.</summary>
     public string? CheckPattern(string pattern) => Compiled(pattern).Problem;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Baton.Core.Channels;
 using Baton.Core.Wal;
 
@@ -11,6 +12,7 @@ internal readonly record struct AppliedRecord(long Lsn, WalRecord Record, Applie
 /// <param name="LastLsn">Its last LSN.</param>
 /// <param name="Count">Its LSNs, without gaps and holes.</param>
 /// <param name="StartedAt">When it was queued, as a timestamp of the clock.</param>
+[StructLayout(LayoutKind.Auto)]
 internal readonly record struct DurableAppend(long FirstLsn, long LastLsn, int Count, long StartedAt);
 
 /// <summary>How a feature follows a <see cref="ChannelLog"/>, which knows none of them. An observer must not block.</summary>

@@ -1,4 +1,5 @@
 using Baton.Core.Groups;
+using Baton.Core.ModernGroups;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,5 +1,4 @@
 using System.Net;
-using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Runtime;

@@ -57,7 +57,7 @@ internal sealed class ClassicModelConsumer(string? instanceId, bool isCooperativ
         }
         else if (response is GroupSynced { Error: GroupError.None } synced)
         {
-            _told = catalog.IdsOf(ConsumerProtocol.ReadAssignment(synced.Assignment)!.Partitions);
+            _told = [.. catalog.IdsOf(ConsumerProtocol.ReadAssignment(synced.Assignment)!.Partitions)];
             Owned.UnionWith(_told);
             _mustJoin = !Owned.SetEquals(_told);
         }
@@ -78,7 +78,7 @@ internal sealed class ClassicModelConsumer(string? instanceId, bool isCooperativ
         }
     }
 
-    private List<NamedPartitions> Named(IEnumerable<PartitionId> partitions) =>
+    private static List<NamedPartitions> Named(IEnumerable<PartitionId> partitions) =>
         [.. TopicAssignment.Of(partitions).Select(t => new NamedPartitions(MigrationModel.NameOf(t.TopicId), t.Partitions))];
 
     // Round robin. A partition that another member still owns is left for the next rebalance.

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Baton.Core.Api;
 using Baton.Core.Channels;
 using Baton.Node.Channels;
@@ -9,6 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Baton.Node.Tests.Log;
 
 /// <summary>The log alone, without a partition, a pchannel or the metadata on top.</summary>
+[SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync of IAsyncLifetime.")]
 public sealed class ChannelLogTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime, IChannelObserver, IWalBatchObserver
 {
     private const long Term = 3;

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Kafka;
@@ -62,13 +63,14 @@ internal sealed class OffsetDeleteHandler(TopicCatalogs catalogs) : IKafkaHandle
     }
 
     /// <summary>Null if they may subscribe to any topic.</summary>
-    private HashSet<string>? SubscribedTopics(Coordinator coordinator, MetadataState state, string groupId, GroupSession? classic)
+    private IReadOnlySet<string>? SubscribedTopics(Coordinator coordinator, MetadataState state, string groupId, GroupSession? classic)
     {
         if (coordinator.ConsumerGroups.Find(state, groupId) is { } modern)
         {
-            return [.. modern.Subscriptions.SelectMany(s => catalogs.Current.Resolve(s.Key, s.Value).Topics).Select(t => t.Name)];
+            var topics = modern.Subscriptions.SelectMany(s => catalogs.Current.Resolve(s.Key, s.Value).Topics);
+            return topics.Select(t => t.Name).ToHashSet(StringComparer.Ordinal);
         }
 
-        return classic is null ? [] : classic.Ask((g, _) => g.SubscribedTopics());
+        return classic is null ? ReadOnlySet<string>.Empty : classic.Ask((g, _) => g.SubscribedTopics());
     }
 }
