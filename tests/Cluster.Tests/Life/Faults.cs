@@ -18,6 +18,7 @@ internal static class Faults
             EventKind.KillAllNodes => () => region.Nodes.ToList().ForEach(each => each.Kill(duration)),
             EventKind.KillGateway => () => gateway.Kill(duration),
             EventKind.KillControlPlane => () => region.ControlPlane.Kill(duration),
+            EventKind.KillNodeAndControlPlane => () => Array.ForEach([region.ControlPlane, node], server => server.Kill(duration)),
             EventKind.PauseNode => () => node.Pause(duration),
             EventKind.PauseGateway => () => gateway.Pause(duration),
             EventKind.PauseControlPlane => () => region.ControlPlane.Pause(duration),

@@ -34,6 +34,7 @@ internal enum EventKind
     KillMember,
     RestartStaticMembers,
     SwitchGroupProtocol,
+    ConnectionStorm,
     Replay,
 
     // These disturb.
@@ -43,6 +44,9 @@ internal enum EventKind
     KillAllNodes,
     KillGateway,
     KillControlPlane,
+
+    /// <summary>The node's partitions have no leader until one of the two is back, while the others go on.</summary>
+    KillNodeAndControlPlane,
     PauseNode,
     PauseGateway,
     PauseControlPlane,

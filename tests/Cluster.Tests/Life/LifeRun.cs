@@ -11,6 +11,8 @@ internal sealed class LifeRun
     /// <summary>The source of the log's line for each event.</summary>
     public const string EventMark = "EVENT";
 
+    private const int StormClients = 50;
+
     /// <summary>Longer than every timeout that a recovery may have to wait for, the timer's five minutes among them.</summary>
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(8);
 
@@ -104,6 +106,7 @@ internal sealed class LifeRun
             EventKind.KillMember => () => _applications.KillMember(next.Choice),
             EventKind.RestartStaticMembers => () => Enqueue(ref _administrator, _staticMembers.RestartAsync),
             EventKind.SwitchGroupProtocol => () => _applications.SwitchGroupProtocol(next.Choice),
+            EventKind.ConnectionStorm => () => Enqueue(ref _administrator, () => ConnectAllAsync(next)),
             EventKind.Replay => _applications.Replay,
             EventKind.RollingRestart => () => Enqueue(ref _deployer, () => RestartAsync(region)),
             EventKind.Switchover => () => Enqueue(ref _operator, _pair!.SwitchOverAsync),
@@ -136,6 +139,14 @@ internal sealed class LifeRun
             Enqueue(ref _operator, () => _pair.PromoteAsync(region, end));
         }
     }
+
+    /// <summary>Many new clients look a topic up at once, and each must find it.</summary>
+    private Task ConnectAllAsync(LifeEvent storm) => Task.WhenAll(Enumerable.Range(0, StormClients).Select(async number =>
+    {
+        var client = new KafkaClient(_cluster, $"storm{storm.Number}.{number}", new ClientOptions());
+        await client.RetryAsync(() => client.TopicAsync(Topics.Orders));
+        client.Process.Kill();
+    }));
 
     private static async Task RestartAsync(Region region)
     {

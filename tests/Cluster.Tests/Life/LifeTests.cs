@@ -55,6 +55,15 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, Shape.OneRegion, [], [restart, kill, restart with { Number = 2 }]));
     }
 
+    [LongFact]
+    public Task Applications_keep_their_order_while_some_partitions_have_no_leader_and_new_clients_connect()
+    {
+        var outage = new LifeEvent(0, EventKind.KillNodeAndControlPlane, AtSecondary: false, 1, TimeSpan.FromSeconds(30), TimeSpan.Zero);
+        var storm = outage with { Number = 1, Kind = EventKind.ConnectionStorm, Wait = TimeSpan.FromSeconds(40) };
+        LifeEvent[] events = [outage, storm, outage with { Number = 2, Choice = 2 }, storm with { Number = 3 }];
+        return AssertKeptAsync(new LifePlan(0, Shape.OneRegion, ["Placement:LeaderPolicy=Spread"], events));
+    }
+
     private static async Task AssertKeptAsync(LifePlan plan)
     {
         if (await FailedLife.OfAsync(plan) is { } failed)
