@@ -47,6 +47,8 @@ public sealed class ApiAnswerTests(TwoClusters clusters)
         await node.AskAsync(200, HttpMethod.Post, $"{transaction}/messages", messages with { Producer = null });
         await node.AskAsync(200, HttpMethod.Post, $"{transaction}/commit");
         await CommandAsync(node, new CreateTopic(Topic), new CreateConsumerGroup(Group), new CommitOffset(Group, Topic, 0, 1, "here"));
+        var timeout = new Dictionary<string, string?> { ["consumer.session.timeout.ms"] = "50000" };
+        await CommandAsync(node, new UpdateGroupConfig(Group, timeout));
 
         await ReadAllAsync(plane);
         await ReadAllAsync(node);
@@ -77,7 +79,7 @@ public sealed class ApiAnswerTests(TwoClusters clusters)
                 "/api/broadcasts/{id}" => $"{broadcast.GetProperty("broadcastId")}",
                 "/api/probes/{id}" => $"{probe.GetProperty("id")}",
                 "/metadata/topics/{id}" => Topic,
-                "/metadata/groups/{id}" => Group,
+                "/metadata/groups/{id}" or "/metadata/group-configs/{id}" => Group,
                 "/metadata/nodes/{id}" => leader!,
                 _ => throw new NotSupportedException($"Say here which {part} there is for {path}."),
             },
