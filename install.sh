@@ -5,7 +5,7 @@ set -eu
 case "${1-}" in -h | --help)
   echo "usage: install.sh [GIT-URL-OR-FOLDER] [VERSION]"
   echo "Without arguments it installs from the folder that this script is in. VERSION is a commit, a branch or a tag."
-  echo "docs/operate/upgrade.md lists the commit of each release."
+  echo "The release 0.5.0 is the commit 28618c5a. docs/operate/upgrade.md lists the commit of each release."
   exit ;;
 esac
 
