@@ -12,12 +12,21 @@ using Baton.Testing;
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests("bea6c7c", "unknown", hasConsumerProtocol: false);
 
 [Collection(nameof(RunsAlone))]
 [Trait("Gate", "true")]
 public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
+
+[Collection(nameof(RunsAlone))]
+[Trait("Gate", "true")]
+public sealed class PacedRollingUpgradeTestsFrom050() : PacedRollingUpgradeTests("28618c5a", "0.5.0", hasConsumerProtocol: true)
+{
+    protected override (string Name, string Value) ReleasedPacing => ("Wal__WritesPerSecond", "30");
+
+    protected override LocalClusterOptions Options(LocalClusterOptions options) =>
+        base.Options(options) with { LeaderPolicy = Core.Cluster.LeaderPolicy.PreferCoordinator };
+}
 
 /// <summary>
 /// A paced cluster of a release is upgraded in the documented order: control plane, nodes, gateway. Kafka applications run through its
@@ -33,6 +42,9 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
 
     private readonly Dictionary<string, string> _released = new(StringComparer.Ordinal);
     private readonly Dictionary<string, string> _appSettings = new(Settings(NoFalseFailovers), StringComparer.Ordinal);
+
+    /// <summary>The setting by which the release's templates pace its nodes.</summary>
+    protected virtual (string Name, string Value) ReleasedPacing => ("Wal__PaceMs", "100");
 
     [LongFact]
     public async Task Applications_lose_and_repeat_nothing_and_status_shows_each_step()
@@ -136,7 +148,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
         Channels = 0,
         KafkaPort = 0,
         NodeSettingsOf = _ => _released.Count > 0
-            ? Settings(("Wal__PaceMs", "100"))
+            ? Settings(ReleasedPacing)
             : Settings(("Wal__WritesPerSecond", $"{Conditions.Deployed.WritesPerSecond}")),
         ProgramOf = built => _released.GetValueOrDefault(built, built),
         AppSettings = _appSettings,
