@@ -38,9 +38,12 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
     /// <summary>Where the data is unpacked.</summary>
     protected string Folder { get; } = Directory.CreateTempSubdirectory("baton-released-kafka-").FullName;
 
+    /// <summary>The clusters that have a storage account in the data.</summary>
+    protected virtual IReadOnlyList<string> ClusterIds => ["a", "b"];
+
     /// <summary>What a Kafka consumer read when the data was written.</summary>
     public IReadOnlyList<KafkaRecord> Recorded(LocalCluster cluster, TopicPartition partition) =>
-        Manifest.Facts[KafkaPair.RecordsFact(cluster, partition)].Deserialize<List<KafkaRecord>>(BatonJson.Options)!;
+        Fact<List<KafkaRecord>>(KafkaPair.RecordsFact(cluster, partition));
 
     public async Task InitializeAsync()
     {
@@ -52,7 +55,7 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
 
         _manifest = await ReleasedArchive.UnpackAsync(release, Folder);
         _portLock = await ReleasedArchive.LockPortsAsync(lockPort);
-        _machine = await LocalMachine.StartAsync(Folder, ["a", "b"], keepData: true, CancellationToken.None);
+        _machine = await LocalMachine.StartAsync(Folder, ClusterIds, keepData: true, CancellationToken.None);
         _clusters = await StartAsync(_machine);
     }
 
@@ -67,6 +70,8 @@ public abstract class ReleasedPair(string release, int lockPort) : IAsyncLifetim
         _portLock?.Dispose();
         Directory.Delete(Folder, recursive: true);
     }
+
+    protected T Fact<T>(string name) => Manifest.Facts[name].Deserialize<T>(BatonJson.Options)!;
 
     /// <summary>Starts a and b.</summary>
     protected abstract Task<LocalCluster[]> StartAsync(LocalMachine machine);

@@ -1,6 +1,4 @@
 using System.Text;
-using System.Text.Json;
-using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
@@ -72,6 +70,4 @@ public sealed class ReleasedPairWithWitness() : ReleasedPair("799176bb", FirstPo
         await MirrorClient.UntilAsync("a reports its status", async () => (StatusOfAWithoutB = await a.MirrorAsync()).Cut is not null);
         return [a, await StartBAsync(machine)];
     }
-
-    private T Fact<T>(string name) => Manifest.Facts[name].Deserialize<T>(BatonJson.Options)!;
 }

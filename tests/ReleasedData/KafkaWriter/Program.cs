@@ -12,7 +12,9 @@ if (args is not [var commit, var folder])
 Directory.CreateDirectory(folder);
 var data = Path.Combine(folder, "clusters");
 var scribe = new Scribe();
-#if WITNESS
+#if IMPORT
+await ImportScenario.WriteAsync(scribe, data);
+#elif WITNESS
 await WitnessScenario.WriteAsync(scribe, data);
 #else
 await using var machine = await LocalMachine.StartAsync(data, ["a", "b"], keepData: true, CancellationToken.None);

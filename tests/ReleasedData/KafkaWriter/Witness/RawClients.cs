@@ -16,12 +16,6 @@ namespace Baton.ReleasedData;
 /// <param name="Offset">The offset at which that batch was acknowledged.</param>
 public sealed record RawProducer(long Id, int Sequence = -1, string Value = "", long Offset = -1)
 {
-    private const int CrcAt = 17;
-    private const int AttributesAt = 21;
-    private const int ProducerIdAt = 43;
-    private const int EpochAt = 51;
-    private const int SequenceAt = 53;
-
     /// <summary>Gets an id from the cluster.</summary>
     public static async Task<RawProducer> InitAsync(LocalCluster cluster) =>
         new((await RawCall.SendAsync<InitProducerIdResponse>(cluster, new InitProducerIdRequest(null, 0), r => r.Error)).ProducerId);
@@ -31,17 +25,8 @@ public sealed record RawProducer(long Id, int Sequence = -1, string Value = "", 
         (this with { Sequence = Sequence + 1, Value = value }).SendAgainAsync(cluster);
 
     /// <summary>Sends its last batch, and returns the producer with the offset of the response.</summary>
-    public async Task<RawProducer> SendAgainAsync(LocalCluster cluster)
-    {
-        var batch = RecordBatch.Of([new(0, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), null, Encoding.UTF8.GetBytes(Value), [])]);
-        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(ProducerIdAt), Id);
-        BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(EpochAt), 0);
-        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(SequenceAt), Sequence);
-        BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(CrcAt), Crc32C.Compute(batch.AsSpan(AttributesAt)));
-        var request = new ProduceRequest(null, Acks: -1, TimeoutMs: 30_000, [new(PairWithWitness.Orders.Topic, [new(0, batch)])]);
-        var response = await RawCall.SendAsync<ProduceResponse>(cluster, request, r => r.Topics[0].Partitions[0].Error);
-        return this with { Offset = response.Topics[0].Partitions[0].BaseOffset };
-    }
+    public async Task<RawProducer> SendAgainAsync(LocalCluster cluster) =>
+        this with { Offset = await RawBatch.SendAsync(cluster, PairWithWitness.Orders.Topic, RawBatch.Of(Id, Sequence, Value)) };
 }
 
 /// <summary>A member of <see cref="PairWithWitness.Group"/> whose state outlives its process.</summary>
@@ -81,6 +66,36 @@ public sealed record RawMember(string Id, int Epoch, IReadOnlyList<TopicIdPartit
     /// <summary>Leaves the group.</summary>
     public Task LeaveAsync(LocalCluster cluster) => RawCall.SendAsync<ConsumerGroupHeartbeatResponse>(
         cluster, new ConsumerGroupHeartbeatRequest(PairWithWitness.Group, Id, MemberEpoch: -1), r => r.Error);
+}
+
+/// <summary>A batch of an idempotent producer in its first epoch.</summary>
+internal static class RawBatch
+{
+    private const int CrcAt = 17;
+    private const int AttributesAt = 21;
+    private const int ProducerIdAt = 43;
+    private const int EpochAt = 51;
+    private const int SequenceAt = 53;
+
+    public static byte[] Of(long producerId, int sequence, params string[] values)
+    {
+        var nowMs = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        var records = values.Select((value, index) => new Kafka.Records.KafkaRecord(index, nowMs, null, Encoding.UTF8.GetBytes(value), []));
+        var batch = RecordBatch.Of([.. records]);
+        BinaryPrimitives.WriteInt64BigEndian(batch.AsSpan(ProducerIdAt), producerId);
+        BinaryPrimitives.WriteInt16BigEndian(batch.AsSpan(EpochAt), 0);
+        BinaryPrimitives.WriteInt32BigEndian(batch.AsSpan(SequenceAt), sequence);
+        BinaryPrimitives.WriteUInt32BigEndian(batch.AsSpan(CrcAt), Crc32C.Compute(batch.AsSpan(AttributesAt)));
+        return batch;
+    }
+
+    /// <summary>Sends it to partition 0, and returns the offset of the response.</summary>
+    public static async Task<long> SendAsync(LocalCluster cluster, string topic, byte[] batch)
+    {
+        var request = new ProduceRequest(null, Acks: -1, TimeoutMs: 30_000, [new(topic, [new(0, batch)])]);
+        var response = await RawCall.SendAsync<ProduceResponse>(cluster, request, r => r.Topics[0].Partitions[0].Error);
+        return response.Topics[0].Partitions[0].BaseOffset;
+    }
 }
 
 /// <summary>One Kafka request, which is retried as clients do. Any other error throws.</summary>
