@@ -31,6 +31,12 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
     /// <summary>What the check of its records found; null where they unpack to too much to be checked.</summary>
     public RecordSummary? Summary { get; init; }
 
+    /// <summary>
+    /// A hash of its keys, values and headers, if the producer id is its client's; otherwise 0. Some clients send other records with the
+    /// sequence of a failed batch. The hash leaves out timestamps and compression, which a true retry may change.
+    /// </summary>
+    public long Digest { get; init; }
+
     /// <summary>Why its topic's policy rejects it. A repeat of a batch that was written is acknowledged all the same.</summary>
     public ApiError? Rejection { get; init; }
 
@@ -42,6 +48,9 @@ public sealed record KafkaBatch(ReadOnlyMemory<byte> Bytes, int Count, KafkaStam
 
     /// <summary>It is accepted only at sequence 0: see <see cref="Producers.NewProducers"/>.</summary>
     public bool IsOfNewProducer { get; init; }
+
+    /// <summary>A former topic of this name may have acknowledged batches of its producer, so its sequence may skip those.</summary>
+    public bool MayFollowFormerTopic { get; init; }
 
     /// <summary>The transaction that included its partition when it reached the gateway; 0 if it is not transactional.</summary>
     public long TxnId { get; init; }

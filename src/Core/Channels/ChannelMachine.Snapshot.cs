@@ -38,6 +38,9 @@ public sealed partial class ChannelMachine
         : _epochs.Count + Voids.Count > 0 ? VersionWithEpochs
         : GateVersion(_gate.Configuration));
 
+    /// <summary>The digests of the producers' batches. They are stored apart, so that versions before 0.6.0 can read the rest.</summary>
+    public byte[]? EncodeDigests() => _producers.EncodeDigests();
+
     private static long GateVersion(ReplicateConfiguration? configuration) =>
         configuration is null ? VersionBeforeHistories : SnapshotVersion;
 
@@ -75,6 +78,7 @@ public sealed partial class ChannelMachine
     /// <param name="forgotten">
     /// Its <see cref="Forgotten"/>, which a partition's leader needs. It is stored apart, so that versions before 0.5.0 can read the rest.
     /// </param>
+    /// <param name="digests">Its <see cref="EncodeDigests"/>.</param>
     /// <returns>Null where the content is damaged, of an unknown version, or another channel's: the log itself is then to be read.</returns>
     public static ChannelMachine? TryRestore(
         string clusterId,
@@ -82,12 +86,17 @@ public sealed partial class ChannelMachine
         ReadOnlyMemory<byte> content,
         out string? problem,
         ChannelLimits? limits = null,
-        ForgottenProducers? forgotten = null)
+        ForgottenProducers? forgotten = null,
+        byte[]? digests = null)
     {
         try
         {
             var machine = Read(clusterId, channel, content.Span, limits ?? ChannelLimits.Of(channel), out var version);
             machine._producers.Forgotten = forgotten ?? ForgottenProducers.None;
+            if (digests is not null)
+            {
+                machine._producers.RestoreDigests(digests);
+            }
 
             // One state has one form, in each version: rows twice or out of order, numbers or JSON in another form, all show here.
             problem = machine.Encode(version).AsSpan().SequenceEqual(content.Span) ? null : "its encoding is not canonical";

@@ -81,7 +81,7 @@ public sealed partial class ChannelMachine
         var tick = NextTick(now);
         stamp = batch.Stamp is null && stamp?.Sequence is not null ? stamp : null;
         var repeat = batch.Stamp is { } own
-            ? _producers.FindRepeat(own, batch.Count)
+            ? _producers.FindRepeat(own, batch)
             : stamp is null ? null : _producers.FindRepeat(stamp);
         if (CheckTransaction(batch, repeat) is { } outside)
         {
@@ -109,6 +109,7 @@ public sealed partial class ChannelMachine
             TimeTick = tick + batch.Count - 1,
             Positions = batch.Count,
             TxnId = batch.TxnId,
+            Digest = batch.Digest,
             Payload = batch.Bytes,
             ProducerId = batch.Stamp is { } kafka ? new ProducerKey(kafka.ProducerId).ToString() : stamp?.Id,
             ProducerSequence = batch.Stamp is { } sequence ? ProducerTable.SequenceOf(sequence) : stamp?.Sequence ?? 0,

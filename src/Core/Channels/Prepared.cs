@@ -39,7 +39,14 @@ public sealed class Prepared<TAnswer>
 /// <param name="FirstLsn">LSN of its first record.</param>
 /// <param name="LastLsn">LSN of its last.</param>
 /// <param name="TimeTick">Time tick of its last.</param>
-public sealed record WriteAnswer(long FirstLsn, long LastLsn, long TimeTick);
+public sealed record WriteAnswer(long FirstLsn, long LastLsn, long TimeTick)
+{
+    /// <summary>
+    /// The batch has the sequences of one that a version before 0.6.0 wrote without a digest. It is a repeat only if the log has the same
+    /// records there, which the caller must check.
+    /// </summary>
+    public bool NeedsComparison { get; init; }
+}
 
 /// <summary>What became of the records of a replicate request.</summary>
 /// <param name="Appended">Records appended by this step.</param>

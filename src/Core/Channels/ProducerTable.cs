@@ -31,7 +31,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
     /// <summary>The first answer where <paramref name="stamp"/> is a repeat.</summary>
     public WriteAnswer? FindRepeat(ProducerStamp stamp) => stamp.Sequence is { } sequence && Names.IsValidId(stamp.Id)
-        ? _table.Find(ProducerKey.Of(stamp.Id))?.FindRepeat(sequence, count: null)
+        ? _table.Find(ProducerKey.Of(stamp.Id))?.WriteAt(sequence)?.Answer
         : null;
 
     /// <summary>Whether the producer has written the batch's first sequence in its epoch.</summary>
@@ -46,21 +46,37 @@ internal sealed class ProducerTable(int producers, int sequences)
     /// <summary>Epoch and sequence in one number, which rises with both.</summary>
     public static long SequenceOf(KafkaStamp stamp) => ((long)stamp.Epoch << SequenceBits) | (uint)stamp.FirstSequence;
 
-    /// <summary>The first answer where the batch is a repeat: the same sequences of the same epoch.</summary>
-    public WriteAnswer? FindRepeat(KafkaStamp stamp, int count) => Find(stamp)?.FindRepeat(SequenceOf(stamp), count);
+    /// <summary>
+    /// The first response, if the batch is the same as one that is remembered: in its epoch, its sequences and its digest. A gateway's
+    /// producer id needs no digest, since a gateway gives each sequence to one batch.
+    /// </summary>
+    public WriteAnswer? FindRepeat(KafkaStamp stamp, KafkaBatch batch)
+    {
+        if (Find(stamp)?.WriteAt(SequenceOf(stamp)) is not { } write || write.Count != batch.Count)
+        {
+            return null;
+        }
+
+        if (batch.Digest == 0 || batch.Digest == write.Digest)
+        {
+            return write.Answer;
+        }
+
+        return write.Digest == 0 ? write.Answer with { NeedsComparison = true } : null;
+    }
 
     /// <summary>
-    /// Null where the batch may be the producer's next. Its sequences have no gaps: were a later batch taken first, the one before it
-    /// would be refused for ever. A new producer starts at 0. Any other that is not known may have been forgotten, and starts anywhere.
-    /// A producer whose last batch is at or before <paramref name="promotedAtLsn"/> may skip ahead: the batches between were lost with the
-    /// old primary, and clients treat a sequence error as fatal. Neither exception holds for a pipelined batch.
+    /// Null where a batch that is no repeat may be the producer's next. Its sequences have no gaps: were a later batch taken first, the one
+    /// before it would be refused for ever. A new producer starts at 0. Any other that is not known may have been forgotten, and starts
+    /// anywhere. A known one may skip sequences that were acknowledged elsewhere, since clients treat a sequence error as fatal: by the old
+    /// primary, if its last batch is at or before <paramref name="promotedAtLsn"/>, or by a former topic of this name, until a whole window
+    /// of its batches has followed in order. No exception holds for a pipelined batch.
     /// </summary>
     public ApiError? CheckNext(KafkaStamp stamp, KafkaBatch batch, long promotedAtLsn)
     {
-        var (count, isPipelined) = (batch.Count, batch.IsPipelined);
         if (Find(stamp) is not { Writes: var writes })
         {
-            var overtakes = isPipelined || (batch.IsOfNewProducer && stamp.FirstSequence != 0);
+            var overtakes = batch.IsPipelined || (batch.IsOfNewProducer && stamp.FirstSequence != 0);
             return !overtakes ? null : new ApiError(
                 ApiErrorCode.OutOfOrderSequence,
                 $"producer {stamp.ProducerId}: the batch before sequence {stamp.FirstSequence} is missing");
@@ -76,23 +92,29 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
 
         var next = stamp.Epoch > epoch ? 0 : (first + last.Count) & int.MaxValue;
-        var mayHaveLost = last.LastLsn <= promotedAtLsn && (stamp.Epoch > epoch || !IsBefore(stamp.FirstSequence, next));
-        if (stamp.FirstSequence == next || (mayHaveLost && !isPipelined))
+        var isBehind = stamp.Epoch == epoch && IsBefore(stamp.FirstSequence, next);
+        var hasWholeWindow = writes.Length >= KafkaBatch.MostUnderWay;
+        var maySkip = !batch.IsPipelined && (last.LastLsn <= promotedAtLsn || (batch.MayFollowFormerTopic && !hasWholeWindow));
+        if (stamp.FirstSequence == next || (maySkip && !isBehind))
         {
             return null;
         }
 
         // What comes before the first batch that is known of a producer may never have been written: it must not be told that it was.
-        var isBeforeAll = writes.Length < KafkaBatch.MostUnderWay && writes[0].Sequence >> SequenceBits == epoch
+        var isBeforeAll = !hasWholeWindow && writes[0].Sequence >> SequenceBits == epoch
             && IsBefore(stamp.FirstSequence, writes[0].Sequence);
-        return stamp.Epoch == epoch && IsBefore(stamp.FirstSequence, next) && !isBeforeAll
-            ? new ApiError(
-                ApiErrorCode.DuplicateSequence,
-                $"producer {stamp.ProducerId}: sequences {stamp.FirstSequence} to {stamp.FirstSequence + (long)count - 1} were written, "
-                    + $"and are not among the {writes.Length} batches remembered")
-            : new ApiError(
+        if (!isBehind || isBeforeAll)
+        {
+            return new ApiError(
                 ApiErrorCode.OutOfOrderSequence,
                 $"producer {stamp.ProducerId}: sequence {stamp.FirstSequence} does not follow the last one; the next is {next}");
+        }
+
+        // Senders take DuplicateSequence for an acknowledgement, so it is only for a gateway, whose sequences identify their batches.
+        return stamp.ProducerId < KafkaStamp.FirstGatewayId ? KafkaAppends.ReusedSequence(stamp) : new ApiError(
+            ApiErrorCode.DuplicateSequence,
+            $"producer {stamp.ProducerId}: sequences {stamp.FirstSequence} to {stamp.FirstSequence + (long)batch.Count - 1} were written, "
+                + $"and are not among the {writes.Length} batches remembered");
     }
 
     /// <summary>Null where <paramref name="stamp"/> may be the producer's next write.</summary>
@@ -171,6 +193,38 @@ internal sealed class ProducerTable(int producers, int sequences)
         }
     }
 
+    /// <summary>The digest of each write, in the order of <see cref="WriteTo"/>; null if none has one.</summary>
+    public byte[]? EncodeDigests()
+    {
+        var (writer, hasAny) = (new SnapshotWriter(), false);
+        foreach (var write in _table.OldestFirst.SelectMany(p => p.Value.Writes))
+        {
+            writer.Number(write.Digest);
+            hasAny |= write.Digest != 0;
+        }
+
+        return hasAny ? writer.ToArray() : null;
+    }
+
+    /// <summary>Gives a table that was just read its <see cref="EncodeDigests"/>.</summary>
+    /// <exception cref="WalFormatException">They are not one for each write.</exception>
+    public void RestoreDigests(ReadOnlySpan<byte> digests)
+    {
+        var reader = new SnapshotReader(digests);
+        foreach (var (_, producer) in _table.OldestFirst)
+        {
+            foreach (ref var write in producer.Writes.AsSpan())
+            {
+                write = write with { Digest = reader.Number("digest") };
+            }
+        }
+
+        if (reader.Left > 0)
+        {
+            throw reader.Wrong($"{reader.Left} bytes follow the last digest");
+        }
+    }
+
     /// <summary>Reads what <see cref="WriteTo"/> wrote.</summary>
     /// <exception cref="WalFormatException">It is something else.</exception>
     public static ProducerTable ReadFrom(ref SnapshotReader reader, int producers, int sequences)
@@ -235,7 +289,7 @@ internal sealed class ProducerTable(int producers, int sequences)
 
         var next = kept + 1 == writes.Length ? writes : new Write[kept + 1];
         writes.AsSpan(writes.Length - kept).CopyTo(next);
-        next[^1] = new Write(sequence, lsn - record.Positions + 1, lsn, record.TimeTick);
+        next[^1] = new Write(sequence, lsn - record.Positions + 1, lsn, record.TimeTick) { Digest = record.Digest };
         return next;
     }
 
@@ -255,20 +309,25 @@ internal sealed class ProducerTable(int producers, int sequences)
     [StructLayout(LayoutKind.Auto)]
     private readonly record struct Write(long Sequence, long FirstLsn, long LastLsn, long TimeTick)
     {
+        /// <summary>See <see cref="KafkaBatch.Digest"/>.</summary>
+        public long Digest { get; init; }
+
         public long Count => LastLsn - FirstLsn + 1;
+
+        public WriteAnswer Answer => new(FirstLsn, LastLsn, TimeTick);
     }
 
     private readonly record struct Producer(Write[] Writes)
     {
         public Write Last => Writes[^1];
 
-        public WriteAnswer? FindRepeat(long sequence, int? count)
+        public Write? WriteAt(long sequence)
         {
             foreach (var write in Writes)
             {
-                if (write.Sequence == sequence && (count is null || write.Count == count))
+                if (write.Sequence == sequence)
                 {
-                    return new WriteAnswer(write.FirstLsn, write.LastLsn, write.TimeTick);
+                    return write;
                 }
             }
 

@@ -44,6 +44,7 @@ public sealed partial record MetadataState
             DeletedLsn = lsn,
             DeletedAt = at,
             WasRetired = c.Retires,
+            Tenure = t.Restored is null ? null : new NameTenure(t.Name, t.Generation, t.NamedAt),
             Groups =
             [
                 .. GroupsOfTopic.GetValueOrDefault(t.Name, NoNames).Select(
@@ -101,12 +102,11 @@ public sealed partial record MetadataState
         return next.Continuing(at, Restorable.Find(c.TopicId)!, next.Topics[c.Topic.Name]);
     }
 
-    private MetadataState Continuing(DateTimeOffset at, RestorableTopic kept, TopicState topic) =>
-        WithRestore(topic, new TopicRestore(at, kept.Logs, kept.WasRetired ? null : kept.Origin, kept.Commits)) with
-        {
-            Restorable = Restorable.Remove(kept.TopicId),
-            Retired = Retired.Remove(kept.TopicId),
-        };
+    private MetadataState Continuing(DateTimeOffset at, RestorableTopic kept, TopicState topic)
+    {
+        var restore = new TopicRestore(at, kept.Logs, kept.WasRetired ? null : kept.Origin, kept.Commits) { Before = kept.Tenure };
+        return WithRestore(topic, restore) with { Restorable = Restorable.Remove(kept.TopicId), Retired = Retired.Remove(kept.TopicId) };
+    }
 
     // A group that was left without offsets may have been removed since.
     private MetadataState WithOffsets(long lsn, DateTimeOffset at, SavedGroup group, string topic)

@@ -32,6 +32,9 @@ public sealed record RestorableTopic(
     /// <summary>It was retired, not deleted.</summary>
     public bool WasRetired { get; init; }
 
+    /// <summary>Null unless it was itself a restored topic. Versions before 0.6.0 ignore it, and write none.</summary>
+    public NameTenure? Tenure { get; init; }
+
     /// <summary>The groups that had offsets on it.</summary>
     public IReadOnlyList<SavedGroup> Groups { get; init; } = [];
 
@@ -74,4 +77,11 @@ public sealed record TopicLogs(string Name, long Generation)
 /// <param name="Logs">The logs that it continues.</param>
 /// <param name="From">The deleted topic, of which secondaries may still have a copy; null if it was retired.</param>
 /// <param name="Commits">See <see cref="RestorableTopic.Commits"/>. Each partition writes these markers itself.</param>
-public sealed record TopicRestore(DateTimeOffset At, TopicLogs Logs, TopicOrigin? From, IReadOnlyList<long> Commits);
+public sealed record TopicRestore(DateTimeOffset At, TopicLogs Logs, TopicOrigin? From, IReadOnlyList<long> Commits)
+{
+    /// <summary>The deleted topic's <see cref="RestorableTopic.Tenure"/>.</summary>
+    public NameTenure? Before { get; init; }
+}
+
+/// <summary>Which topic of which name a restored topic was, and its <see cref="TopicState.NamedAt"/>.</summary>
+public sealed record NameTenure(string Name, long Generation, DateTimeOffset? NamedAt);

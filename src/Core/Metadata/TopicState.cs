@@ -33,6 +33,24 @@ public sealed record TopicState(
     /// <summary>What names its channels.</summary>
     public TopicLogs Logs => Restored?.Logs ?? new TopicLogs(Name, Generation);
 
+    /// <summary>
+    /// The last restore that gave its logs a new name, or one that another topic had meanwhile. Null if there was none, however often it
+    /// was deleted and restored.
+    /// </summary>
+    public DateTimeOffset? NamedAt
+    {
+        get
+        {
+            if (Restored is null)
+            {
+                return null;
+            }
+
+            var before = Restored.Before ?? new NameTenure(Logs.Name, Logs.Generation, NamedAt: null);
+            return before.Name == Name && before.Generation == Generation - 1 ? before.NamedAt : Restored.At;
+        }
+    }
+
     /// <summary>What it is known by on every cluster.</summary>
     /// <param name="clusterId">The cluster whose metadata this is.</param>
     public TopicOrigin OriginIn(string clusterId) => Origin ?? new TopicOrigin(clusterId, TopicId, CreatedAt);

@@ -19,6 +19,12 @@ public static class KafkaAppends
     public static long AppendTimeMs(WriteAnswer written) =>
         (written.TimeTick - (written.LastLsn - written.FirstLsn)) / TimeTicks.PerMillisecond;
 
+    /// <summary>The error for a batch whose sequence was written, and which is not known to be the batch that had it.</summary>
+    public static ApiError ReusedSequence(KafkaStamp stamp) => new(
+        ApiErrorCode.OutOfOrderSequence,
+        $"producer {stamp.ProducerId} has already used sequence {stamp.FirstSequence} for other records, or for a batch that can no longer "
+            + "be compared. This batch was not written: send it with a new producer");
+
     /// <summary>
     /// Whether the batch fills its producer's window, so that the journal should write at once. Java's batches have 16 KB at most: at a
     /// pace of 100 ms that is under 800 KB/s. Small batches are no reason to hurry, since the client's next ones grow while it waits.

@@ -36,25 +36,30 @@ public static class NewProducers
             && HasAllWritesOf(id, partition, topic, metadata);
     }
 
-    private static bool HasAllWritesOf(IssuedId id, ChannelMachine partition, TopicState topic, MetadataState metadata)
-    {
-        if (id.Issuer == IssuedId.IssuerOf(partition.ClusterId, metadata.Mirror) && id.IsAfter(topic.CreatedAt))
-        {
-            return true;
-        }
+    /// <summary>
+    /// Whether another topic of this name may have acknowledged batches of the producer. A client counts sequences by topic name. If it
+    /// retries a batch here whose successor was acknowledged there, it then skips that successor's sequences.
+    /// </summary>
+    public static bool MayFollowFormerTopic(this ChannelMachine partition, MetadataState metadata, KafkaStamp stamp) =>
+        metadata.FindPartition(partition.Channel) is var (topic, _)
+        && MayFollowFormerTopic(IssuedId.Of(stamp.ProducerId), partition, topic, metadata);
 
-        if (partition.Forgotten.LacksRecords)
+    private static bool HasAllWritesOf(IssuedId id, ChannelMachine partition, TopicState topic, MetadataState metadata) =>
+        IsYounger(id, partition.ClusterId, topic.CreatedAt, metadata)
+        || (!partition.Forgotten.LacksRecords && !MayFollowFormerTopic(id, partition, topic, metadata));
+
+    private static bool MayFollowFormerTopic(IssuedId? id, ChannelMachine partition, TopicState topic, MetadataState metadata)
+    {
+        if (topic is { Logs.Generation: 1, NamedAt: null } || IsYounger(id, partition.ClusterId, topic.CreatedAt, metadata))
         {
             return false;
         }
 
-        if (topic.Generation == 1)
-        {
-            return true;
-        }
-
-        // A restored topic keeps its origin, and another topic may have had its name meanwhile.
-        return topic is { Restored: null, Origin: { } origin }
-            && id.Issuer == IssuedId.IssuerOf(origin.ClusterId, metadata.Mirror) && id.IsAfter(origin.CreatedAt);
+        // A restored topic keeps its origin, even if another topic had its name meanwhile.
+        return !(topic is { NamedAt: null, Origin: { } origin } && IsYounger(id, origin.ClusterId, origin.CreatedAt, metadata));
     }
+
+    /// <summary>Whether that cluster issued the id after that time of its own metadata log.</summary>
+    private static bool IsYounger(IssuedId? id, string clusterId, DateTimeOffset createdAt, MetadataState metadata) =>
+        id is { } issued && issued.Issuer == IssuedId.IssuerOf(clusterId, metadata.Mirror) && issued.IsAfter(createdAt);
 }

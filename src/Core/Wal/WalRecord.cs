@@ -76,6 +76,12 @@ public sealed record WalRecord
     /// <summary>With <see cref="WalRecordType.TxnBegin"/>: keepalive in milliseconds; 0 never expires (replicated).</summary>
     public long KeepaliveMs { get; init; }
 
+    /// <summary>With <see cref="WalRecordType.KafkaBatch"/>: its <see cref="Api.KafkaBatch.Digest"/>, which compaction keeps.</summary>
+    public long Digest { get; init; }
+
+    /// <summary>The two share a stored field. Versions before 0.6.0 ignore that field in a batch, and copy it unchanged.</summary>
+    public long KeepaliveOrDigest => Type == WalRecordType.KafkaBatch ? Digest : KeepaliveMs;
+
     /// <summary>With <see cref="WalRecordType.TxnCommit"/>: LSN of the begin.</summary>
     public long TxnBeginLsn { get; init; }
 

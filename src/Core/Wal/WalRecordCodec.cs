@@ -17,7 +17,7 @@ internal static class WalRecordCodec
         None = 0,
         VChannel = 1,
         TxnId = 1 << 1,
-        KeepaliveMs = 1 << 2,
+        KeepaliveOrDigest = 1 << 2,
         TxnBeginLsn = 1 << 3,
         BroadcastId = 1 << 4,
         Source = 1 << 5,
@@ -36,7 +36,8 @@ internal static class WalRecordCodec
         var size = FixedSize + WireWriter.BytesSize(record.Payload.Length);
         size += record.Positions == 1 ? 0 : WireWriter.VarintSize((ulong)record.Positions);
         size += record.VChannel is null ? 0 : WireWriter.TextSize(record.VChannel);
-        size += NumberSize(record.TxnId) + NumberSize(record.KeepaliveMs) + NumberSize(record.TxnBeginLsn) + NumberSize(record.BroadcastId);
+        size += NumberSize(record.TxnId) + NumberSize(record.KeepaliveOrDigest);
+        size += NumberSize(record.TxnBeginLsn) + NumberSize(record.BroadcastId);
         size += record.Source is null ? 0 : SourceSize(record.Source);
         size += record.ProducerId is null ? 0 : WireWriter.TextSize(record.ProducerId);
         size += NumberSize(record.ProducerSequence);
@@ -61,7 +62,7 @@ internal static class WalRecordCodec
         }
 
         Number(ref writer, record.TxnId);
-        Number(ref writer, record.KeepaliveMs);
+        Number(ref writer, record.KeepaliveOrDigest);
         Number(ref writer, record.TxnBeginLsn);
         Number(ref writer, record.BroadcastId);
         if (record.Source is { } source)
@@ -127,6 +128,7 @@ internal static class WalRecordCodec
             throw new WalFormatException(origin + 1, $"record flags {(ushort)fields:X4} have unknown bits set");
         }
 
+        var isBatch = (WalRecordType)type == WalRecordType.KafkaBatch;
         var record = new WalRecord
         {
             Type = (WalRecordType)type,
@@ -135,7 +137,8 @@ internal static class WalRecordCodec
             IsInert = (fields & Fields.Inert) != Fields.None,
             VChannel = (fields & Fields.VChannel) != Fields.None ? reader.Text("vchannel") : null,
             TxnId = Number(ref reader, fields, Fields.TxnId, "transaction id"),
-            KeepaliveMs = Number(ref reader, fields, Fields.KeepaliveMs, "keepalive"),
+            KeepaliveMs = isBatch ? 0 : Number(ref reader, fields, Fields.KeepaliveOrDigest, "keepalive"),
+            Digest = isBatch ? Number(ref reader, fields, Fields.KeepaliveOrDigest, "digest") : 0,
             TxnBeginLsn = Number(ref reader, fields, Fields.TxnBeginLsn, "LSN of the transaction's begin"),
             BroadcastId = Number(ref reader, fields, Fields.BroadcastId, "broadcast id"),
             Source = (fields & Fields.Source) != Fields.None ? ReadSource(ref reader) : null,
@@ -152,7 +155,7 @@ internal static class WalRecordCodec
         | If(record.IsInert, Fields.Inert)
         | If(record.VChannel is not null, Fields.VChannel)
         | If(record.TxnId != 0, Fields.TxnId)
-        | If(record.KeepaliveMs != 0, Fields.KeepaliveMs)
+        | If(record.KeepaliveOrDigest != 0, Fields.KeepaliveOrDigest)
         | If(record.TxnBeginLsn != 0, Fields.TxnBeginLsn)
         | If(record.BroadcastId != 0, Fields.BroadcastId)
         | If(record.Source is not null, Fields.Source)

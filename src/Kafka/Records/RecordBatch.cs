@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using Baton.Core.Api;
 using Baton.Core.Wal;
 
@@ -70,16 +71,18 @@ public readonly struct RecordBatch
 
     private int Attributes => BinaryPrimitives.ReadInt16BigEndian(Bytes.Span[21..]);
 
-    /// <inheritdoc cref="FromProducer(ReadOnlyMemory{byte}, out RecordSummary?)"/>
-    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes) => FromProducer(bytes, out _);
+    /// <inheritdoc cref="FromProducer(ReadOnlyMemory{byte}, out RecordSummary?, out long)"/>
+    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes) => FromProducer(bytes, out _, out _);
 
     /// <summary>The batch that a producer sent: whole, alone, undamaged, and one that a log may take.</summary>
     /// <param name="bytes">What was sent.</param>
     /// <param name="summary">What its records are; null where they unpack to more than <see cref="MaxUnpackedBytes"/>.</param>
+    /// <param name="digest">Its <see cref="KafkaBatch.Digest"/>. Logs store it, so the way to compute it must never change.</param>
     /// <exception cref="KafkaFormatException">What is wrong, with the error that the producer is to get.</exception>
-    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes, out RecordSummary? summary)
+    public static RecordBatch FromProducer(ReadOnlyMemory<byte> bytes, out RecordSummary? summary, out long digest)
     {
         var batch = First(bytes);
+        var hash = batch.ProducerId >= 0 ? new XxHash3() : null;
         var checksum = BinaryPrimitives.ReadUInt32BigEndian(bytes.Span[17..]);
         summary = batch.Bytes.Length != bytes.Length ? throw Invalid("it is more than one batch")
             : checksum != Crc32C.Compute(batch.Bytes.Span[ChecksummedFrom..]) ? throw Corrupt("its CRC does not match")
@@ -90,7 +93,14 @@ public readonly struct RecordBatch
                 KafkaError.UnsupportedCompressionType, $"compression type {(int)batch.Compression} is not supported")
             : batch.ProducerId >= 0 && (batch.ProducerEpoch < 0 || batch.FirstSequence < 0)
                 ? throw Invalid("it has a producer id but no epoch or sequence")
-            : batch.Summarize();
+            : batch.Summarize(visit: null, hash);
+        if (summary is null)
+        {
+            hash?.Append(bytes.Span[HeaderBytes..]);
+        }
+
+        // 0 means that a batch has none.
+        digest = hash is null ? 0 : (long)hash.GetCurrentHashAsUInt64() | 1;
         return batch;
     }
 
@@ -176,7 +186,13 @@ public readonly struct RecordBatch
     /// <summary>Checks the records of a producer's batch; null where they unpack to more than <see cref="MaxUnpackedBytes"/>.</summary>
     /// <param name="visit">Is given the index and the summary of each record.</param>
     /// <exception cref="KafkaFormatException">They are not what the batch says.</exception>
-    public RecordSummary? Summarize(Action<int, RecordSummary>? visit = null)
+    public RecordSummary? Summarize(Action<int, RecordSummary>? visit = null) => Summarize(visit, digest: null);
+
+    internal static KafkaFormatException Corrupt(string what) => new(KafkaError.CorruptMessage, $"the batch is corrupt: {what}");
+
+    internal static KafkaFormatException Invalid(string what) => new(KafkaError.InvalidRecord, $"the batch is invalid: {what}");
+
+    private RecordSummary? Summarize(Action<int, RecordSummary>? visit, XxHash3? digest)
     {
         using var buffer = new UnpackBuffer();
         ReadOnlyMemory<byte> records;
@@ -194,12 +210,9 @@ public readonly struct RecordBatch
             throw Invalid(e.Message);
         }
 
-        return RecordCheck.Summarize(this, records.Span, visit) ?? throw Invalid($"it does not contain {Count} records numbered from 0");
+        return RecordCheck.Summarize(this, records.Span, visit, digest)
+            ?? throw Invalid($"it does not contain {Count} records numbered from 0");
     }
-
-    internal static KafkaFormatException Corrupt(string what) => new(KafkaError.CorruptMessage, $"the batch is corrupt: {what}");
-
-    internal static KafkaFormatException Invalid(string what) => new(KafkaError.InvalidRecord, $"the batch is invalid: {what}");
 
     private long Int64(int at) => BinaryPrimitives.ReadInt64BigEndian(Bytes.Span[at..]);
 

@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Runtime.CompilerServices;
 using Baton.Core.Api;
 using Baton.Kafka.Wire;
@@ -14,7 +15,8 @@ internal static class RecordCheck
     /// <param name="batch">The batch.</param>
     /// <param name="bytes">Its records, unpacked.</param>
     /// <param name="visit">Is given the index and the summary of each record.</param>
-    public static RecordSummary? Summarize(RecordBatch batch, ReadOnlySpan<byte> bytes, Action<int, RecordSummary>? visit)
+    /// <param name="digest">Is given each record from its offset on, which leaves out its timestamp.</param>
+    public static RecordSummary? Summarize(RecordBatch batch, ReadOnlySpan<byte> bytes, Action<int, RecordSummary>? visit, XxHash3? digest)
     {
         var (count, first) = (batch.Count, batch.FirstTimestamp);
         var (min, max, hasNullKey) = (long.MaxValue, RecordSummary.NoTimestamp, false);
@@ -30,6 +32,7 @@ internal static class RecordCheck
             var lowest = timestamp == RecordSummary.NoTimestamp ? long.MaxValue : timestamp;
             (min, max, hasNullKey) = (Math.Min(min, lowest), Math.Max(max, timestamp), hasNullKey | isKeyNull);
             visit?.Invoke(offset, new RecordSummary(lowest, timestamp, isKeyNull));
+            digest?.Append(bytes[(1 + WireReader.ReadVarint(bytes[1..], out _))..(int)length]);
             bytes = bytes[(int)length..];
         }
 

@@ -136,6 +136,7 @@ internal sealed partial class ChannelSnapshots(LedChannel led, ChannelDependenci
         {
             Pending = led.Mirror.Cut.ForSnapshot(),
             Forgotten = machine.Forgotten,
+            Digests = machine.EncodeDigests(),
         };
         if (led is not { Partition: { } partition, PChannel: { } pchannel })
         {

@@ -3,6 +3,7 @@ using Baton.Core.Channels;
 using Baton.Core.Topics;
 using Baton.Core.Wal;
 using Baton.Kafka;
+using Baton.Kafka.Records;
 using Baton.Node.Cluster;
 using Baton.Node.Log;
 using Baton.Node.Readers;
@@ -159,6 +160,20 @@ internal sealed class KafkaLog(
     {
         var (confirmed, end) = (log.ConfirmedLsn, log.LastDurableLsn);
         return await ReaderOf(Isolation.Committed).LastMessageAsync(log.StartLsn, end, confirmed, ct) ?? 0;
+    });
+
+    /// <summary>The digest of a durable batch, from its records; null if retention or compaction has removed any of them.</summary>
+    /// <exception cref="ApiException">As <see cref="FetchAsync"/> has it.</exception>
+    public Task<long?> DigestAsync(long lastLsn, CancellationToken ct) => ReadAsync<long?>(lastLsn, async () =>
+    {
+        var stored = lastLsn < log.FirstLsn ? [] : await log.AllRecordsAsync(lastLsn, lastLsn, ct).Select(e => e.Record).ToListAsync(ct);
+        if (stored is not [{ Type: WalRecordType.KafkaBatch } record] || RecordBatch.First(record.Payload).Count != record.Positions)
+        {
+            return null;
+        }
+
+        RecordBatch.FromProducer(record.Payload, out _, out var digest);
+        return digest;
     });
 
     /// <summary>Moves the log start to an LSN, unless the log already starts later.</summary>

@@ -100,6 +100,11 @@ internal sealed class Partition
             throw;
         }
 
+        if (written.NeedsComparison && await Kafka.DigestAsync(written.LastLsn, CancellationToken.None) != batch.Digest)
+        {
+            throw KafkaAppends.ReusedSequence(batch.Stamp!).ToException();
+        }
+
         Writes.ThrowIfFenced(batch.TxnId, written.LastLsn);
         return new AppendResponse(written.FirstLsn, written.LastLsn, written.TimeTick, Log.Term)
         {
@@ -143,6 +148,11 @@ internal sealed class Partition
         }
 
         var prepared = machine.PrepareAppend(request, now);
+        if (prepared.Error?.Code == ApiErrorCode.OutOfOrderSequence && machine.MayFollowFormerTopic(metadata, batch.Stamp!))
+        {
+            prepared = machine.PrepareAppend(request with { Kafka = request.Kafka! with { MayFollowFormerTopic = true } }, now);
+        }
+
         Writes.ThrowIfFenced(batch.TxnId, prepared.DurableLsn);
         if (batch.UsesAppendTime && prepared.Records is [var record])
         {

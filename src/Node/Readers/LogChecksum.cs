@@ -72,7 +72,7 @@ internal static class LogChecksum
         head.ResetWrittenCount();
         ReadOnlySpan<long> numbers =
         [
-            lsn, (long)record.Type, record.Positions, record.TimeTick, record.TxnId, record.KeepaliveMs, record.TxnBeginLsn,
+            lsn, (long)record.Type, record.Positions, record.TimeTick, record.TxnId, record.KeepaliveOrDigest, record.TxnBeginLsn,
             record.BroadcastId, record.ProducerSequence, record.Source?.Lsn ?? 0, record.Source?.TimeTick ?? 0, payloadBytes,
         ];
         foreach (var number in numbers)

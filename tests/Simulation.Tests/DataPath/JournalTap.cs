@@ -51,7 +51,7 @@ internal sealed class JournalTap(World world, Region region, IWalStorage account
         else if (entry.LastLsn == ledger.LastLsn)
         {
             var snapshot = ChannelSnapshot.TryDecode(entry.Body.Span, out _)!;
-            var machine = ChannelMachine.TryRestore(region.Id, entry.Channel, snapshot.Machine, out _);
+            var machine = ChannelMachine.TryRestore(region.Id, entry.Channel, snapshot.Machine, out _, digests: snapshot.Digests);
             var isSame = machine?.Describe() == ledger.Machine.Describe();
             world.Check(Invariant.ReplayEqualsLive, isSame, () => $"term {entry.Term} has another state of {ledger}");
         }

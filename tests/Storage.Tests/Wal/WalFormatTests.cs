@@ -186,6 +186,8 @@ public sealed class WalFormatTests
             ? record with
             {
                 Type = WalRecordType.KafkaBatch,
+                KeepaliveMs = 0,
+                Digest = RandomNumber(random),
                 Positions = random.Next(1, random.Next(2) == 0 ? 4 : WalRecord.MaxPositions + 1),
             }
             : record;

@@ -39,6 +39,9 @@ internal sealed record ChannelSnapshot(
     /// <summary>The bound on the producers that the machine has forgotten. Versions before 0.5.0 ignore it, and write none.</summary>
     public Core.Producers.ForgottenProducers? Forgotten { get; init; }
 
+    /// <summary>The digests of the batches that the machine remembers. Versions before 0.6.0 ignore them, and write none.</summary>
+    public byte[]? Digests { get; init; }
+
     /// <summary>In a journal only: the last LSN that Kafka consumers pass, if no transaction is open and all have the same.</summary>
     public long? EndLsn { get; init; }
 

@@ -34,9 +34,15 @@ internal static class KafkaBodies
     {
         try
         {
-            var batch = RecordBatch.FromProducer(body, out var summary);
+            var batch = RecordBatch.FromProducer(body, out var summary, out var digest);
             var stamp = batch.ProducerId >= 0 ? new KafkaStamp(batch.ProducerId, batch.ProducerEpoch, batch.FirstSequence) : given;
-            var kafka = new KafkaBatch(body, batch.Count, stamp) { Summary = summary, IsPipelined = isPipelined, TxnId = txnId };
+            var kafka = new KafkaBatch(body, batch.Count, stamp)
+            {
+                Summary = summary,
+                Digest = digest,
+                IsPipelined = isPipelined,
+                TxnId = txnId,
+            };
             return batch.IsTransactional == (txnId != 0)
                 ? new AppendRequest([]) { Kafka = kafka }
                 : throw new ApiException(ApiErrorCode.InvalidArgument, "a transactional batch must come through the Kafka listener");
