@@ -18,8 +18,9 @@ using Baton.Edge.Tls;
 using Baton.Gateway.Access;
 using Baton.Gateway.Compat;
 using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka;
-using Baton.Gateway.Messages;
+using Baton.Gateway.Http;
+using Baton.Gateway.Kafka.Listener;
+using Baton.Gateway.Metrics;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
@@ -69,6 +70,7 @@ internal static partial class GatewayApplication
         KafkaDoor.Check(app.Services);
         app.Services.AddTlsMetrics();
         TrackLimits(app.Services);
+        AddGauges(app.Services);
         app.UseRequestMetrics();
         app.UseProblemAnswers();
         app.UseRouting();
@@ -133,6 +135,7 @@ internal static partial class GatewayApplication
         services.AddSingleton<Outages>();
         services.AddSingleton<OutageProblems>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<OutageProblems>());
+        services.AddSingleton<ClientForwarder>();
         services.AddSingleton<PartitionPaths>();
         services.AddSingleton<PartitionCalls>();
         services.AddSingleton<BasicAuthenticator>();
@@ -153,6 +156,16 @@ internal static partial class GatewayApplication
         var (bodies, held) = (services.GetRequiredService<BodyBudget>(), services.GetRequiredService<HeldRequests>());
         limits.Track(bodies.Limit, () => bodies.UsedBytes);
         limits.Track(held.Limit, () => held.Now);
+    }
+
+    private static void AddGauges(IServiceProvider services)
+    {
+        var (metrics, routes) = (services.GetRequiredService<MetricRegistry>(), services.GetRequiredService<RouteTable>());
+        var (held, producers) = (services.GetRequiredService<HeldRequests>(), services.GetRequiredService<ProducerPools>());
+        metrics.Gauge("baton_gateway_held_requests", "Requests that are held now.", () => held.Now);
+        metrics.Gauge("baton_gateway_route_version", "Version of the current route; -1 while none is known.", () => routes.Version);
+        metrics.Gauge("baton_gateway_route_channels", "Channels of the current route.", () => routes.Channels);
+        metrics.Gauge("baton_gateway_producers", "Producers that the gateway has created for appends.", () => producers.Made);
     }
 
     private static GatewaySettings Settings(IServiceProvider services) => services.GetRequiredService<IOptions<GatewaySettings>>().Value;

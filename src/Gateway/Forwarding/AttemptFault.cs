@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Baton.Edge.Connections;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;
+using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Forwarding;
 

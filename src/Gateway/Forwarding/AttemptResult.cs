@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Forwarding;
 
@@ -8,19 +9,4 @@ internal readonly record struct AttemptResult(NodeAnswer? Answer, Setback? Setba
     public static AttemptResult Of(NodeAnswer answer) => new(answer, null);
 
     public static AttemptResult Of(RetryReason reason, string detail, LeaderHint? hint = null) => new(null, new Setback(reason, detail, hint));
-}
-
-/// <summary>Why an attempt brought no answer that the client is to see.</summary>
-/// <param name="Reason">The kind.</param>
-/// <param name="Detail">For the report, the log, and the client in the end.</param>
-/// <param name="Hint">With <see cref="RetryReason.NotLeader"/>: who leads, where the node knows.</param>
-internal sealed record Setback(RetryReason Reason, string Detail, LeaderHint? Hint)
-{
-    /// <summary>What a node's 421 or 503 means; null for any other status.</summary>
-    public static Setback? Of(int status, Problem? problem, string nodeId) => status switch
-    {
-        StatusCodes.Status421MisdirectedRequest => new(RetryReason.NotLeader, $"node {nodeId} is not the leader", problem?.Leader),
-        StatusCodes.Status503ServiceUnavailable => new(RetryReason.Unavailable, $"node {nodeId}: {problem?.Detail ?? "503"}", null),
-        _ => null,
-    };
 }

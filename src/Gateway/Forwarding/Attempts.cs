@@ -4,10 +4,10 @@ using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Edge.Links;
 using Baton.Edge.Peers;
+using Baton.Gateway.Metrics;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
-using Baton.Gateway.Status;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Forwarding;
@@ -60,7 +60,7 @@ internal sealed class Attempts(
     {
         if (setback is not null)
         {
-            metrics.Retried(setback.Reason);
+            metrics.Retried(setback.Reason.Label());
 
             // The node of a hint may have started anew since, elsewhere: without the number of its start the report would be against
             // whichever runs now. The route names it in a moment.

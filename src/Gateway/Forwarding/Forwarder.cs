@@ -3,11 +3,10 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Edge.Producers;
-using Baton.Gateway.Access;
+using Baton.Gateway.Metrics;
 using Baton.Gateway.Producers;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
-using Baton.Gateway.Status;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Forwarding;
@@ -29,38 +28,13 @@ internal sealed class Forwarder(
 {
     private static readonly RepeatableBody NoBody = new(ReadOnlyMemory<byte>.Empty, null);
 
-    /// <summary>Forwards <paramref name="request"/> and passes the answer on.</summary>
-    /// <exception cref="ApiException">404 for a channel that does not exist; 429 and 503 where it cannot be held, or was for too long.</exception>
-    public Task ForwardAsync(ForwardedRequest request, HttpResponse response, CancellationToken aborted) =>
-        ForwardAsync(request, response, AnswerAsync, aborted);
-
-    /// <summary>The same, with <paramref name="answerAsync"/> in place of <see cref="AnswerAsync"/>.</summary>
-    public async Task ForwardAsync(
-        ForwardedRequest request,
-        HttpResponse response,
-        Func<ForwardedRequest, TimeSpan, CancellationToken, Task<NodeAnswer>> answerAsync,
-        CancellationToken aborted)
-    {
-        try
-        {
-            // Set here, where every HTTP client's request passes: no route can send a user's request with the gateway's secret.
-            var ofCaller = request with { UserAuthorization = response.HttpContext.UserAuthorization(), IsOfHttpClient = true };
-            using var answer = await answerAsync(ofCaller, TimeSpan.FromMilliseconds(settings.Value.HoldMs), aborted);
-            await answer.PassOnAsync(response, aborted);
-        }
-        finally
-        {
-            await request.Body.ReleasedAsync();
-        }
-    }
-
     /// <summary>
     /// The answer to <paramref name="request"/>, for whoever makes another of it. The caller waits for the body's release.
     /// </summary>
     /// <param name="request">What is asked.</param>
     /// <param name="most">How long it may be held.</param>
     /// <param name="aborted">The client has gone.</param>
-    /// <exception cref="ApiException">As above.</exception>
+    /// <exception cref="ApiException">404 if the channel does not exist; 429 and 503 if it cannot be held, or was for too long.</exception>
     public async Task<NodeAnswer> AnswerAsync(ForwardedRequest request, TimeSpan most, CancellationToken aborted)
     {
         using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted);

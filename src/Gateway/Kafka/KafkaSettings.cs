@@ -1,8 +1,5 @@
 using System.Net;
 using Baton.Core.Limits;
-using Baton.Edge.Settings;
-using Baton.Gateway.Kafka.Mirror;
-using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka;
 
@@ -73,7 +70,7 @@ internal sealed class KafkaSettings
     public bool CreatesTopics { get; set; } = true;
 
     /// <summary>What a producer is told when a promotion has lost its transaction.</summary>
-    public Transactions.LostTransactionError LostTransactionError { get; set; }
+    public LostTransactionError LostTransactionError { get; set; }
 
     /// <summary>Whether a client has to log in.</summary>
     public bool NeedsLogin => !(TakesAnyone ?? IPAddress.TryParse(ListenAddress, out var address) && IPAddress.IsLoopback(address));
@@ -85,35 +82,4 @@ internal sealed class KafkaSettings
     public bool ShowsOneBrokerTo(string? clientId) =>
         SingleBrokerClients.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .Any(part => clientId?.Contains(part, StringComparison.OrdinalIgnoreCase) == true);
-}
-
-/// <summary>Names the setting, its value and the fix.</summary>
-internal sealed class KafkaSettingsCheck : IValidateOptions<KafkaSettings>
-{
-    public ValidateOptionsResult Validate(string? name, KafkaSettings options)
-    {
-        var wrong = new SettingProblems();
-        wrong.CheckRange("Kafka:Port", options.Port ?? 0, 0, 65_535);
-        wrong.CheckRange("Kafka:AdvertisedPort", options.AdvertisedPort ?? 1, 1, 65_535);
-        wrong.CheckRange("Kafka:BrokerIds", options.BrokerIds ?? 1, 1, VirtualBrokers.MaxCount);
-        wrong.CheckRange("Kafka:MaxReauthMs", options.MaxReauthMs, 0, int.MaxValue);
-        wrong.CheckRange("Kafka:MaxConnections", options.MaxConnections, 1, int.MaxValue);
-        wrong.CheckRange("Kafka:MaxIdleMs", options.MaxIdleMs, 1_000, int.MaxValue);
-        wrong.CheckRange("Kafka:HoldMs", options.HoldMs, 100, 600_000);
-        wrong.CheckRange("Kafka:IsolationTimeoutMs", options.IsolationTimeoutMs, 1_000, 3_600_000);
-        var address = wrong.CheckListenAddress("Kafka:ListenAddress", options.ListenAddress);
-        if (options.Port is not null && options.AdvertisedHost.Length == 0
-            && (IPAddress.Any.Equals(address) || IPAddress.IPv6Any.Equals(address)))
-        {
-            wrong.Add("Kafka:AdvertisedHost", "", "give the host name to advertise to clients, at which they reach the gateways.");
-        }
-        else if (options is { Port: not null, BrokerIds: <= VirtualBrokers.MaxCount }
-            && VirtualBrokers.Capacity(options.Host) is var capacity && options.BrokerIds > capacity)
-        {
-            wrong.Add($"Kafka:BrokerIds is {options.BrokerIds}: brokers differ in the letter case of their host, and \"{options.Host}\" "
-                + $"allows only {capacity}. Give Kafka:AdvertisedHost a DNS name with at least six letters.");
-        }
-
-        return wrong.Result();
-    }
 }

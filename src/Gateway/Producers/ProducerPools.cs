@@ -22,6 +22,7 @@ internal sealed class ProducerPools
     {
         (_routes, _most) = (routes, settings.Value.ProducersPerChannel);
         _firstAppends = new ProducerPool(_ids, _most);
+        routes.ChannelsDeleted += _ => ForgetDeleted();
     }
 
     /// <summary>How many producers there are, of all channels.</summary>
@@ -37,7 +38,7 @@ internal sealed class ProducerPools
     /// There is another route: what channels had that are gone is given up. One that is made again under such a name gets producers that
     /// nobody has had.
     /// </summary>
-    public void ForgetDeleted()
+    private void ForgetDeleted()
     {
         foreach (var (channel, _) in _channels)
         {

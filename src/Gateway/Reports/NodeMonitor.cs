@@ -5,7 +5,6 @@ using Baton.Core.Detection;
 using Baton.Core.Time;
 using Baton.Edge.Jobs;
 using Baton.Edge.Queues;
-using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;

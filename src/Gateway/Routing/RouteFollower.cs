@@ -4,8 +4,7 @@ using Baton.Edge.Jobs;
 using Baton.Edge.Naming;
 using Baton.Edge.Peers;
 using Baton.Edge.Telemetry;
-using Baton.Gateway.Producers;
-using Baton.Gateway.Status;
+using Baton.Gateway.Metrics;
 
 namespace Baton.Gateway.Routing;
 
@@ -18,7 +17,6 @@ internal sealed partial class RouteFollower(
     RouteClient client,
     RouteTable routes,
     RouteDemand demand,
-    ProducerPools producers,
     GatewayMetrics metrics,
     KnownNames names,
     TimeProvider time,
@@ -171,7 +169,6 @@ internal sealed partial class RouteFollower(
             FailoverTrace.Add("Switch", failover.Traceparent, FailoverTrace.Now, time.GetElapsedTime(began));
         }
 
-        producers.ForgetDeleted();
         LogRoute(log, route.Version, route.Channels.Count, route.Offline?.Count ?? 0);
         return true;
     }

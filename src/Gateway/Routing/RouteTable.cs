@@ -28,7 +28,7 @@ internal sealed class RouteTable(TimeProvider time, Random random)
     /// <summary>Is cancelled when there is a newer route than now.</summary>
     public CancellationToken Superseded => _known.Newer.Token;
 
-    /// <summary>Is called with the channels that the previous route had and a new one lacks.</summary>
+    /// <summary>Is called with the channels that the previous route had and a new one lacks. Add to it with <c>+=</c>.</summary>
     public Action<IReadOnlySet<string>>? ChannelsDeleted { get; set; }
 
     /// <summary>Where requests of <paramref name="channel"/> go; null where the route does not know it.</summary>

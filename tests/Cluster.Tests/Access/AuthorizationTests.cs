@@ -5,7 +5,7 @@ using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.DependencyInjection;

@@ -3,7 +3,7 @@ using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -3,7 +3,7 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Baton.Kafka.Messages;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Baton.Edge.Connections;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Tests.Connections;
 

@@ -1,4 +1,4 @@
-using Baton.Gateway.Kafka;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 

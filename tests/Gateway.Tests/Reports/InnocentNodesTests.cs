@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Routing;
 using Baton.Gateway.Tests.Harness;
 
 namespace Baton.Gateway.Tests.Reports;

@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Gateway.Access;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -12,7 +12,7 @@ namespace Baton.Gateway.Kafka.Admin;
 /// DescribeAcls, CreateAcls and DeleteAcls, versions 0 to 3. Filters run against the metadata leader's ACLs, and this gateway enforces a
 /// change before it responds. Version 0 has no pattern type, and means LITERAL.
 /// </summary>
-internal sealed class AclsHandler(Catalogue catalogue, UserCache users)
+internal sealed class AclsHandler(Catalogue catalogue, UserCache users, SecondaryConfirmation secondaries)
 {
     private const string UserPrefix = "User:";
     private const string AnyHost = "*";
@@ -65,7 +65,7 @@ internal sealed class AclsHandler(Catalogue catalogue, UserCache users)
         {
             left = [.. (await users.ReadAsync(ct)).Acls];
             var matchesAny = request.Filters.Any(f => Matcher(f, version) is { } matcher && left.Any(matcher));
-            await (matchesAny ? Task.CompletedTask : catalogue.ConfirmAsync(ct));
+            await (matchesAny ? Task.CompletedTask : secondaries.ConfirmAsync(catalogue, ct));
         }
         catch (ApiException e)
         {

@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
@@ -13,7 +13,8 @@ namespace Baton.Gateway.Kafka.Admin;
 /// AlterConfigs, versions 0 to 2, and IncrementalAlterConfigs, versions 0 and 1. The first also removes every key that it does not name.
 /// The changes of one resource are made all or not at all.
 /// </summary>
-internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, GroupConfigs groups, IOptions<KafkaSettings> settings)
+internal sealed class AlterConfigsHandler(
+    Catalogue catalogue, Brokers brokers, GroupConfigs groups, SecondaryConfirmation secondaries, IOptions<KafkaSettings> settings)
 {
     private const sbyte Set = 0;
     private const sbyte Delete = 1;
@@ -131,7 +132,7 @@ internal sealed class AlterConfigsHandler(Catalogue catalogue, Brokers brokers, 
         }
         else if (!validateOnly)
         {
-            await catalogue.ConfirmAsync(ct);
+            await secondaries.ConfirmAsync(catalogue, ct);
         }
 
         return AdminResult.Ok;

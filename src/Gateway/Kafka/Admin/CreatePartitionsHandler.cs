@@ -3,14 +3,15 @@ using Baton.Core.Limits;
 using Baton.Core.Metadata;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Admin;
 
 /// <summary>CreatePartitions, versions 0 to 3.</summary>
-internal sealed class CreatePartitionsHandler(TopicChangeRunner runner, Catalogue catalogue, Brokers brokers, LimitMonitor limits)
+internal sealed class CreatePartitionsHandler(
+    TopicChangeRunner runner, Catalogue catalogue, Brokers brokers, SecondaryConfirmation secondaries, LimitMonitor limits)
 {
     public async Task<CreatePartitionsResponse> HandleAsync(CreatePartitionsRequest request, CancellationToken ct)
     {
@@ -59,7 +60,7 @@ internal sealed class CreatePartitionsHandler(TopicChangeRunner runner, Catalogu
                     limits.Rejected(Caps.PartitionsPerTopic, $"topic {asked.Name} cannot grow to {asked.Count} partitions");
                 }
 
-                await (asked.Count == topic.Partitions.Count ? held.ConfirmAsync(end) : Task.CompletedTask);
+                await (asked.Count == topic.Partitions.Count ? secondaries.ConfirmAsync(held, end) : Task.CompletedTask);
                 var problem = CheckCount(asked.Count, topic) ?? await CheckAssignmentsAsync(asked, topic, end);
                 isWriting = problem is null && !request.ValidateOnly;
                 return isWriting ? await GrowAsync(new GrowTopic(topic.Name, asked.Count), held, end) : problem ?? AdminResult.Ok;

@@ -5,7 +5,7 @@ using Baton.Core.Mirror;
 using Baton.Core.Topics;
 using Baton.Edge.Limits;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -16,7 +16,12 @@ namespace Baton.Gateway.Kafka.Admin;
 /// secondary validates a mirrored topic and has its primary create it.
 /// </summary>
 internal sealed class CreateTopicsHandler(
-    TopicChangeRunner runner, Catalogue catalogue, TopicDirectory topics, Brokers brokers, LimitMonitor limits)
+    TopicChangeRunner runner,
+    Catalogue catalogue,
+    TopicDirectory topics,
+    Brokers brokers,
+    SecondaryConfirmation secondaries,
+    LimitMonitor limits)
 {
     private const int Default = -1;
 
@@ -146,7 +151,7 @@ internal sealed class CreateTopicsHandler(
             {
                 if (await held.FindAsync(topic.Name, end) is not null)
                 {
-                    await held.ConfirmAsync(end);
+                    await secondaries.ConfirmAsync(held, end);
                     return Exists(topic.Name);
                 }
 

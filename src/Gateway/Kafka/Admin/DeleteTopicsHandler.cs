@@ -1,13 +1,13 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Admin;
 
 /// <summary>DeleteTopics, versions 1 to 6: by name, and from version 6 on by id.</summary>
-internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirectory topics)
+internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirectory topics, SecondaryConfirmation secondaries)
 {
     public async Task<DeleteTopicsResponse> HandleAsync(DeleteTopicsRequest request, CancellationToken ct)
     {
@@ -17,7 +17,7 @@ internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirecto
         async Task<AdminResult> DeleteAsync(TopicToDelete topic, Catalogue held, CancellationToken end)
         {
             var view = topic.Name is null ? await FindAsync(topic.TopicId, held, end) : (await held.FindAsync(topic.Name, end))?.View;
-            await (view is null ? held.ConfirmAsync(end) : Task.CompletedTask);
+            await (view is null ? secondaries.ConfirmAsync(held, end) : Task.CompletedTask);
             return view is null ? Unknown(topic)
                 : names.Contains(KafkaNames.Of(view)) && ids.Contains(IdOf(view)) ? AdminResult.Duplicate
                 : await WriteAsync(view, held, end) ? AdminResult.Ok with { Topic = view }

@@ -1,6 +1,6 @@
 using Baton.Core.Api;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;

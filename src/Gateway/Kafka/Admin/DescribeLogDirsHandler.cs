@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

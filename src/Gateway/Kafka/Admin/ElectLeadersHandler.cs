@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

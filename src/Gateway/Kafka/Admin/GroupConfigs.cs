@@ -3,14 +3,14 @@ using Baton.Core.Api;
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Topics;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
 namespace Baton.Gateway.Kafka.Admin;
 
 /// <summary>Reads and changes the configs of groups at the metadata leader. A leader before 0.5.0 has neither them nor the route.</summary>
-internal sealed class GroupConfigs(Catalogue catalogue)
+internal sealed class GroupConfigs(Catalogue catalogue, SecondaryConfirmation secondaries)
 {
     private const string Path = "/metadata/group-configs";
     private const sbyte FromSettings = 4;
@@ -85,7 +85,7 @@ internal sealed class GroupConfigs(Catalogue catalogue)
         }
         else
         {
-            await catalogue.ConfirmAsync(ct);
+            await secondaries.ConfirmAsync(catalogue, ct);
         }
 
         return AdminResult.Ok;

@@ -3,7 +3,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Gateway.Access;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Settings;
 using Baton.Kafka;
 using Microsoft.Extensions.Options;

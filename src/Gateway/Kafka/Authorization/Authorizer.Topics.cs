@@ -1,7 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Users;
 using Baton.Gateway.Kafka.Admin;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Core.Users.AclOperation;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Baton.Gateway.Kafka.Login;
-using Baton.Gateway.Kafka.Produce;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 
 namespace Baton.Gateway.Kafka.Connections;
 
@@ -49,14 +48,8 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
     /// <summary>The end LSNs in its last fetch response. Its fetches run one at a time.</summary>
     public Dictionary<KnownPartition, long?> ToldEnds { get; } = [];
 
-    /// <summary>Its batches in flight.</summary>
-    public PartitionQueues Queues { get; } = new();
-
-    /// <summary>Whether it needs several broker ids.</summary>
-    public SpreadState Spread { get; } = new();
-
-    /// <summary>Its requests in flight.</summary>
-    public RequestOrder Order { get; } = new();
+    /// <summary>Whether it is shown the automatic broker ids.</summary>
+    public bool SeesAllBrokers { get; set; }
 
     /// <summary>The connection is to close once the requests in flight have their responses.</summary>
     public CancellationToken Closing => _closing.Token;

@@ -5,7 +5,7 @@ using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Messages;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Kafka;

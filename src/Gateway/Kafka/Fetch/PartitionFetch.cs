@@ -1,6 +1,7 @@
 using System.Buffers;
 using Baton.Core.Api;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;

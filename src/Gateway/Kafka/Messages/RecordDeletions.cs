@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Topics;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Produce;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

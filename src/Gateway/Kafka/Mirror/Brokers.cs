@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Mirror;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Routing;
 using Baton.Kafka.Messages;
@@ -62,7 +63,7 @@ internal sealed class Brokers(
             throw new ApiException(ApiErrorCode.Unavailable, "no node has told this gateway its cluster's broker id yet");
         }
 
-        var seesOne = view.IsAutomatic ? !call.Client.Spread.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
+        var seesOne = view.IsAutomatic ? !call.Client.SeesAllBrokers : settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
         return seesOne ? view with { IdsPerCluster = 1 } : view;
     }
 

@@ -2,7 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Gateway.Kafka.Connections;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 using Microsoft.Extensions.Options;
 

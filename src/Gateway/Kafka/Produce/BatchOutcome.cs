@@ -1,5 +1,5 @@
 using Baton.Core.Api;
-using Baton.Gateway.Forwarding;
+using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Kafka.Produce;
 

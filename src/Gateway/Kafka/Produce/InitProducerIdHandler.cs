@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Producers;
+using Baton.Gateway.Forwarding;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -13,6 +13,9 @@ internal sealed class PartitionQueues
     private int _sweepAt = FirstSweepAt;
     private volatile StallGuard? _guard;
 
+    /// <summary>Which broker ids its batches were for.</summary>
+    public SpreadState Spread { get; } = new();
+
     /// <summary>A request other than Produce has arrived. Its response would wait behind any held batch.</summary>
     public void OnOtherRequest() => _guard?.OnOtherRequest();
 

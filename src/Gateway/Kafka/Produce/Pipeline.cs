@@ -5,7 +5,7 @@ using Baton.Edge.Answers;
 using Baton.Edge.Links;
 using Baton.Edge.Produce;
 using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 
 namespace Baton.Gateway.Kafka.Produce;

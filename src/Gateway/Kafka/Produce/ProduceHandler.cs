@@ -22,12 +22,12 @@ internal sealed class ProduceHandler(
 {
     /// <summary>What became of each batch; null where the producer does not want to know.</summary>
     /// <exception cref="KafkaFormatException">A batch has failed that the producer wants no answer for.</exception>
-    public async Task<ProduceResponse?> AnswerAsync(ProduceRequest request, KafkaCall call)
+    public async Task<ProduceResponse?> AnswerAsync(ProduceRequest request, KafkaCall call, PartitionQueues queues)
     {
         // All are begun before any is waited for, so that the next request finds them in their places.
         var lookups = request.TransactionalId is null ? null : new BatchLookups(request, transactions, call);
         var begun = request.Topics
-            .Select(t => (t.Name, Partitions: t.Partitions.Select(p => AppendAsync(t.Name, p, request, lookups, call)).ToArray()))
+            .Select(t => (t.Name, Partitions: t.Partitions.Select(p => AppendAsync(t.Name, p, request, lookups, call, queues)).ToArray()))
             .ToArray();
         var produced = new List<ProducedTopic>(begun.Length);
         foreach (var (name, partitions) in begun)
@@ -90,7 +90,7 @@ internal sealed class ProduceHandler(
     }
 
     private Task<ProducedPartition> AppendAsync(
-        string topic, ProducePartition partition, ProduceRequest request, BatchLookups? lookups, KafkaCall call)
+        string topic, ProducePartition partition, ProduceRequest request, BatchLookups? lookups, KafkaCall call, PartitionQueues queues)
     {
         RecordBatch batch;
         try
@@ -113,7 +113,7 @@ internal sealed class ProduceHandler(
             Lookups = batch.IsTransactional ? lookups : null,
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
-        var queue = call.Client.Queues.Of(topic, partition.Index, factory);
-        return spread.TryRedirect(queue, queued, call) ? queued.Response.Task : queue.AddAsync(queued);
+        var queue = queues.Of(topic, partition.Index, factory);
+        return spread.TryRedirect(queues.Spread, queue, queued, call) ? queued.Response.Task : queue.AddAsync(queued);
     }
 }

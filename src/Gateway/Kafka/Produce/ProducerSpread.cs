@@ -1,6 +1,6 @@
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Produce;
@@ -19,7 +19,7 @@ namespace Baton.Gateway.Kafka.Produce;
 internal sealed class ProducerSpread(Brokers brokers, TopicDirectory topics, IOptions<KafkaSettings> settings, TimeProvider time)
 {
     /// <summary>Takes note of a batch that has arrived. True if it was rejected, and has its response.</summary>
-    public bool TryRedirect(PartitionQueue queue, QueuedBatch batch, KafkaCall call)
+    public bool TryRedirect(SpreadState state, PartitionQueue queue, QueuedBatch batch, KafkaCall call)
     {
         var (client, topic) = (call.Client, queue.Topic);
         if (!batch.IsIdempotent || client.Library != ClientLibrary.Librdkafka
@@ -29,14 +29,14 @@ internal sealed class ProducerSpread(Brokers brokers, TopicDirectory topics, IOp
             return false;
         }
 
-        if (!client.Spread.SeesAllBrokers)
+        if (!client.SeesAllBrokers)
         {
-            client.Spread.SeesAllBrokers = partitions >= VirtualBrokers.RunLength && !settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
+            client.SeesAllBrokers = partitions >= VirtualBrokers.RunLength && !settings.Value.ShowsOneBrokerTo(call.Header.ClientId);
         }
 
         var leaderId = view.LeaderId(topic, queue.Partition, partitions, needsPrimary: true);
-        var isMisdirected = client.Spread.MixesBrokers(leaderId, batch.Response.Task) && leaderId != view.Self.NodeId;
-        if (!isMisdirected || !client.Spread.SeesAllBrokers || !queue.IsEmpty || !client.Spread.TryBeginRedirect(topic, time))
+        var isMisdirected = state.MixesBrokers(leaderId, batch.Response.Task) && leaderId != view.Self.NodeId;
+        if (!isMisdirected || !client.SeesAllBrokers || !queue.IsEmpty || !state.TryBeginRedirect(topic, time))
         {
             return false;
         }
@@ -56,9 +56,6 @@ internal sealed class SpreadState
     private readonly Dictionary<string, long> _redirectedAt = new(StringComparer.Ordinal);
 
     private (int LeaderId, Task Response)? _last;
-
-    /// <summary>Whether the connection is shown the automatic broker ids.</summary>
-    public bool SeesAllBrokers { get; set; }
 
     /// <summary>Takes the next batch. True if the one before it is for another broker, and still in flight.</summary>
     public bool MixesBrokers(int leaderId, Task response)

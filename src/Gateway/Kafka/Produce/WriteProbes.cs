@@ -3,7 +3,7 @@ using Baton.Core.Time;
 using Baton.Edge.Links;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Mirror;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 using Baton.Kafka;

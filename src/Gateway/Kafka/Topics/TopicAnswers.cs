@@ -4,6 +4,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;

@@ -1,7 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Edge.Naming;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 

@@ -1,9 +1,8 @@
 using Baton.Edge.Tls;
-using Baton.Gateway.Kafka.Mirror;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
-namespace Baton.Gateway.Kafka;
+namespace Baton.Gateway.Kafka.Mirror;
 
 /// <summary>The address of this cluster for Kafka clients. All its gateways name the same, so any of them may respond.</summary>
 internal sealed class AdvertisedBroker(IOptions<KafkaSettings> settings)

@@ -3,7 +3,7 @@ using Baton.Gateway.Kafka.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
-namespace Baton.Gateway.Kafka;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>
 /// ApiVersions, versions 0 to 4. The requests and versions of KIP-848 are advertised only when all nodes know them, since some clients

@@ -7,8 +7,9 @@ using Baton.Edge.Answers;
 using Baton.Edge.Bodies;
 using Baton.Edge.Limits;
 using Baton.Edge.Listeners;
+using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Login;
-using Baton.Gateway.Status;
+using Baton.Gateway.Metrics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.AspNetCore.Connections;
@@ -16,7 +17,7 @@ using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 
-namespace Baton.Gateway.Kafka.Connections;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>
 /// Connections of Kafka's clients. The requests of one take effect in the order sent (<see cref="RequestOrder"/>), and their responses
@@ -137,6 +138,7 @@ internal sealed partial class KafkaConnections(
             connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? CancellationToken.None;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(noMoreRequests, stopping);
         var (begun, bytes) = (new Queue<(Task Answered, int Bytes)>(), 0);
+        var requests = new ConnectionRequests();
         var (input, longest) = (connection.Transport.Input, RequestBuffer.LimitWithin(budget));
         while (await RequestBuffer.ReadLengthAsync(input, end.Token) is { } length)
         {
@@ -146,7 +148,7 @@ internal sealed partial class KafkaConnections(
             var isLoginStep = client.Login.IsInProgress;
 
             // Begun here, so that it takes its place in the order before the next one is read.
-            var answered = AnswerAsync(request, client, gone);
+            var answered = AnswerAsync(request, client, requests, gone);
             await underWay.WriteAsync(answered, CancellationToken.None);
             begun.Enqueue((answered, request.Bytes.Length));
             bytes += request.Bytes.Length;
@@ -159,7 +161,7 @@ internal sealed partial class KafkaConnections(
         }
     }
 
-    private async Task<KafkaCall> AnswerAsync(RequestBuffer request, KafkaClient client, CancellationToken gone)
+    private async Task<KafkaCall> AnswerAsync(RequestBuffer request, KafkaClient client, ConnectionRequests requests, CancellationToken gone)
     {
         KafkaCall? call = null;
         try
@@ -173,7 +175,7 @@ internal sealed partial class KafkaConnections(
 
             var header = MessageCodec.ReadHeader(request.Bytes, out var body);
             call = new KafkaCall(header, client, request, gone);
-            call.Answer = await answers.AnswerAsync(call, body);
+            call.Answer = await answers.AnswerAsync(call, body, requests);
             return call;
         }
         catch

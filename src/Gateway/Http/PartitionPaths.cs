@@ -2,10 +2,11 @@ using System.Collections.Concurrent;
 using System.Net;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 
-namespace Baton.Gateway.Forwarding;
+namespace Baton.Gateway.Http;
 
 /// <summary>
 /// Routes an HTTP client's request for <c>T-p</c> to the channel that partition p of topic T has now. That is usually the channel of the

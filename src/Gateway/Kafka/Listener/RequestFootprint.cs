@@ -1,6 +1,6 @@
 using Baton.Kafka.Messages;
 
-namespace Baton.Gateway.Kafka.Connections;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>The kinds of state that requests read and write.</summary>
 [Flags]

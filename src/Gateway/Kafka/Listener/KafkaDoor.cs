@@ -5,6 +5,7 @@ using Baton.Edge.Jobs;
 using Baton.Edge.Listeners;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Fetch;
@@ -15,12 +16,13 @@ using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Kafka.Transactions;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Options;
 
-namespace Baton.Gateway.Kafka;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>The door for Kafka's clients, of the same server that takes HTTP: it listens, encrypts and stops as that does.</summary>
 internal static partial class KafkaDoor
@@ -46,7 +48,7 @@ internal static partial class KafkaDoor
         {
             var routes = s.GetRequiredService<RouteTable>();
             var topics = new TopicDirectory(s.GetRequiredService<Catalogue>(), routes, s.GetRequiredService<TimeProvider>());
-            routes.ChannelsDeleted = topics.ForgetTopicsOf;
+            routes.ChannelsDeleted += topics.ForgetTopicsOf;
             return topics;
         });
         AddHandlers(builder.Services);
@@ -88,6 +90,7 @@ internal static partial class KafkaDoor
     private static void AddHandlers(IServiceCollection services)
     {
         services.AddSingleton<TopicAnswers>();
+        services.AddSingleton<SecondaryConfirmation>();
         services.AddSingleton<TopicChangeRunner>();
         services.AddSingleton<CreateTopicsHandler>();
         services.AddSingleton<DeleteTopicsHandler>();

@@ -1,7 +1,8 @@
+using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Groups;
 using Baton.Kafka.Messages;
 
-namespace Baton.Gateway.Kafka.Connections;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>
 /// Starts the requests of one connection as <see cref="RequestFootprint"/> allows. Only the connection's receive loop calls it, so it has

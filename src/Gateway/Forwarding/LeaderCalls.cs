@@ -2,12 +2,10 @@ using System.Net;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
-namespace Baton.Gateway.Kafka;
+namespace Baton.Gateway.Forwarding;
 
 /// <summary>Asks the leader of a channel, or without one that of the catalogue, as an HTTP client of this gateway does.</summary>
 internal sealed class LeaderCalls(Forwarder forwarder, Outages outages, IOptions<GatewaySettings> settings)

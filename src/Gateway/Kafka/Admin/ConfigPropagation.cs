@@ -2,12 +2,12 @@ using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Time;
-using Baton.Gateway.Kafka.Admin;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
-namespace Baton.Gateway.Kafka.Topics;
+namespace Baton.Gateway.Kafka.Admin;
 
 /// <summary>
 /// A partition's leader checks batches against its own replica of the metadata, which lags a little. The response to a config change waits

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using Baton.Core.Api;
 
-namespace Baton.Gateway.Kafka.Topics;
+namespace Baton.Gateway.Metadata;
 
 /// <summary>Reads many topics from the metadata leader in few calls.</summary>
 internal sealed class TopicBatches(Catalogue catalogue)

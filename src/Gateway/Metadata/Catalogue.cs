@@ -2,21 +2,18 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Topics;
-using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Forwarding;
 
-namespace Baton.Gateway.Kafka.Topics;
+namespace Baton.Gateway.Metadata;
 
 /// <summary>The cluster's catalogue.</summary>
-internal sealed class Catalogue(LeaderCalls leader, Brokers brokers, TimeProvider time)
+internal sealed class Catalogue(LeaderCalls leader)
 {
     /// <summary>A node waits this long by default for the leaders of new partitions: <c>Metadata:ForwardTimeoutMs</c>.</summary>
     private static readonly TimeSpan Placement = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan MirrorTimeout = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan MirrorPoll = TimeSpan.FromMilliseconds(100);
-
     /// <summary>The same calls, each held for <paramref name="hold"/> instead of <c>Gateway:HoldMs</c>.</summary>
-    public Catalogue Within(TimeSpan hold) => new(leader.Within(hold, Placement), brokers, time);
+    public Catalogue Within(TimeSpan hold) => new(leader.Within(hold, Placement));
 
     /// <summary>Spares a caller that can do without the metadata a hold that has already failed.</summary>
     /// <exception cref="ApiException">The metadata leader is known not to respond.</exception>
@@ -53,37 +50,6 @@ internal sealed class Catalogue(LeaderCalls leader, Brokers brokers, TimeProvide
         return (page?.Defaults ?? TopicDefaults.Standard, page?.Broker);
     }
 
-    /// <summary>
-    /// Under RPO 0, waits until the secondaries have the present metadata. A request that finds nothing to change calls it: it may be the
-    /// retry of one that timed out, and its client takes the response for a success.
-    /// </summary>
-    /// <exception cref="ApiException">As above; or this cluster was replaced, and its metadata may have changes that are lost.</exception>
-    public async Task ConfirmAsync(CancellationToken ct)
-    {
-        var (began, before) = (time.GetTimestamp(), brokers.Known);
-        var page = await EmptyPageAsync(ct);
-        var awaitedLsn = page?.MirroredLsn is null ? (long?)null : page.Lsn;
-        while (page?.MirroredLsn < awaitedLsn && time.GetElapsedTime(began) < MirrorTimeout)
-        {
-            await Task.Delay(MirrorPoll, time, ct);
-            page = await EmptyPageAsync(ct);
-        }
-
-        var now = await brokers.ReadAsync(ct);
-        if (!now.IsPrimary && (now.Role.IsSuperseded || before is { IsPrimary: true } or { Role.IsSuperseded: true }))
-        {
-            throw MirrorAccess.ToPrimary(now.Role.Primary, "is the primary").ToException();
-        }
-
-        // Also if RPO 0 has ended meanwhile: the reason may be a promotion that this gateway has not heard of.
-        if (awaitedLsn is not null && !(page?.MirroredLsn >= awaitedLsn))
-        {
-            throw new ApiException(
-                ApiErrorCode.Unavailable,
-                "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`.");
-        }
-    }
-
     /// <summary>Changes the catalogue.</summary>
     /// <exception cref="ApiException">As above.</exception>
     public Task<MetadataCommandsResponse> WriteAsync(MetadataCommand command, CancellationToken ct) => WriteAsync([command], ct);
@@ -98,6 +64,8 @@ internal sealed class Catalogue(LeaderCalls leader, Brokers brokers, TimeProvide
     public Task CreateAtPrimaryAsync(WantedTopicRequest topic, CancellationToken ct) =>
         leader.PostAsync<WantedTopicRequest>(null, "/metadata/wanted-topics", topic, isAppend: false, ct);
 
-    private Task<MetadataAnswer?> EmptyPageAsync(CancellationToken ct) =>
+    /// <summary>The page behind the last topic, which has only the metadata's positions and settings.</summary>
+    /// <exception cref="ApiException">As above.</exception>
+    public Task<MetadataAnswer?> EmptyPageAsync(CancellationToken ct) =>
         ReadAsync("/metadata/topics", QueryString.Create("after", "~"), ct);
 }

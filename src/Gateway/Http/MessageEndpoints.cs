@@ -8,7 +8,7 @@ using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
 using Baton.Kafka.Records;
 
-namespace Baton.Gateway.Messages;
+namespace Baton.Gateway.Http;
 
 /// <summary>Produce and consume over HTTP, by topic name, partition and Kafka offset. The leader checks the caller's rights.</summary>
 internal static class MessageEndpoints

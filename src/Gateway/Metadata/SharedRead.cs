@@ -1,4 +1,4 @@
-namespace Baton.Gateway.Kafka.Topics;
+namespace Baton.Gateway.Metadata;
 
 /// <summary>
 /// Lets concurrent callers share one read. It starts after all their calls, so it sees every change that was acknowledged before any of

@@ -1,8 +1,8 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
-using Baton.Gateway.Kafka.Fetch;
+using Baton.Gateway.Forwarding;
 
-namespace Baton.Gateway.Kafka.Topics;
+namespace Baton.Gateway.Metadata;
 
 /// <summary>A topic as the catalogue had it when it was last looked up.</summary>
 /// <param name="View">What the catalogue says.</param>

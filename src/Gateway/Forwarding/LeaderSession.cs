@@ -1,11 +1,10 @@
 using Baton.Core.Api;
 using Baton.Edge.Fetch;
 using Baton.Edge.Links;
-using Baton.Gateway.Forwarding;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
 
-namespace Baton.Gateway.Kafka.Fetch;
+namespace Baton.Gateway.Forwarding;
 
 /// <summary>A channel's ends, as its leader read them when the session had had <paramref name="Changes"/>.</summary>
 internal sealed record KnownEnds(FetchedChannel Found, bool IsWatched, Destination Route, LeaderSession.Watch Watch, long Changes)

@@ -10,13 +10,14 @@ using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Kafka.Topics;
 using Baton.Gateway.Kafka.Transactions;
-using Baton.Gateway.Status;
+using Baton.Gateway.Metadata;
+using Baton.Gateway.Metrics;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Microsoft.Extensions.Options;
 using FetchRequest = Baton.Kafka.Messages.FetchRequest;
 
-namespace Baton.Gateway.Kafka;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>Reads a request, has it answered by the part that it is for, and writes the answer in the request's version.</summary>
 internal sealed class RequestAnswers(
@@ -50,12 +51,12 @@ internal sealed class RequestAnswers(
 {
     /// <summary>The answer to <paramref name="call"/>, in pieces; none where the client wants none.</summary>
     /// <exception cref="KafkaFormatException">There is none but the connection's end.</exception>
-    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> AnswerAsync(KafkaCall call, ReadOnlyMemory<byte> body)
+    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> AnswerAsync(KafkaCall call, ReadOnlyMemory<byte> body, ConnectionRequests requests)
     {
         var api = KafkaApi.Find(call.Header.ApiKey);
         try
         {
-            return await RespondAsync(api, call, body);
+            return await RespondAsync(api, call, body, requests);
         }
         catch (KafkaFormatException e)
         {
@@ -72,7 +73,8 @@ internal sealed class RequestAnswers(
         return pieces;
     }
 
-    private async Task<IReadOnlyList<ReadOnlyMemory<byte>>> RespondAsync(KafkaApi? api, KafkaCall call, ReadOnlyMemory<byte> body)
+    private async Task<IReadOnlyList<ReadOnlyMemory<byte>>> RespondAsync(
+        KafkaApi? api, KafkaCall call, ReadOnlyMemory<byte> body, ConnectionRequests requests)
     {
         var header = call.Header;
         if (api?.Key == KafkaApi.ApiVersionsKey && header.Version > api.Highest)
@@ -107,53 +109,55 @@ internal sealed class RequestAnswers(
             or ConsumerGroupHeartbeatRequest { MemberEpoch: 0 };
         if (request is not ProduceRequest)
         {
-            call.Client.Queues.OnOtherRequest();
+            requests.Queues.OnOtherRequest();
         }
 
-        var order = call.Client.Order;
+        var order = requests.Order;
         var footprint = RequestFootprint.Of(request, topic => directory.Cached(topic) is null || order.ChangesTopics);
         var answer = request is FetchRequest fetch
-            ? await FetchAsync(fetch, footprint, call)
-            : await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call));
+            ? await FetchAsync(fetch, footprint, call, requests)
+            : await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues));
         return Write(api, header.Version, header.CorrelationId, answer);
     }
 
-    private async Task<FetchResponse?> FetchAsync(FetchRequest request, RequestFootprint footprint, KafkaCall call)
+    private async Task<FetchResponse?> FetchAsync(
+        FetchRequest request, RequestFootprint footprint, KafkaCall call, ConnectionRequests requests)
     {
         // The order keeps its result until the connection's next request, so it does not get the records.
         FetchResponse? response = null;
-        var previous = call.Client.Order.QueueFetch(call);
-        await call.Client.Order.RunAsync(request, footprint, call, async _ =>
+        var previous = requests.Order.QueueFetch(call);
+        await requests.Order.RunAsync(request, footprint, call, async _ =>
         {
             await previous;
             response = await sessions.HandleAsync(
                 request,
                 call.Header.Version,
                 call.Client.Login.Identity.Principal,
-                async full => (FetchResponse)(await AuthorizeAsync(full, call))!);
+                async full => (FetchResponse)(await AuthorizeAsync(full, call, requests.Queues))!);
             return null;
         });
         return response;
     }
 
     // When the request starts, not when it arrives: one that has waited for earlier ones meets the ACLs that they left.
-    private Task<object?> AuthorizeAsync(object request, KafkaCall call) =>
+    private Task<object?> AuthorizeAsync(object request, KafkaCall call, PartitionQueues queues) =>
         call.Client.Login.Identity.IsSuperuser || request is ApiVersionsRequest or SaslHandshakeRequest or SaslAuthenticateRequest
-            ? HandleAsync(request, call)
-            : AuthorizeUserAsync(request, call);
+            ? HandleAsync(request, call, queues)
+            : AuthorizeUserAsync(request, call, queues);
 
-    private async Task<object?> AuthorizeUserAsync(object request, KafkaCall call)
+    private async Task<object?> AuthorizeUserAsync(object request, KafkaCall call, PartitionQueues queues)
     {
         // A gateway that has just started would take a superseded cluster for a standalone one.
         var view = brokers.Known is null ? await brokers.ReadAsync(call.Aborted) : brokers.Last;
         return (view.Role.IsSuperseded ? Authorizer.WhenSuperseded(request) : null)
-            ?? await new Authorizer(call, directory, settings.Value.CreatesTopics, rest => HandleAsync(rest, call)).HandleAsync(request);
+            ?? await new Authorizer(call, directory, settings.Value.CreatesTopics, rest => HandleAsync(rest, call, queues))
+                .HandleAsync(request);
     }
 
-    private async Task<object?> HandleAsync(object request, KafkaCall call)
+    private async Task<object?> HandleAsync(object request, KafkaCall call, PartitionQueues queues)
     {
-        RequestAuthor.Begin(request, call);
-        var response = await AnswerAsync(request, call);
+        KafkaAuthors.Begin(request, call);
+        var response = await AnswerAsync(request, call, queues);
         if (response is AlterConfigsResponse altered)
         {
             await propagation.AwaitLeadersAsync(altered, call.Aborted);
@@ -162,12 +166,12 @@ internal sealed class RequestAnswers(
         return response;
     }
 
-    private async Task<object?> AnswerAsync(object request, KafkaCall call) => request switch
+    private async Task<object?> AnswerAsync(object request, KafkaCall call, PartitionQueues queues) => request switch
     {
         ApiVersionsRequest => await ApiVersionsHandler.HandleAsync(brokers, call.Header.Version, call.Aborted),
         SaslHandshakeRequest r => call.Client.Login.Begin(r, call.Header.Version),
         SaslAuthenticateRequest r => await AuthenticateAsync(r, call),
-        ProduceRequest r => await produce.AnswerAsync(r, call),
+        ProduceRequest r => await produce.AnswerAsync(r, call, queues),
         FetchRequest r => await fetches.HandleAsync(r, call),
         ListOffsetsRequest r => await offsets.AnswerAsync(r, call.Client, call.Aborted),
         MetadataRequest r => await topics.AnswerAsync(r, call),

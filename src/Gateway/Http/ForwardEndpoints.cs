@@ -6,12 +6,13 @@ using Baton.Edge.Audit;
 using Baton.Edge.Bodies;
 using Baton.Edge.Status;
 using Baton.Gateway.Access;
+using Baton.Gateway.Forwarding;
 using Baton.Gateway.Settings;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Mvc;
 using Microsoft.Extensions.Options;
 
-namespace Baton.Gateway.Forwarding;
+namespace Baton.Gateway.Http;
 
 /// <summary>The paths of the nodes that are for clients.</summary>
 internal static class ForwardEndpoints
@@ -28,24 +29,24 @@ internal static class ForwardEndpoints
         routes.MapGet("/channels/{channel}/messages", ReadAsync);
         routes.MapGet(
             "/channels/{channel}/checksum",
-            (string channel, HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel));
+            (string channel, HttpContext context, ClientForwarder forwarder) => ForwardAsync(context, forwarder, channel));
         routes.MapPost("/channels/{channel}/transactions/{id}/messages", AppendAsync);
 
         // Beginning again leaves a transaction that nobody knows of, and that expires; ending again is answered as the first time.
         routes.MapPost(
             "/channels/{channel}/transactions/{**rest}",
-            (string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
+            (string channel, HttpContext context, ClientForwarder forwarder, PartitionPaths paths) =>
                 ForwardAsync(context, forwarder, channel, paths: paths));
 
         // The offsets in its query make it idempotent.
         routes.MapPost(
             "/channels/{channel}/import",
-            (string channel, HttpContext context, Forwarder forwarder) =>
+            (string channel, HttpContext context, ClientForwarder forwarder) =>
                 ForwardAsync(context, forwarder, channel, slack: ImportWrite.PredecessorWait));
         routes.MapPost("/channels/offsets", ForwardOffsetsAsync);
 
         // Any node can say it, and their leader is asked first: all pages that are open ask one.
-        routes.MapGet("/status/cluster", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
+        routes.MapGet("/status/cluster", ToMetadataLeaderAsync);
         routes.MapGet("/status/service", CheckServiceAsync);
         routes.MapGet("/status/lag", ForwardSurveyAsync);
         routes.MapGet("/status/topics", ForwardSurveyAsync);
@@ -53,20 +54,25 @@ internal static class ForwardEndpoints
         routes.MapGet("/status/groups", ForwardSurveyAsync);
         routes.MapGet("/status/group", ForwardSurveyAsync);
         routes.MapGet("/metrics/lag", ForwardSurveyAsync);
-        routes.MapGet("/metadata/{**rest}", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
-        routes.MapPost("/metadata/commands", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null, isAppend: true));
-        routes.MapPost("/metadata/{**rest}", (HttpContext context, Forwarder forwarder) => ForwardAsync(context, forwarder, channel: null));
+        routes.MapGet("/metadata/{**rest}", ToMetadataLeaderAsync);
+        routes.MapPost(
+            "/metadata/commands",
+            (HttpContext context, ClientForwarder forwarder) => ForwardAsync(context, forwarder, channel: null, isAppend: true));
+        routes.MapPost("/metadata/{**rest}", ToMetadataLeaderAsync);
     }
 
-    private static Task AppendAsync(string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
+    private static Task ToMetadataLeaderAsync(HttpContext context, ClientForwarder forwarder) =>
+        ForwardAsync(context, forwarder, channel: null);
+
+    private static Task AppendAsync(string channel, HttpContext context, ClientForwarder forwarder, PartitionPaths paths) =>
         ForwardAsync(context, forwarder, channel, isAppend: true, paths);
 
     // A salvage is of a log, whichever topic has its name now.
-    private static Task ReadAsync(string channel, HttpContext context, Forwarder forwarder, PartitionPaths paths) =>
+    private static Task ReadAsync(string channel, HttpContext context, ClientForwarder forwarder, PartitionPaths paths) =>
         ForwardAsync(context, forwarder, channel, paths: context.Request.Query["salvage"] == "true" ? null : paths);
 
-    private static Task ForwardSurveyAsync(HttpContext context, Forwarder forwarder) =>
-        forwarder.ForwardAsync(SurveyOf(context), context.Response, context.RequestAborted);
+    private static Task ForwardSurveyAsync(HttpContext context, ClientForwarder forwarder) =>
+        forwarder.ForwardAsync(SurveyOf(context), context);
 
     private static ForwardedRequest SurveyOf(HttpContext context)
     {
@@ -96,7 +102,7 @@ internal static class ForwardEndpoints
     }
 
     // Goes to the leader of the first channel, which reports NotLeader for those that it does not lead.
-    private static async Task ForwardOffsetsAsync(HttpContext context, Forwarder forwarder)
+    private static async Task ForwardOffsetsAsync(HttpContext context, ClientForwarder forwarder)
     {
         var body = await RequestBody.ReadAsync(context.Request);
         var channels = body.Length <= MaxOffsetsBytes ? RequestJson.Parse<OffsetsRequest>(body.Span).Channels : null;
@@ -105,13 +111,11 @@ internal static class ForwardEndpoints
             : throw new ApiException(ApiErrorCode.InvalidArgument, $"channels must be a list of 1 to {FetchRequest.MaxChannels}");
         var content = new RepeatableBody(body, "application/json");
         await forwarder.ForwardAsync(
-            new ForwardedRequest(HttpMethod.Post, first, "/channels/offsets", context.Request.QueryString, content),
-            context.Response,
-            context.RequestAborted);
+            new ForwardedRequest(HttpMethod.Post, first, "/channels/offsets", context.Request.QueryString, content), context);
     }
 
     private static async Task ForwardAsync(
-        HttpContext context, Forwarder forwarder, string? channel, bool isAppend = false, PartitionPaths? paths = null,
+        HttpContext context, ClientForwarder forwarder, string? channel, bool isAppend = false, PartitionPaths? paths = null,
         TimeSpan slack = default)
     {
         var request = context.Request;
@@ -128,8 +132,7 @@ internal static class ForwardEndpoints
                 // Of what takes no stamp, nothing says whether it was done already.
                 IsRepeatable = isGet || isAppend || channel is not null,
             },
-            context.Response,
-            paths is null ? forwarder.AnswerAsync : paths.AnswerAsync,
-            context.RequestAborted);
+            context,
+            paths);
     }
 }

@@ -1,7 +1,7 @@
 using Baton.Edge.Listeners;
 using Baton.Gateway.Kafka.Login;
 
-namespace Baton.Gateway.Kafka.Connections;
+namespace Baton.Gateway.Kafka.Listener;
 
 /// <summary>
 /// Notices that a connection is idle: it has no request in flight, and its last response was sent a timeout ago. A client's requests count

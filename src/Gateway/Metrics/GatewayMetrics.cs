@@ -1,13 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Baton.Edge.Metrics;
-using Baton.Gateway.Forwarding;
-using Baton.Gateway.Producers;
-using Baton.Gateway.Routing;
 using Baton.Kafka;
 using Prometheus;
 
-namespace Baton.Gateway.Status;
+namespace Baton.Gateway.Metrics;
 
 /// <summary>The metrics of a gateway: docs/reference/metrics.md. No value of a label comes from a client.</summary>
 internal sealed class GatewayMetrics
@@ -24,7 +21,7 @@ internal sealed class GatewayMetrics
     private readonly ConcurrentDictionary<(string Request, KafkaError Error), Counter.Child> _kafkaSeries = new();
     private int _kafkaConnections;
 
-    public GatewayMetrics(MetricRegistry metrics, RouteTable routes, HeldRequests held, ProducerPools producers)
+    public GatewayMetrics(MetricRegistry metrics)
     {
         _requests = metrics.Counter(
             "baton_gateway_requests_total", "Requests by status; abandoned if the client disconnected first.", "code");
@@ -37,10 +34,6 @@ internal sealed class GatewayMetrics
         _kafkaResponses = metrics.Counter(
             "baton_gateway_kafka_responses_total", "Requests of Kafka clients, by API name and error code.", "request", "error");
         _kafkaIdleTimeouts = metrics.Counter("baton_gateway_kafka_idle_timeouts_total", "Kafka connections that were closed as idle.");
-        metrics.Gauge("baton_gateway_held_requests", "Requests that are held now.", () => held.Now);
-        metrics.Gauge("baton_gateway_route_version", "Version of the current route; -1 while none is known.", () => routes.Version);
-        metrics.Gauge("baton_gateway_route_channels", "Channels of the current route.", () => routes.Channels);
-        metrics.Gauge("baton_gateway_producers", "Producers that the gateway has created for appends.", () => producers.Made);
         metrics.Gauge("baton_gateway_kafka_connections", "Connections of Kafka clients.", () => Volatile.Read(ref _kafkaConnections));
         ProcessMetrics.AddTo(metrics);
     }
@@ -56,7 +49,7 @@ internal sealed class GatewayMetrics
     public void Held(TimeSpan elapsed) => _heldSeconds.Record(elapsed);
 
     /// <summary>An attempt brought no answer to pass on.</summary>
-    public void Retried(RetryReason reason) => _retries.WithLabels([reason.Label()]).Inc();
+    public void Retried(string reason) => _retries.WithLabels([reason]).Inc();
 
     /// <summary>What became of a report: sent, failed, dropped.</summary>
     public void Reported(string outcome) => _reports.WithLabels([outcome]).Inc();

@@ -4,12 +4,12 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Time;
 using Baton.Gateway.Forwarding;
-using Baton.Gateway.Kafka.Topics;
+using Baton.Gateway.Metadata;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Settings;
 using Microsoft.Extensions.Options;
 
-namespace Baton.Gateway.Messages;
+namespace Baton.Gateway.Http;
 
 /// <summary>Sends an HTTP client's request to the leader of a partition, which it names as Kafka's clients do.</summary>
 internal sealed class PartitionCalls(

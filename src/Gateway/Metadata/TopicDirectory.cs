@@ -4,7 +4,7 @@ using Baton.Core.Metadata;
 using Baton.Gateway.Routing;
 using Baton.Kafka;
 
-namespace Baton.Gateway.Kafka.Topics;
+namespace Baton.Gateway.Metadata;
 
 /// <summary>
 /// Which channels the partitions of a topic are. Each lookup is cached, so that batches and reads need none. An entry may be stale for any

@@ -1,4 +1,4 @@
-namespace Baton.Gateway.Forwarding;
+namespace Baton.Gateway.Routing;
 
 /// <summary>Why a request is sent again.</summary>
 internal enum RetryReason

@@ -1,0 +1,28 @@
+using Baton.Gateway.Access;
+using Baton.Gateway.Forwarding;
+using Baton.Gateway.Settings;
+using Microsoft.Extensions.Options;
+
+namespace Baton.Gateway.Http;
+
+/// <summary>Forwards an HTTP client's request with that client's credentials, and passes the response on.</summary>
+internal sealed class ClientForwarder(Forwarder forwarder, IOptions<GatewaySettings> settings)
+{
+    /// <summary>Sends the request to the leader of its channel, which <paramref name="paths"/> finds if it names a partition.</summary>
+    /// <exception cref="Core.Api.ApiException">As <see cref="Forwarder.AnswerAsync"/>.</exception>
+    public async Task ForwardAsync(ForwardedRequest request, HttpContext context, PartitionPaths? paths = null)
+    {
+        var (hold, aborted) = (TimeSpan.FromMilliseconds(settings.Value.HoldMs), context.RequestAborted);
+        try
+        {
+            // Set here, so that no route can send a user's request with the gateway's secret.
+            var ofCaller = request with { UserAuthorization = context.UserAuthorization(), IsOfHttpClient = true };
+            using var answer = await (paths?.AnswerAsync(ofCaller, hold, aborted) ?? forwarder.AnswerAsync(ofCaller, hold, aborted));
+            await answer.PassOnAsync(context.Response, aborted);
+        }
+        finally
+        {
+            await request.Body.ReleasedAsync();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Baton.Core.Api;
+using Baton.Core.Mirror;
+using Baton.Gateway.Kafka.Mirror;
+using Baton.Gateway.Metadata;
+
+namespace Baton.Gateway.Kafka.Admin;
+
+/// <summary>Keeps RPO 0 for an admin request that writes nothing.</summary>
+internal sealed class SecondaryConfirmation(Brokers brokers, TimeProvider time)
+{
+    private static readonly TimeSpan MirrorTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MirrorPoll = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>
+    /// Under RPO 0, waits until the secondaries have the present metadata. A request that finds nothing to change calls it: it may be the
+    /// retry of one that timed out, and its client takes the response for a success.
+    /// </summary>
+    /// <exception cref="ApiException">No response in time; or this cluster was replaced, and may have changes that are lost.</exception>
+    public async Task ConfirmAsync(Catalogue catalogue, CancellationToken ct)
+    {
+        var (began, before) = (time.GetTimestamp(), brokers.Known);
+        var page = await catalogue.EmptyPageAsync(ct);
+        var awaitedLsn = page?.MirroredLsn is null ? (long?)null : page.Lsn;
+        while (page?.MirroredLsn < awaitedLsn && time.GetElapsedTime(began) < MirrorTimeout)
+        {
+            await Task.Delay(MirrorPoll, time, ct);
+            page = await catalogue.EmptyPageAsync(ct);
+        }
+
+        var now = await brokers.ReadAsync(ct);
+        if (!now.IsPrimary && (now.Role.IsSuperseded || before is { IsPrimary: true } or { Role.IsSuperseded: true }))
+        {
+            throw MirrorAccess.ToPrimary(now.Role.Primary, "is the primary").ToException();
+        }
+
+        // Also if RPO 0 has ended meanwhile: the reason may be a promotion that this gateway has not heard of.
+        if (awaitedLsn is not null && !(page?.MirroredLsn >= awaitedLsn))
+        {
+            throw new ApiException(
+                ApiErrorCode.Unavailable,
+                "A secondary has not confirmed the latest changes (maxLagMs is 0). If it is gone, an operator runs `baton rpo off`.");
+        }
+    }
+}

@@ -1,0 +1,13 @@
+using Baton.Gateway.Kafka.Produce;
+
+namespace Baton.Gateway.Kafka.Listener;
+
+/// <summary>The requests in flight of one connection.</summary>
+internal sealed class ConnectionRequests
+{
+    /// <summary>The order in which they take effect.</summary>
+    public RequestOrder Order { get; } = new();
+
+    /// <summary>Their batches.</summary>
+    public PartitionQueues Queues { get; } = new();
+}
