@@ -3,6 +3,7 @@ using Baton.Core.Users;
 using Baton.Edge.Access;
 using Baton.Edge.Oidc;
 using Baton.Gateway.Settings;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Access;
@@ -49,6 +50,25 @@ internal static class ClientAccess
     public static string? UserAuthorization(this HttpContext context) =>
         context.Features.Get<Identity>() == Identity.Superuser ? null : context.Request.Headers.Authorization.ToString();
 
+    /// <summary>
+    /// Returns if the caller has <paramref name="right"/>. A route that looks anything up with the gateway's own rights calls it first. A
+    /// denial is confirmed with the metadata leader, so that a new ACL works at once.
+    /// </summary>
+    /// <exception cref="ApiException">Forbidden; Unauthorized if the user was removed; Unavailable.</exception>
+    public static async Task RequireAsync(this HttpContext context, RequiredRight right)
+    {
+        var (identity, users) = (context.Features.GetRequiredFeature<Identity>(), context.RequestServices.GetRequiredService<UserCache>());
+        if (identity.RightsIn(users.Current) is { } known && right.IsIn(known))
+        {
+            return;
+        }
+
+        if (!right.IsIn(identity.RightsIn(await users.ReadAsync(context.RequestAborted)) ?? throw BasicAuthenticator.Rejected()))
+        {
+            throw right.DeniedTo(identity.Name).ToException();
+        }
+    }
+
     private static async Task ServeUserAsync(HttpContext context, string required, RequestDelegate next)
     {
         var (header, services, ct) = (context.Request.Headers.Authorization.ToString(), context.RequestServices, context.RequestAborted);
@@ -62,6 +82,7 @@ internal static class ClientAccess
             throw RequiredRight.Reserved("call this route").DeniedTo(identity.Name).ToException();
         }
 
+        context.Features.Set(identity);
         await next(context);
     }
 

@@ -26,8 +26,6 @@ internal sealed class Forwarder(
     TimeProvider time,
     Random random)
 {
-    private static readonly RepeatableBody NoBody = new(ReadOnlyMemory<byte>.Empty, null);
-
     /// <summary>
     /// The answer to <paramref name="request"/>, for whoever makes another of it. The caller waits for the body's release.
     /// </summary>
@@ -39,7 +37,7 @@ internal sealed class Forwarder(
     {
         using var hold = new Hold(held, demand, request.Wait, most, stopping, time, aborted);
         var isFirst = true;
-        return (await RetryAsync(request, hold, SendAsync, result => result.Setback)).Answer!;
+        return (await RetryAsync(request.Channel, request, hold, SendAsync, result => result.Setback)).Answer!;
 
         Task<AttemptResult> SendAsync(RouteEntry to, Destination destination, string? stamp)
         {
@@ -64,12 +62,15 @@ internal sealed class Forwarder(
         CancellationToken aborted)
     {
         using var hold = new Hold(held, demand, TimeSpan.Zero, most, stopping, time, aborted);
-        var request = new ForwardedRequest(HttpMethod.Post, channel, "", QueryString.Empty, NoBody);
-        return await RetryAsync(request, hold, (to, destination, _) => attemptAsync(to, destination, hold.Left), setbackOf);
+        return await RetryAsync(channel, request: null, hold, (to, destination, _) => attemptAsync(to, destination, hold.Left), setbackOf);
     }
 
     private async Task<T> RetryAsync<T>(
-        ForwardedRequest request, Hold hold, Func<RouteEntry, Destination, string?, Task<T>> attemptAsync, Func<T, Setback?> setbackOf)
+        string? channel,
+        ForwardedRequest? request,
+        Hold hold,
+        Func<RouteEntry, Destination, string?, Task<T>> attemptAsync,
+        Func<T, Setback?> setbackOf)
     {
         var anyNode = random.Next();
         RouteEntry? hint = null;
@@ -79,16 +80,17 @@ internal sealed class Forwarder(
             while (true)
             {
                 var newer = routes.Superseded;
-                var destination = routes.Find(request.Channel ?? MetadataChannel.Name) ?? (MayBeAnswered(request) ? routes.AnyNode(anyNode++) : null);
+                var destination = routes.Find(channel ?? MetadataChannel.Name)
+                    ?? (request is not null && MayBeAnswered(request) ? routes.AnyNode(anyNode++) : null);
                 if (destination is null)
                 {
-                    await UnknownAsync(request.Channel, hold, newer);
+                    await UnknownAsync(channel, hold, newer);
                     continue;
                 }
 
                 if (destination.Leader is not { } leader)
                 {
-                    hold.Because($"channel {request.Channel ?? MetadataChannel.Name} has no live node that could lead it");
+                    hold.Because($"channel {channel ?? MetadataChannel.Name} has no live node that could lead it");
                     await hold.UntilAsync(destination.Left);
                     continue;
                 }
@@ -98,9 +100,9 @@ internal sealed class Forwarder(
                     await hold.TurnAsync(destination, leader.NodeId);
                 }
 
-                if (producer is null && request.IsAppend && request.ClientStamp is null)
+                if (producer is null && request is { IsAppend: true, ClientStamp: null })
                 {
-                    producer = await TakeProducerAsync(request.Channel ?? MetadataChannel.Name, hold);
+                    producer = await TakeProducerAsync(channel ?? MetadataChannel.Name, hold);
                 }
 
                 if (destination.Left.IsCancellationRequested)
@@ -118,7 +120,7 @@ internal sealed class Forwarder(
                 // lead any more, the next wait asks for a route again.
                 hold.NeedsNoRoute();
 
-                var result = await attemptAsync(to, destination, producer?.Stamp ?? request.ClientStamp);
+                var result = await attemptAsync(to, destination, producer?.Stamp ?? request?.ClientStamp);
                 if (setbackOf(result) is not { } setback)
                 {
                     destination.Turns.Open();
@@ -130,7 +132,7 @@ internal sealed class Forwarder(
                     return result;
                 }
 
-                if (setback is { Reason: RetryReason.NotLeader, Hint: null } && request.Channel is { } unknown && routes.Find(unknown) is null)
+                if (setback is { Reason: RetryReason.NotLeader, Hint: null } && channel is { } unknown && routes.Find(unknown) is null)
                 {
                     // Some node was asked, which knows of no such partition either: no reason to hold up those who ask it for others.
                     await UnknownAsync(unknown, hold, newer);
@@ -161,9 +163,9 @@ internal sealed class Forwarder(
         || (request.IsAppend && PartitionChannels.TryParse(channel, out _, out _));
 
     /// <summary>What an attempt without an answer leads to; the leader to try at once, where the node named one.</summary>
-    private RouteEntry? After(Setback setback, RouteEntry to, Destination destination, ForwardedRequest request)
+    private RouteEntry? After(Setback setback, RouteEntry to, Destination destination, ForwardedRequest? request)
     {
-        if (!request.IsRepeatable && setback.Reason.MayBeDone())
+        if (request is { IsRepeatable: false } && setback.Reason.MayBeDone())
         {
             throw new ApiException(
                 ApiErrorCode.Unavailable, $"{setback.Detail}; the request may have taken effect, so check before you retry")

@@ -119,10 +119,13 @@ internal static class ForwardEndpoints
         TimeSpan slack = default)
     {
         var request = context.Request;
-        var body = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true ? await RequestBody.ReadAsync(request) : ReadOnlyMemory<byte>.Empty;
+        var body = context.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true
+            ? await RequestBody.ReadAsync(request)
+            : ReadOnlyMemory<byte>.Empty;
         var isGet = HttpMethods.IsGet(request.Method);
+        var (method, content) = (isGet ? HttpMethod.Get : HttpMethod.Post, new RepeatableBody(body, request.ContentType));
         await forwarder.ForwardAsync(
-            new ForwardedRequest(isGet ? HttpMethod.Get : HttpMethod.Post, channel, request.Path.ToUriComponent(), request.QueryString, new RepeatableBody(body, request.ContentType))
+            new ForwardedRequest(method, channel, request.Path.ToUriComponent(), request.QueryString, content)
             {
                 IsAppend = isAppend,
                 Slack = slack,

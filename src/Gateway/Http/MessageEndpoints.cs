@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Limits;
+using Baton.Core.Users;
 using Baton.Edge.Bodies;
 using Baton.Edge.Queries;
 using Baton.Gateway.Access;
@@ -10,7 +11,10 @@ using Baton.Kafka.Records;
 
 namespace Baton.Gateway.Http;
 
-/// <summary>Produce and consume over HTTP, by topic name, partition and Kafka offset. The leader checks the caller's rights.</summary>
+/// <summary>
+/// Produce and consume over HTTP, by topic name, partition and Kafka offset. The caller's right is checked before the topic is looked up,
+/// and again by the leader.
+/// </summary>
 internal static class MessageEndpoints
 {
     private const string Route = "/topics/{topic}/partitions/{partition}/messages";
@@ -26,6 +30,7 @@ internal static class MessageEndpoints
 
     private static async Task ReadAsync(string topic, string partition, HttpContext context, PartitionCalls calls)
     {
+        await context.RequireAsync(new RequiredRight(AclOperation.Read, AclResource.Topic, topic));
         var noBody = new RepeatableBody(ReadOnlyMemory<byte>.Empty, null);
         var request = new ForwardedRequest(HttpMethod.Get, null, "records", context.Request.QueryString, noBody);
         using var response = await calls.SendAsync(topic, IndexOf(partition), OfCaller(request, context), context.RequestAborted);
@@ -35,6 +40,7 @@ internal static class MessageEndpoints
     // The messages go on as a Kafka batch, so that the topic's configs apply to them as to any producer's.
     private static async Task ProduceAsync(string topic, string partition, HttpContext context, PartitionCalls calls, TimeProvider time)
     {
+        await context.RequireAsync(new RequiredRight(AclOperation.Write, AclResource.Topic, topic));
         var (index, ct) = (IndexOf(partition), context.RequestAborted);
         QueryNames.Check(context, null);
         var produce = await ParseAsync(context.Request);

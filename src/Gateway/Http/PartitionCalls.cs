@@ -12,6 +12,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Gateway.Http;
 
 /// <summary>Sends an HTTP client's request to the leader of a partition, which it names as Kafka's clients do.</summary>
+/// <remarks>Its errors say whether the topic exists, so the caller's right must have been checked.</remarks>
 internal sealed class PartitionCalls(
     TopicDirectory topics, Forwarder forwarder, RouteTable routes, RouteDemand demand,
     IOptions<GatewaySettings> settings, TimeProvider time)
@@ -53,8 +54,8 @@ internal sealed class PartitionCalls(
     }
 
     /// <summary>
-    /// A node still gets the request for an unknown partition. It checks the rights first, so that a 404 does not show which topics exist,
-    /// and it auto-creates the topic of an append. Null if the node would take the name for another log's.
+    /// A node still gets the request for an unknown partition, because it auto-creates the topic of an append. Null if the node would take
+    /// the name for another log's.
     /// </summary>
     private async Task<ForwardedRequest?> ToUnknownAsync(string topic, int partition, ForwardedRequest request, CancellationToken ct)
     {

@@ -29,8 +29,9 @@ internal static class KafkaErrors
         ApiErrorCode.InvalidArgument when refusal.Error.Records?.Any(r => r.Fault == RecordFault.Timestamp) == true =>
             KafkaError.InvalidTimestamp,
         ApiErrorCode.InvalidArgument => KafkaError.InvalidRecord,
-        ApiErrorCode.OutOfOrderSequence => KafkaError.OutOfOrderSequenceNumber,
-        ApiErrorCode.DuplicateSequence => KafkaError.DuplicateSequenceNumber,
+
+        // Clients take DUPLICATE_SEQUENCE_NUMBER for an acknowledgement, and a leader before 0.6.0 has compared only the sequence.
+        ApiErrorCode.OutOfOrderSequence or ApiErrorCode.DuplicateSequence => KafkaError.OutOfOrderSequenceNumber,
         ApiErrorCode.InvalidProducerEpoch => KafkaError.InvalidProducerEpoch,
         ApiErrorCode.InvalidTransactionState => KafkaError.InvalidTxnState,
         ApiErrorCode.ReplicateViolation when refusal.Error.Primary is not null => KafkaError.NotController,

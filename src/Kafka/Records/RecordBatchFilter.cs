@@ -53,10 +53,6 @@ public static class RecordBatchFilter
         return RecordBatch.First(bytes);
     }
 
-    /// <summary>A batch of no producer with <paramref name="records"/>, numbered from 0.</summary>
-    public static RecordBatch Repack(ReadOnlySpan<KafkaRecord> records, Compression compression) =>
-        Build([.. records.ToArray().Select((record, i) => record with { Offset = i })], compression, attributes: 0);
-
     /// <summary>A batch of no producer with <paramref name="records"/> at their offsets.</summary>
     internal static RecordBatch Build(KafkaRecord[] records, Compression compression, int attributes)
     {

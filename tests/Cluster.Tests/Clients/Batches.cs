@@ -7,7 +7,7 @@ using Baton.Kafka.Records;
 
 namespace Baton.Cluster.Tests.Clients;
 
-/// <summary>A message at its offset. No two messages of a test have the same value.</summary>
+/// <summary>A message at its offset. Its value identifies it, or the message that it repeats.</summary>
 internal readonly record struct Message(long Offset, string Key, string Value);
 
 /// <summary>A producer's id and epoch.</summary>

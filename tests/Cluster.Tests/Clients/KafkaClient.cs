@@ -17,6 +17,9 @@ internal sealed record ClientOptions
     /// <summary>Gateways treat some libraries specially.</summary>
     public string Software { get; init; } = "apache-kafka-java";
 
+    /// <summary>As kafka-go, it asks for metadata on one connection for as long as that lasts.</summary>
+    public bool KeepsMetadataConnection { get; init; }
+
     /// <summary>Its <c>group.protocol</c> is <c>consumer</c>.</summary>
     public bool UsesConsumerProtocol { get; init; }
 
@@ -185,7 +188,7 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     private async Task<TResponse> CallAnyAsync<TResponse>(object request)
     {
         var connection = _bootstrap;
-        if (connection is not { IsClosed: false } || cluster.Random.Next(4) == 0)
+        if (connection is not { IsClosed: false } || (!options.KeepsMetadataConnection && cluster.Random.Next(4) == 0))
         {
             var region = OnlyRegion ?? cluster.Regions[cluster.Random.Next(cluster.Regions.Count)];
             connection = _bootstrap = await ConnectionAsync(-1 - region.Id[0], region.Address);

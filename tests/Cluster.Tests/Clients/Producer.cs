@@ -106,7 +106,7 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
         var request = new ProduceRequest(
             transactionalId, Acks: -1, (int)timeout.TotalMilliseconds, [new(lane.Topic, [new(lane.Partition, batch.Bytes)])]);
         var result = (await leader.CallAsync<ProduceResponse>(request, timeout)).Topics[0].Partitions[0];
-        if (result.Error is not (KafkaError.None or KafkaError.DuplicateSequenceNumber))
+        if (result.Error != KafkaError.None)
         {
             throw new KafkaException(result.Error, $"{lane.Topic}-{lane.Partition} at {leader.Host}: {result.ErrorMessage}");
         }

@@ -59,6 +59,8 @@ public sealed class RedirectTests
             var listed = await client.CallAsync<ListOffsetsResponse>(list);
             var (leaders, fetched) = (await client.LeadersAsync(Topic), await client.FetchAsync(Topic, partitions: 2));
             Assert.Equal([leader, B], leaders);
+            using var unknown = await cluster.ConnectAsync(cluster.B);
+            Assert.Equal([leader, leader], await unknown.LeadersAsync(Topic));
             Assert.Equal([error, KafkaError.None], fetched.Select(p => p.Error));
             Assert.Equal([error, KafkaError.None], listed.Topics[0].Partitions.Select(p => p.Error));
         });
@@ -197,7 +199,7 @@ public sealed class RedirectTests
     // A client that has had metadata, as every real one has.
     private static async Task<KafkaConnection> ConnectAsync(TestCluster cluster, Region region)
     {
-        var client = await cluster.ConnectAsync(region);
+        var client = await cluster.ConnectAsync(region, new ClientOptions { Software = "librdkafka" });
         await client.MetadataAsync(Topic);
         return client;
     }

@@ -17,6 +17,8 @@ public sealed class SecondaryTests
     // Broker ids.
     private const int A = 1, B = 2;
 
+    private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka" };
+
     [Fact]
     public Task A_reader_and_an_admin_client_are_served_here_and_the_primary_is_coordinator_from_the_first_request() =>
         RunAsync(async (_, client) =>
@@ -32,11 +34,89 @@ public sealed class SecondaryTests
     [Fact]
     public Task A_batch_is_rejected_and_only_its_connection_is_then_sent_to_the_primary() => RunAsync(async (cluster, client) =>
     {
-        using var other = await cluster.ConnectAsync(cluster.B);
+        using var other = await cluster.ConnectAsync(cluster.B, Librdkafka);
 
         Assert.Equal(KafkaError.NotLeaderOrFollower, await client.ProduceAsync(Topic));
 
         Assert.Equal((A, B), (await LeaderAsync(client), await LeaderAsync(other)));
+    });
+
+    [Fact]
+    public Task An_idle_connection_is_told_the_primary_unless_its_library_is_known_to_find_that() => RunAsync(async (cluster, _) =>
+    {
+        (string Software, string ClientId, bool AllowsCreation, int Leader, int Controller)[] clients =
+        [
+            ("", "", false, A, A),
+            ("kgo", "kgo", false, A, A),
+            ("", "kafka-python-producer-1", true, A, A),
+            ("", "kafka-python-2.0.2", true, B, B),
+            ("apache-kafka-java", "producer-1", true, A, A),
+            ("apache-kafka-java", "consumer-1", true, B, B),
+            ("librdkafka", "rdkafka", true, A, B),
+            ("librdkafka", "rdkafka", false, B, B),
+        ];
+        foreach (var expected in clients)
+        {
+            using var client = await cluster.ConnectAsync(cluster.B, new() { Software = expected.Software });
+            client.ClientId = expected.ClientId;
+
+            var metadata = await client.CallAsync<MetadataResponse>(new MetadataRequest([new(Topic)], expected.AllowsCreation));
+            var described = await client.CallAsync<DescribeClusterResponse>(new DescribeClusterRequest(false));
+
+            var leader = metadata.Topics[0].Partitions[0].LeaderId;
+            Assert.Equal(expected, expected with { Leader = leader, Controller = metadata.ControllerId });
+            Assert.Equal(expected.Controller, described.ControllerId);
+        }
+    });
+
+    [Fact]
+    public Task Connections_that_only_ask_for_metadata_follow_each_switchover_and_a_promotion() => RunAsync(async (cluster, _) =>
+    {
+        using var atA = await cluster.ConnectAsync(cluster.A);
+        using var atB = await cluster.ConnectAsync(cluster.B);
+
+        foreach (var primary in (int[])[B, A])
+        {
+            await cluster.Pair.SwitchOverAsync();
+            await cluster.EventuallyAsync(
+                "both name the new primary", async () => (await LeaderAsync(atA), await LeaderAsync(atB)) == (primary, primary));
+        }
+
+        await cluster.Pair.SupersedeAsync();
+        using var again = await cluster.ConnectAsync(cluster.A);
+        Assert.Equal((B, B), (await LeaderAsync(again), await LeaderAsync(atB)));
+    });
+
+    [Fact]
+    public Task Any_client_reads_here_while_the_primary_is_lost() => RunAsync(async (cluster, _) =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.B);
+
+        cluster.A.Lose(TimeSpan.FromHours(1), isSilent: false);
+
+        await cluster.EventuallyAsync("b serves the reader", async () => await ReadAsync(client) == (B, KafkaError.None));
+    });
+
+    [Fact]
+    public Task Only_the_primary_lists_groups_and_transactions_before_and_after_a_switchover() => RunAsync(async (cluster, atB) =>
+    {
+        using var atA = await cluster.ConnectAsync(cluster.A);
+        Assert.Empty(await atA.ErrorsAsync(new OffsetCommitRequest("g", -1, "", null, -1, [new(Topic, [new(0, 0)])])));
+        Assert.Empty(await atA.ErrorsAsync(new InitProducerIdRequest("app", 60_000)));
+        await cluster.Operator.InsistAsync("verify a b");
+        Assert.Equal(["g app", ""], [await ListAsync(atA), await ListAsync(atB)]);
+
+        await cluster.Pair.SwitchOverAsync();
+
+        Assert.Equal(["", "g app"], [await ListAsync(atA), await ListAsync(atB)]);
+
+        static async Task<string> ListAsync(KafkaConnection broker)
+        {
+            var groups = await broker.CallAsync<ListGroupsResponse>(new ListGroupsRequest([], []));
+            var transactions = await broker.CallAsync<ListTransactionsResponse>(new ListTransactionsRequest([], []));
+            Assert.Equal((KafkaError.None, KafkaError.None), (groups.Error, transactions.Error));
+            return string.Join(' ', [.. groups.Groups.Select(g => g.GroupId), .. transactions.Transactions.Select(t => t.TransactionalId)]);
+        }
     });
 
     [Fact]
@@ -92,7 +172,7 @@ public sealed class SecondaryTests
     public Task A_member_of_either_protocol_is_told_to_find_its_coordinator_and_to_read_from_the_primary() =>
         RunAsync(async (cluster, classic) =>
         {
-            using var modern = await cluster.ConnectAsync(cluster.B);
+            using var modern = await cluster.ConnectAsync(cluster.B, Librdkafka);
             var commit = new OffsetCommitRequest("g", 1, "m", null, -1, [new(Topic, [new(0, 5)])]);
             (KafkaConnection, object)[] requests =
             [
@@ -216,12 +296,12 @@ public sealed class SecondaryTests
     private static async Task<(int Leader, KafkaError Fetch)> ReadAsync(KafkaConnection client) =>
         (await LeaderAsync(client), (await client.FetchAsync(Topic))[0].Error);
 
-    // The client is connected to b, the secondary.
+    // The client is connected to b, the secondary. Its library asks for metadata where it writes.
     private static Task RunAsync(Func<TestCluster, KafkaConnection, Task> test) => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");
         await cluster.Pair.AttachAndVerifyAsync();
-        using var client = await cluster.ConnectAsync(cluster.B);
+        using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);
         await test(cluster, client);
     });
 }

@@ -17,7 +17,7 @@ internal static class RecordCalls
     public const short FetchByName = FetchTopic.FirstVersionById - 1;
 
     /// <summary>An id that no cluster has issued, so a partition lets it start at any sequence.</summary>
-    private static readonly ProducerId Invented = new(7, 0);
+    public static ProducerId Invented { get; } = new(7, 0);
 
     /// <summary>Long enough for a gateway to read and pass on all that was sent, and shorter than its timeouts.</summary>
     public static TimeSpan Moment { get; } = TimeSpan.FromMilliseconds(100);

@@ -26,7 +26,7 @@ public sealed class UnavailablePartitionTests
     [InlineData("killed", true)]
     [InlineData("frozen", false)]
     [InlineData("black-holed", true)]
-    public Task A_producer_of_both_partitions_stalls_once_and_writes_everything_once_and_in_order(string fault, bool isIdempotent) =>
+    public Task A_producer_of_both_partitions_stalls_once_and_writes_everything_in_order(string fault, bool isIdempotent) =>
         RunAsync(async (s, leader) =>
         {
             var client = new KafkaClient(s.Cluster, "producer", new ClientOptions());
@@ -47,7 +47,8 @@ public sealed class UnavailablePartitionTests
             Assert.InRange(Assert.Single(waits, wait => wait > NoWait), NoWait, OneStall);
             s.Cluster.A.ControlPlane.Start();
             await Task.WhenAll(sick);
-            Assert.Equal(Enumerable.Range(0, sick.Count + 1), await s.WrittenAsync(Sick));
+            var written = await s.WrittenAsync(Sick);
+            Assert.Equal(Enumerable.Range(0, sick.Count + 1), isIdempotent ? written : written.Distinct());
         });
 
     [Fact]
@@ -69,9 +70,26 @@ public sealed class UnavailablePartitionTests
             Assert.Empty(await WithinAsync(s, NoWait, joined, ProduceOf(Plain(), Healthy)));
             Assert.Equal((TimedOut, None), ((await released).Error, (await held).Error));
             await s.Cluster.AdvanceAsync(NoWait);
-            Assert.Equal(None, (await s.Client.WriteAsync(Plain(3), Sick)).Error);
-            Assert.Single(await s.WrittenAsync(Sick), 3);
+            var retry = await s.Client.WriteAsync(Plain(3), Sick);
+            Assert.Equal(3, (await s.WrittenAsync(Sick))[(int)retry.BaseOffset]);
         });
+
+    [Fact]
+    public Task A_client_that_would_reuse_the_sequence_of_a_written_sibling_gets_no_early_error() => RunAsync(async (s, leader) =>
+    {
+        using var kafkajs = await s.ConnectAsync(new() { Software = "" });
+        await kafkajs.WriteAsync(Idempotent(0), Healthy);
+        leader.Kill(Outage);
+        await s.Cluster.AdvanceAsync(NoWait);
+        Assert.Equal([TimedOut], await WithinAsync(s, OneStall, kafkajs, ProduceOf(Idempotent(0), Sick)));
+
+        ProducePartition[] batches = [new(Sick, Idempotent(0)), new(Healthy, Idempotent(1))];
+        var both = kafkajs.ErrorsAsync(new ProduceRequest(null, -1, 30_000, [new("t", batches)]));
+        await s.Cluster.AdvanceAsync(OneStall);
+        s.Cluster.A.ControlPlane.Start();
+
+        Assert.Empty(await both);
+    });
 
     [Fact]
     public Task No_batch_is_given_up_while_all_partitions_of_its_connection_are_unavailable() => RunAsync(async (s, leader) =>
@@ -158,7 +176,7 @@ public sealed class UnavailablePartitionTests
             Assert.Equal([TimedOut], await WithinAsync(s, NoWait, client, ProduceOf(Plain(1))));
 
             await cluster.EventuallyAsync("the retry is written", async () => (await client.WriteAsync(Plain(1))).Error == None);
-            Assert.Equal([0, 1], await s.WrittenAsync());
+            Assert.Equal([0, 1, 1], await s.WrittenAsync());
         });
 
     private static void Break(Server node, string fault)

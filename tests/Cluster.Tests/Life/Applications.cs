@@ -32,6 +32,9 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         clock.Watch(ProduceAsync(Steady("librdkafka", Librdkafka), isIdempotent: true));
         clock.Watch(ConsumeAsync(Steady("consumer", Java)));
         clock.Watch(RunBatchJobsAsync());
+        var unnamed = new UnnamedProducers(cluster, ledger, topics, BetweenSendsAsync, NoteProgress);
+        clock.Watch(unnamed.RunKafkajsAsync(Steady("kafkajs", UnnamedProducers.Options)));
+        clock.Watch(unnamed.RunSensorAsync(Steady("sensor", UnnamedProducers.Options with { RequestTimeout = Java.RequestTimeout })));
         _progress["copier"] = cluster.Now;
         AddMember();
 
@@ -132,6 +135,14 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     private Task ThinkAsync(KafkaClient client, int maxMs) =>
         client.Process.SleepAsync(TimeSpan.FromMilliseconds(cluster.Random.Next(maxMs)));
 
+    private async Task BetweenSendsAsync(KafkaClient client)
+    {
+        await Task.WhenAny(ThinkAsync(client, cluster.Now < _rushUntil ? 150 : 3_000), _nextRush.Task);
+
+        // A client that is paused does not notice the rush.
+        await client.Process.SleepAsync(TimeSpan.FromMilliseconds(1));
+    }
+
     private async Task ProduceAsync(KafkaClient client, bool isIdempotent)
     {
         while (client.Process.IsAlive)
@@ -141,10 +152,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
             var name = $"{client.Name}.{_started++}";
             while (!producer.HasFailed)
             {
-                await Task.WhenAny(ThinkAsync(client, cluster.Now < _rushUntil ? 150 : 3_000), _nextRush.Task);
-
-                // A client that is paused does not notice the rush.
-                await client.Process.SleepAsync(TimeSpan.FromMilliseconds(1));
+                await BetweenSendsAsync(client);
                 var (topic, index) = client.IsPinned ? (Topics.Orders, 0) : topics.PickPartition();
                 if (producer.Backlog(topic, index) < MaxBacklog && !producer.HasFailed)
                 {
@@ -188,13 +196,10 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
     private async Task SendAsync(KafkaClient client, Producer producer, Sent sent)
     {
-        var tenure = topics.TenureOf(sent.Topic);
-        Partition? partition = tenure is null ? null : new Partition(tenure.TopicId, sent.Topic, sent.Index);
-        var earlier = ledger.HighestAck(partition);
+        var report = ledger.Expect(sent, topics);
         try
         {
-            var delivery = await producer.SendAsync(sent.Topic, sent.Index, sent.Message);
-            ledger.Acknowledge(sent, topics.TenureOf(sent.Topic) == tenure ? partition : null, delivery, earlier);
+            report(await producer.SendAsync(sent.Topic, sent.Index, sent.Message));
             NoteProgress(client.Name, sent);
         }
         catch (KafkaException e) when (e.Error != KafkaError.OutOfOrderSequenceNumber || !ledger.HasLoss)

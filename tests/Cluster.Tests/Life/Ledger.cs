@@ -26,7 +26,6 @@ internal sealed class Ledger(TestCluster cluster)
     private readonly Dictionary<(Partition, long Offset), Fact> _byOffset = [];
     private readonly Dictionary<Partition, List<Fact>> _facts = [];
     private readonly Dictionary<Partition, Fact> _highestAck = [];
-    private readonly Dictionary<Guid, TimeSpan> _producersForgottenAt = [];
     private readonly HashSet<Region> _lost = [];
     private TimeSpan _securedUntil;
 
@@ -51,32 +50,13 @@ internal sealed class Ledger(TestCluster cluster)
     public Sent this[Message message] => _sent.GetValueOrDefault(message.Value)
         ?? throw new ViolationException(Promise.NothingLost, $"nobody has sent {message}");
 
-    /// <summary>What to pass to <see cref="Acknowledge"/> for a message that is sent now.</summary>
-    public Fact? HighestAck(Partition? partition) => partition is { } known ? _highestAck.GetValueOrDefault(known) : null;
-
-    /// <param name="sent">The message.</param>
-    /// <param name="partition">Null if the topic's name has not meant one topic all the time.</param>
-    /// <param name="delivery">The producer's report.</param>
-    /// <param name="earlier">The highest offset that had been acknowledged when it was sent.</param>
-    public void Acknowledge(Sent sent, Partition? partition, Delivery delivery, Fact? earlier)
+    /// <summary>Call it when a message is handed to its producer. It returns what takes the delivery report.</summary>
+    public Action<Delivery> Expect(Sent sent, Topics topics)
     {
-        RoleChanges += delivery.By == Acknowledging ? 0 : 1;
-        Acknowledging = delivery.By;
-        if (partition is not { } known)
-        {
-            return;
-        }
-
-        var fact = Record(known, new Fact(sent.Message with { Offset = delivery.Offset }, "acknowledged", delivery.By, cluster.Now));
-        if (delivery.Offset >= 0 && delivery.Offset <= earlier?.Message.Offset && !IsExcused(fact) && !IsExcused(earlier))
-        {
-            throw new ViolationException(Promise.OnePrimary, $"{known}: {fact}, was sent after {earlier}");
-        }
-
-        if (delivery.Offset > (HighestAck(known)?.Message.Offset ?? -1))
-        {
-            _highestAck[known] = fact;
-        }
+        var tenure = topics.TenureOf(sent.Topic);
+        Partition? partition = tenure is null ? null : new Partition(tenure.TopicId, sent.Topic, sent.Index);
+        var earlier = HighestAck(partition);
+        return delivery => Acknowledge(sent, topics.TenureOf(sent.Topic) == tenure ? partition : null, delivery, earlier);
     }
 
     public void Read(Polled polled)
@@ -95,9 +75,6 @@ internal sealed class Ledger(TestCluster cluster)
 
     /// <summary>What <paramref name="region"/> has said since the last audit may be lost.</summary>
     public void Excuse(Region region) => _lost.Add(region);
-
-    /// <summary>A topic has forgotten its producers, so what they have sent until now may be written again.</summary>
-    public void ForgetProducers(Guid topicId) => _producersForgottenAt[topicId] = cluster.Now;
 
     /// <summary>Compares a partition's whole log with what clients were told before <paramref name="until"/>.</summary>
     public void Audit(Polled log, TimeSpan until)
@@ -136,6 +113,33 @@ internal sealed class Ledger(TestCluster cluster)
         _highestAck.Clear();
     }
 
+    private Fact? HighestAck(Partition? partition) => partition is { } known ? _highestAck.GetValueOrDefault(known) : null;
+
+    /// <param name="sent">The message.</param>
+    /// <param name="partition">Null if the topic's name has not meant one topic all the time.</param>
+    /// <param name="delivery">The producer's report.</param>
+    /// <param name="earlier">The highest offset that had been acknowledged when it was sent.</param>
+    private void Acknowledge(Sent sent, Partition? partition, Delivery delivery, Fact? earlier)
+    {
+        RoleChanges += delivery.By == Acknowledging ? 0 : 1;
+        Acknowledging = delivery.By;
+        if (partition is not { } known)
+        {
+            return;
+        }
+
+        var fact = Record(known, new Fact(sent.Message with { Offset = delivery.Offset }, "acknowledged", delivery.By, cluster.Now));
+        if (delivery.Offset >= 0 && delivery.Offset <= earlier?.Message.Offset && !IsExcused(fact) && !IsExcused(earlier))
+        {
+            throw new ViolationException(Promise.OnePrimary, $"{known}: {fact}, was sent after {earlier}");
+        }
+
+        if (delivery.Offset > (HighestAck(known)?.Message.Offset ?? -1))
+        {
+            _highestAck[known] = fact;
+        }
+    }
+
     private bool IsExcused(Fact fact) => fact.At >= _securedUntil && _lost.Contains(fact.By);
 
     private bool IsCleanedUp(Message message, Polled log) => log.Partition.Topic switch
@@ -169,8 +173,7 @@ internal sealed class Ledger(TestCluster cluster)
     private void CheckOrder(Polled log)
     {
         var last = new Dictionary<string, Message>(StringComparer.Ordinal);
-        var since = _producersForgottenAt.GetValueOrDefault(log.Partition.TopicId);
-        foreach (var message in log.Messages.Where(message => this[message].At >= since))
+        foreach (var message in log.Messages)
         {
             if (this[message].IdempotentProducer is not { } producer)
             {

@@ -28,7 +28,6 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     private readonly Dictionary<string, int> _partitions = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Guid> _deleted = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _roleChangesAtDeletion = new(StringComparer.Ordinal);
-    private readonly HashSet<Guid> _restored = [];
 
     /// <summary>Names that were changed since the last audit, and those whose state nobody knows until the next.</summary>
     private readonly HashSet<string> _changed = new(StringComparer.Ordinal), _unknown = new(StringComparer.Ordinal);
@@ -166,15 +165,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
         }
 
         var restored = await cluster.Operator.RunAsync($"topics restore {name} -c {ledger.Acknowledging}");
-        var isKnown = _deleted.TryGetValue(name, out var id);
-
-        // The metadata cannot tell a second restore from one after another topic had the name.
-        if (isKnown && !_restored.Add(id))
-        {
-            ledger.ForgetProducers(id);
-        }
-
-        if (restored.Succeeded && isKnown)
+        if (restored.Succeeded && _deleted.TryGetValue(name, out var id))
         {
             _tenures[name] = new Tenure(id);
         }

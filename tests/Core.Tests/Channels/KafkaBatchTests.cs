@@ -25,13 +25,63 @@ public sealed class KafkaBatchTests
     }
 
     [Fact]
-    public void A_repeat_of_one_of_the_last_ten_gets_its_first_answer_and_an_older_one_is_told_so()
+    public void A_repeat_of_one_of_the_last_ten_gets_its_first_answer_and_an_older_one_an_error()
     {
         var answers = Enumerable.Range(0, 11).Select(i => _channel.Append(Batch(10, sequence: i * 10)).Answer!).ToArray();
 
         Assert.Equal(answers[1..], Enumerable.Range(1, 10).Select(i => _channel.Append(Batch(10, sequence: i * 10)).Answer!));
-        Assert.Equal(ApiErrorCode.DuplicateSequence, _channel.Append(Batch(10, sequence: 0)).Error!.Code);
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, _channel.Append(Batch(10, sequence: 0)).Error!.Code);
         Assert.Equal(110, _channel.Machine.LastLsn);
+    }
+
+    [Theory]
+    [InlineData(3, 0, -22)]
+    [InlineData(2, 0, 11)]
+    [InlineData(4, 0, 11)]
+    [InlineData(2, 1, 11)]
+    public void Other_records_at_written_sequences_are_no_repeat_for_any_leader(int count, int sequence, long digest)
+    {
+        var first = _channel.Append(Batch(3, sequence: 0, digest: 11)).Answer;
+
+        foreach (var leader in new[] { _channel, _channel.With(_channel.Replay()), Restored(_channel.Machine.EncodeDigests()) })
+        {
+            Assert.Equal(ApiErrorCode.OutOfOrderSequence, leader.Append(Batch(count, sequence, digest: digest)).Error?.Code);
+            Assert.Equal(first, leader.Append(Batch(3, sequence: 0, digest: 11)).Answer);
+            Assert.Equal(3, leader.Machine.LastLsn);
+        }
+    }
+
+    [Fact]
+    public void After_a_snapshot_without_digests_a_repeat_needs_a_comparison_with_the_log()
+    {
+        var first = _channel.Append(Batch(3, sequence: 0, digest: 11)).Answer!;
+
+        Assert.Equal(first with { NeedsComparison = true }, Restored(digests: null).Append(Batch(3, sequence: 0, digest: 11)).Answer);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(2)]
+    public void A_snapshot_with_more_or_fewer_digests_than_batches_is_rejected(int digests)
+    {
+        _channel.Append(Batch(3, sequence: 0, digest: 11));
+
+        Assert.Null(TryRestore(new byte[digests]));
+    }
+
+    [Fact]
+    public void A_producer_skips_what_a_former_topic_has_acknowledged_until_a_whole_window_has_followed_in_order()
+    {
+        ApiError? append(int sequence, bool isPipelined = false) => _channel.Append(
+            new([]) { Kafka = Batch(1, sequence).Kafka! with { MayFollowFormerTopic = true, IsPipelined = isPipelined } }).Error;
+        Assert.Null(append(100));
+
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, append(102, isPipelined: true)?.Code);
+        Assert.Null(append(102));
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, append(101)?.Code);
+
+        Assert.All(Enumerable.Range(103, KafkaBatch.MostUnderWay - 1), sequence => Assert.Null(append(sequence)));
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, append(200)?.Code);
     }
 
     [Fact]
@@ -76,7 +126,7 @@ public sealed class KafkaBatchTests
         _channel.Append(Batch(3, sequence: int.MaxValue - 1));
 
         Assert.Equal(ApiErrorCode.OutOfOrderSequence, _channel.Append(Batch(1, sequence: 2)).Error!.Code);
-        Assert.Equal(ApiErrorCode.DuplicateSequence, _channel.Append(Batch(1, sequence: int.MaxValue)).Error!.Code);
+        Assert.Equal(ApiErrorCode.OutOfOrderSequence, _channel.Append(Batch(1, sequence: int.MaxValue)).Error!.Code);
         Assert.Null(_channel.Append(Batch(1, sequence: 1)).Error);
     }
 
@@ -181,6 +231,13 @@ public sealed class KafkaBatchTests
         Assert.Equal(new ReplicateCheckpoint("a", "a-0", 21, 21), secondary.Machine.Checkpoint);
     }
 
-    private static AppendRequest Batch(int count, int? sequence = null, short epoch = 0) =>
-        new([]) { Kafka = new KafkaBatch(new byte[61], count, sequence is { } first ? new KafkaStamp(7, epoch, first) : null) };
+    private static AppendRequest Batch(int count, int? sequence = null, short epoch = 0, long digest = 0) => new([])
+    {
+        Kafka = new KafkaBatch(new byte[61], count, sequence is { } first ? new KafkaStamp(7, epoch, first) : null) { Digest = digest },
+    };
+
+    private LiveChannel Restored(byte[]? digests) => _channel.With(TryRestore(digests)!);
+
+    private ChannelMachine? TryRestore(byte[]? digests) => ChannelMachine.TryRestore(
+        _channel.Machine.ClusterId, _channel.Machine.Channel, _channel.Machine.EncodeSnapshot(), out _, digests: digests);
 }

@@ -36,6 +36,27 @@ public sealed class RestoreTests
         Assert.Equal(ApiErrorCode.Conflict, MetadataRules.Check(state, new DeleteTopic("orders", Id))?.Code);
     }
 
+    [Theory]
+    [InlineData("restore restore restore", -1)]
+    [InlineData("rename", 0)]
+    [InlineData("restore rename restore restore", 1)]
+    [InlineData("restore interrupt restore", 1)]
+    [InlineData("interrupt restore interrupt", 2)]
+    public void A_topic_keeps_its_producers_until_it_gets_another_name_or_another_topic_has_had_its_own(string steps, int lastChange)
+    {
+        var (state, name, times) = (Live, "orders", new List<DateTimeOffset>());
+        foreach (var step in steps.Split(' '))
+        {
+            var restore = new RestoreTopic(name, state.Topics[name].TopicId, step == "rename" ? "other" : null);
+            MetadataCommand[] meanwhile = step == "interrupt" ? [new CreateTopic(name), new DeleteTopic(name)] : [];
+            state = Run(state, [Delete with { Name = name }, .. meanwhile]);
+            times.Add(DateTimeOffset.UnixEpoch.AddYears(60 + times.Count));
+            (state, name) = (state.Apply(state.LastLsn + 1, times[^1], restore), restore.NewName ?? name);
+        }
+
+        Assert.Equal(lastChange < 0 ? null : times[lastChange], state.Topics[name].NamedAt);
+    }
+
     [Fact]
     public void The_deletion_of_earlier_versions_keeps_nothing_and_a_forgotten_topic_leaves_nothing()
     {

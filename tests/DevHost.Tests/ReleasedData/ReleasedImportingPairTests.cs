@@ -149,6 +149,11 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
 
     private static async Task<SentBatch> AssertContinuesAsync(LocalCluster cluster, SentBatch last)
     {
+        // 0.5.0 stored no digests, so the leader compares with its log.
+        var other = await Assert.ThrowsAsync<InvalidOperationException>(
+            () => SentBatch.SendAsync(cluster, last.Topic, "other records", last.ProducerId, last.Sequence));
+        Assert.Contains(nameof(Baton.Kafka.KafkaError.OutOfOrderSequenceNumber), other.Message, StringComparison.Ordinal);
+
         Assert.Equal((last.Name, last.Offset), (last.Name, await last.SendAgainAsync(cluster)));
         var next = await last.SendNextAsync(cluster, $"new, after {last.Name}");
         Assert.Equal(next.Offset, await next.SendAgainAsync(cluster));

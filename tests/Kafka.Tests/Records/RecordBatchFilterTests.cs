@@ -47,20 +47,6 @@ public sealed class RecordBatchFilterTests
         }
     }
 
-    [Fact]
-    public void The_tail_of_a_batch_of_any_client_and_codec_becomes_a_batch_that_a_leader_accepts()
-    {
-        foreach (var batch in Batches.Where(b => b.Count > 1))
-        {
-            var tail = batch.Records(MaxUnpacked).Skip(1).ToArray();
-
-            var repacked = RecordBatch.FromProducer(RecordBatchFilter.Repack(tail, batch.Compression).Bytes);
-
-            Assert.Equal(batch.Compression, repacked.Compression);
-            Assert.Equal(tail.Select((r, i) => Describe(r with { Offset = i })), repacked.Records(MaxUnpacked).Select(Describe));
-        }
-    }
-
     private static (long, int, long, short, int) Identity(RecordBatch b) =>
         (b.BaseOffset, b.LastOffsetDelta, b.ProducerId, b.ProducerEpoch, b.FirstSequence);
 

@@ -69,7 +69,8 @@ public sealed class SourceBatchesTests
     private static byte[] Batch(long baseOffset, Compression codec, long[] kept)
     {
         KafkaRecord[] records = [.. Enumerable.Range(0, 10).Select(i => new KafkaRecord(i, i, null, new[] { (byte)i }, []))];
-        var bytes = RecordBatchFilter.Repack(records, codec).Retain(r => kept.Contains(r.Offset), int.MaxValue).Bytes.ToArray();
+        var whole = RecordBatchFilter.Build(records, codec, attributes: 0);
+        var bytes = whole.Retain(r => kept.Contains(r.Offset), int.MaxValue).Bytes.ToArray();
         BinaryPrimitives.WriteInt64BigEndian(bytes, baseOffset);
         return bytes;
     }

@@ -15,6 +15,16 @@ public sealed partial class LayerPagesTests
     }
 
     [Fact]
+    public void The_picture_of_the_gateways_layers_has_the_order_that_is_enforced()
+    {
+        var picture = Read("gateway.md").Split("## Layers")[1].Split("```")[1];
+
+        var drawn = Layer().Matches(picture).Select(m => m.Groups["name"].Value.Replace('/', '.')).Reverse();
+
+        Assert.Equal(GatewayLayerTests.Layers.Except([Symbol.Root]), drawn);
+    }
+
+    [Fact]
     public void The_data_path_names_only_files_that_exist()
     {
         var files = SourceFile().Matches(Read("data-path.md")).Select(m => m.Groups["path"].Value).ToList();
@@ -25,7 +35,7 @@ public sealed partial class LayerPagesTests
 
     private static string Read(string page) => File.ReadAllText(Path.Combine(SourceProject.Repository, "docs", "internals", page));
 
-    [GeneratedRegex(@"^  (?<name>\w+) ", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
+    [GeneratedRegex(@"^  (?<name>[\w/]+) ", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex Layer();
 
     [GeneratedRegex(@"`(?<path>[\w/.]+\.cs)`", RegexOptions.None, matchTimeoutMilliseconds: 10_000)]

@@ -6,6 +6,7 @@ public sealed class NamespaceTests
     [Theory]
     [InlineData("Core")]
     [InlineData("Functions")]
+    [InlineData("Gateway")]
     [InlineData("Node")]
     public void The_namespace_of_every_file_is_its_folder(string name)
     {

@@ -11,6 +11,7 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
 {
     private readonly Guid _id = Guid.NewGuid();
     private readonly CancellationTokenSource _closing = new();
+    private Quirks _quirks = ClientQuirks.Of(new());
     private long _sequence;
     private long _transactionStep;
 
@@ -18,17 +19,18 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
 
     public ClientLogin Login => login;
 
-    /// <summary>It has sent a request that only a primary takes. From then on a secondary directs it there.</summary>
+    /// <summary>This connection has carried a request that only a primary takes. Others of the same client may have too.</summary>
     public bool HasWritten { get; set; }
 
-    /// <summary>Its library, by its ApiVersions request.</summary>
-    public ClientLibrary Library { get; set; }
+    /// <summary>What it calls itself, as of its last request.</summary>
+    public ClientSoftware Software
+    {
+        get;
+        set => (field, _quirks) = (value, ClientQuirks.Of(value));
+    } = new();
 
-    /// <summary>It is librdkafka, or a library that is not known by name and may be built on it.</summary>
-    public bool MayBeLibrdkafka => Library is ClientLibrary.Librdkafka or ClientLibrary.Other;
-
-    /// <summary>The leader epoch that its library needs in Metadata.</summary>
-    public int LeaderEpoch { get; set; }
+    /// <summary>Those of its library.</summary>
+    public Quirks Quirks => _quirks;
 
     /// <summary>Its last Metadata response named no other cluster.</summary>
     public bool KnowsOneBroker { get; set; }
@@ -56,6 +58,8 @@ internal sealed class KafkaClient(string host, ClientLogin login) : IDisposable
 
     /// <summary>Counts its AddOffsetsToTxn and EndTxn requests that were served.</summary>
     public long TransactionStep => Volatile.Read(ref _transactionStep);
+
+    public bool Has(Quirks quirk) => _quirks.HasFlag(quirk);
 
     /// <summary>Signals <see cref="Closing"/> on another thread.</summary>
     public void Close() => _ = _closing.CancelAsync();

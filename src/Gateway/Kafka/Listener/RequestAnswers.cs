@@ -22,6 +22,7 @@ namespace Baton.Gateway.Kafka.Listener;
 /// <summary>Reads a request, has it answered by the part that it is for, and writes the answer in the request's version.</summary>
 internal sealed class RequestAnswers(
     Brokers brokers,
+    Redirects redirects,
     TopicDirectory directory,
     TopicAnswers topics,
     CreateTopicsHandler createTopics,
@@ -51,7 +52,8 @@ internal sealed class RequestAnswers(
 {
     /// <summary>The answer to <paramref name="call"/>, in pieces; none where the client wants none.</summary>
     /// <exception cref="KafkaFormatException">There is none but the connection's end.</exception>
-    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> AnswerAsync(KafkaCall call, ReadOnlyMemory<byte> body, ConnectionRequests requests)
+    public async Task<IReadOnlyList<ReadOnlyMemory<byte>>> AnswerAsync(
+        KafkaCall call, ReadOnlyMemory<byte> body, ConnectionRequests requests)
     {
         var api = KafkaApi.Find(call.Header.ApiKey);
         try
@@ -93,12 +95,7 @@ internal sealed class RequestAnswers(
         call.Client.Login.Admit(api);
         var request = MessageCodec.ReadRequest(api, header.Version, body, out var elements);
         limits.Observe(Caps.KafkaRequestElements, elements);
-        if (request is ApiVersionsRequest versions)
-        {
-            call.Client.Library = ClientSoftware.LibraryOf(versions.ClientSoftwareName);
-            call.Client.LeaderEpoch = LeaderEpochs.For(call.Client.Library, versions.ClientSoftwareVersion);
-        }
-
+        Identify(call, request);
         if (header.Version == 0 && request is MetadataRequest { Topics.Count: 0 } forAll)
         {
             // The first version has no null: there an empty list stands for all topics.
@@ -118,6 +115,19 @@ internal sealed class RequestAnswers(
             ? await FetchAsync(fetch, footprint, call, requests)
             : await order.RunAsync(request, footprint, call, r => AuthorizeAsync(r, call, requests.Queues));
         return Write(api, header.Version, header.CorrelationId, answer);
+    }
+
+    private static void Identify(KafkaCall call, object request)
+    {
+        var (client, clientId) = (call.Client, call.Header.ClientId ?? "");
+        if (request is ApiVersionsRequest versions)
+        {
+            client.Software = new(versions.ClientSoftwareName ?? "", versions.ClientSoftwareVersion ?? "", clientId);
+        }
+        else if (clientId != client.Software.ClientId)
+        {
+            client.Software = client.Software with { ClientId = clientId };
+        }
     }
 
     private async Task<FetchResponse?> FetchAsync(
@@ -176,6 +186,11 @@ internal sealed class RequestAnswers(
         ListOffsetsRequest r => await offsets.AnswerAsync(r, call.Client, call.Aborted),
         MetadataRequest r => await topics.AnswerAsync(r, call),
         FindCoordinatorRequest r => await coordinators.HandleAsync(r, call),
+
+        // Tools add up the lists of all brokers, so only the coordinator's has entries. A secondary's copies are not its own.
+        ListGroupsRequest when !await IsCoordinatorAsync(call) => new ListGroupsResponse(0, KafkaError.None, []),
+        ListTransactionsRequest when !await IsCoordinatorAsync(call) => new ListTransactionsResponse(0, KafkaError.None, [], []),
+
         _ when TransactionRequests.Handles(request) => await transactions.HandleAsync(request, call),
         DescribeProducersRequest r => await producers.HandleAsync(r, call.Aborted),
         InitProducerIdRequest => await producerIds.HandleAsync(call.Aborted),
@@ -187,7 +202,7 @@ internal sealed class RequestAnswers(
         AlterConfigsRequest r => await alterConfigs.HandleAsync(r, call.Aborted),
         IncrementalAlterConfigsRequest r => await alterConfigs.HandleAsync(r, call.Aborted),
         ListConfigResourcesRequest r => await configResources.HandleAsync(r, call.Header.Version, call.Aborted),
-        DescribeClusterRequest r => Described(r, await brokers.ReadKnownAsync(call), call.Client.HasWritten),
+        DescribeClusterRequest r => Described(r, await brokers.ReadKnownAsync(call), redirects.NamesPrimaryTo(call.Client)),
         ElectLeadersRequest r => await elections.HandleAsync(r, call.Aborted),
         DescribeLogDirsRequest r => await logDirs.HandleAsync(r, call.Aborted),
         DescribeAclsRequest r => await acls.HandleAsync(r, call.Header.Version, call.Aborted),
@@ -202,6 +217,8 @@ internal sealed class RequestAnswers(
         _ => await groups.AnswerAsync(request, call),
     };
 
+    private async Task<bool> IsCoordinatorAsync(KafkaCall call) => (await brokers.ReadAsync(call.Aborted)).IsPrimary;
+
     private static async Task<SaslAuthenticateResponse> AuthenticateAsync(SaslAuthenticateRequest request, KafkaCall call)
     {
         var response = await call.Client.Login.StepAsync(request, call.Aborted);
@@ -213,13 +230,13 @@ internal sealed class RequestAnswers(
         return response;
     }
 
-    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view, bool hasWritten) => new(
+    private static DescribeClusterResponse Described(DescribeClusterRequest request, BrokerView view, bool needsPrimary) => new(
         0,
         KafkaError.None,
         null,
         request.EndpointType,
         view.Role.KafkaClusterId,
-        view.ControllerId(hasWritten),
+        view.ControllerId(needsPrimary),
         [.. view.All.Select(b => new DescribedBroker(b.NodeId, b.Host, b.Port))],
         request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 }

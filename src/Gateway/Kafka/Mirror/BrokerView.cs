@@ -7,10 +7,8 @@ namespace Baton.Gateway.Kafka.Mirror;
 /// The brokers that a Kafka client is shown. Each cluster is one broker, or several <see cref="VirtualBrokers"/>. Clusters that mirror
 /// each other are one Kafka cluster, so a client that knows either finds the primary.
 /// <para>
-/// A secondary leads its partitions for a connection that only reads, and names the primary to one that has written or joined a group.
-/// A superseded cluster names the primary to all, since its logs may end with records that the primary lacks. The primary coordinates
-/// all groups. The controller is chosen like a leader, so an admin client that is pointed at a secondary deletes nothing on the primary.
-/// <see cref="Redirects"/> has the exceptions for a secondary that is unhealthy.
+/// <see cref="Redirects"/> decides to whom a secondary names the primary as leader and controller. A superseded cluster names it to all,
+/// since its logs may end with records that the primary lacks. The primary coordinates all groups and transactions.
 /// </para>
 /// </summary>
 /// <param name="Role">The cluster's role.</param>
@@ -33,8 +31,8 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>Whether another broker accepts the writes to <paramref name="topic"/>.</summary>
     public bool IsCopy(string topic) => !IsPrimary && Role.Topics?.Matches(topic) == true;
 
-    /// <summary>The broker that changes topics, for a connection that has written or has not.</summary>
-    public int ControllerId(bool hasWritten) => hasWritten || Role.IsSuperseded ? Primary.NodeId : Self.NodeId;
+    /// <summary>The broker that changes topics.</summary>
+    public int ControllerId(bool needsPrimary) => needsPrimary || Role.IsSuperseded ? Primary.NodeId : Self.NodeId;
 
     /// <summary>
     /// The broker that leads a partition. A secondary serves mirrored topics on its first broker alone, since it knows writers and idle

@@ -124,10 +124,9 @@ internal sealed partial class ClusterWatch(
         }
     }
 
-    // Java forgets bootstrap.servers, and refreshes its brokers only after five minutes or a disconnect. If the primary were lost before
-    // that, it would never find a secondary that was attached since.
+    // If the primary were lost before such a client refreshes its brokers, it would never find a secondary that was attached since.
     private static bool MissesSecondary(KafkaClient client) =>
-        client is { Library: ClientLibrary.Java, KnowsOneBroker: true, ProducesWithoutIdempotence: false };
+        client.Has(Quirks.ForgetsBootstrapServers) && client is { KnowsOneBroker: true, ProducesWithoutIdempotence: false };
 
     [LoggerMessage(Message = "Failed to poll the health of node {NodeId}; it counts as silent: {Reason}")]
     private static partial void LogSilent(ILogger log, LogLevel level, string nodeId, string reason);

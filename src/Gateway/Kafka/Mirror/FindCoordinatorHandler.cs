@@ -15,7 +15,7 @@ internal sealed class FindCoordinatorHandler(Brokers brokers, TimeProvider time)
     public async Task<FindCoordinatorResponse> HandleAsync(FindCoordinatorRequest request, KafkaCall call)
     {
         var (client, primary) = (call.Client, (await brokers.ReadKnownAsync(call)).Primary);
-        if (request.KeyType == Group && client.MayBeLibrdkafka)
+        if (request.KeyType == Group && client.Has(Quirks.KeepsDroppedCoordinator))
         {
             client.GroupCoordinator = (primary.NodeId, time.GetTimestamp());
         }

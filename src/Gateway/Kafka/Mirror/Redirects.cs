@@ -18,6 +18,19 @@ internal sealed class Redirects(
     /// <summary>Whether this cluster may lack topics that the primary has had for seconds.</summary>
     public bool HasStaleMetadata(BrokerView view) => !view.IsPrimary && (view.Role.IsSuperseded || IsUnwell(MetadataChannel.Name));
 
+    /// <summary>
+    /// Whether a secondary's Metadata names the primary as the leader and the controller. A connection does not show what its client does
+    /// on others, so it does, unless the client is known to find the primary after a rejected write, or may be unable to reach it.
+    /// </summary>
+    /// <param name="client">The connection.</param>
+    /// <param name="allowsAutoCreation">The request's flag.</param>
+    public bool NamesPrimaryTo(KafkaClient client, bool allowsAutoCreation = false)
+    {
+        var mayOnlyRead = client.Has(Quirks.SharesMetadataConnection)
+            && !(allowsAutoCreation && client.Has(Quirks.AutoCreatesOnlyAsProducer));
+        return client.HasWritten || (!mayOnlyRead && settings.Value.RedirectsReaders && !watch.Health.IsPrimaryUnreachable);
+    }
+
     /// <summary>Whether <paramref name="client"/> is to read the partition at the primary.</summary>
     public bool SendsReader(BrokerView view, string topic, int partition, KafkaClient client) =>
         view.IsCopy(topic)

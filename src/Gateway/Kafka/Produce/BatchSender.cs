@@ -5,7 +5,6 @@ using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
 using Baton.Gateway.Reports;
 using Baton.Gateway.Routing;
-using Baton.Kafka;
 using Microsoft.Extensions.Options;
 
 namespace Baton.Gateway.Kafka.Produce;
@@ -79,23 +78,24 @@ internal sealed class BatchSender(
                     end.Token);
                 return outcome.Written ?? throw outcome.Error!.ToException();
             }
-            catch (ApiException e) when (e.Error.Code == ApiErrorCode.NotFound)
+            catch (ApiException e)
             {
-                await AwaitCreationAsync(queue, batch, known, end.Token);
-            }
-            catch (ApiException e) when (e.ToKafka() == KafkaError.RequestTimedOut && LeftFor(batch) > LastTry)
-            {
-                // The client would retry it too, but behind the batches that it has sent since.
-                await Task.Delay(Backoff, time, end.Token);
-            }
-            catch (ApiException e) when (e.Error.Code == ApiErrorCode.OutOfOrderSequence && batch.Stamp?.FirstSequence > 0)
-            {
-                queue.Renumber();
-            }
-            catch (ApiException e) when (e.Error.Code == ApiErrorCode.DuplicateSequence && batch.Stamp is not null)
-            {
-                // It is written. An older leader remembers the offsets of fewer batches than were in flight.
-                return UnknownOffset;
+                switch (QueueRules.After(e, batch.Stamp, hasTimeLeft: LeftFor(batch) > LastTry))
+                {
+                    case NextStep.AwaitTopic:
+                        await AwaitCreationAsync(queue, batch, known, end.Token);
+                        break;
+                    case NextStep.Retry:
+                        await Task.Delay(Backoff, time, end.Token);
+                        break;
+                    case NextStep.Renumber:
+                        queue.Renumber();
+                        break;
+                    case NextStep.Acknowledge:
+                        return UnknownOffset;
+                    default:
+                        throw;
+                }
             }
         }
     }

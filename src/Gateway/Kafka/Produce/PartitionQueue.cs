@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.InteropServices;
 using Baton.Core.Api;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -20,8 +19,7 @@ namespace Baton.Gateway.Kafka.Produce;
 /// is rejected for good               go on; the leader finds the gap, and those with the queue's id get a new one
 /// </code>
 /// A batch that is sent behind another is marked as pipelined, so no leader accepts it before that one. Therefore nothing is written
-/// behind a batch that is not, and renumbering cannot write a batch twice. A batch that <see cref="MayHaveOvertaken"/> is marked too.
-/// After a timeout, <see cref="UnconfirmedBatches"/> and <see cref="RetryGate"/> handle the retries of a client without idempotence.
+/// behind a batch that is not, and renumbering cannot write a batch twice. The queue keeps the state, and <see cref="QueueRules"/> decide.
 /// </remarks>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer.")]
 internal sealed class PartitionQueue(string topic, int partition, BatchSender sender, StallGuard guard, TimeProvider time)
@@ -30,8 +28,6 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     private readonly Lock _lock = new();
     private readonly List<QueuedBatch> _batches = [];
-    private readonly UnconfirmedBatches _unconfirmed = new(time);
-    private readonly RetryGate _gate = new(time);
     private CancellationTokenSource _givenUp = new();
 
     /// <summary>Where the first <see cref="_inFlight"/> batches were sent; null while there are none.</summary>
@@ -44,7 +40,10 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     private int _sequence;
 
     /// <summary>The last batch of an idempotent producer that has left the queue as its oldest.</summary>
-    private Completed? _last;
+    private CompletedBatch? _last;
+
+    /// <summary>The topic of the last pipeline. Another topic may take the name at any time.</summary>
+    private long _topicId;
 
     public string Topic => topic;
 
@@ -83,30 +82,19 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     /// <summary>Queues a batch. Its bytes are not read any more when the task ends.</summary>
     public Task<ProducedPartition> AddAsync(QueuedBatch batch)
     {
-        List<QueuedBatch>? parts;
         QueuedBatch? first;
         lock (_lock)
         {
             (UsedAt, batch.OtherRequestsBefore) = (batch.Arrived, guard.OtherRequests);
             var wasEmpty = _batches.Count == 0;
-            if (wasEmpty && batch.WantsResponse && ReasonToReject(batch) is { } reason)
+            if (wasEmpty && batch.MayFailEarly && guard.Rejects(this))
             {
                 Complete(batch, KafkaError.RequestTimedOut);
-                ExpectRetry(batch);
-                batch.Response.SetResult(new ProducedPartition(partition, KafkaError.RequestTimedOut, ErrorMessage: reason));
+                batch.Response.SetResult(new ProducedPartition(partition, KafkaError.RequestTimedOut, ErrorMessage: Unavailable()));
                 return batch.Response.Task;
             }
 
-            parts = _unconfirmed.Split(batch);
-            if (parts is null)
-            {
-                _batches.Add(batch);
-            }
-            else
-            {
-                _batches.AddRange(parts);
-            }
-
+            _batches.Add(batch);
             first = wasEmpty ? NextOldest() : null;
             SendMore();
         }
@@ -120,7 +108,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
             _ = SendWhenKnownAsync(batch.TxnId);
         }
 
-        return parts is null ? batch.Response.Task : JoinAsync(parts);
+        return batch.Response.Task;
     }
 
     /// <summary>Has <paramref name="batch"/> time out now, if it is still the oldest and that is safe.</summary>
@@ -128,7 +116,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     {
         lock (_lock)
         {
-            if (_batches.Count > 0 && _batches[0] == batch && batch.CanBeGivenUp)
+            if (_batches.Count > 0 && _batches[0] == batch && batch.MayFailEarly)
             {
                 // Its callbacks run on another thread, outside the lock.
                 _ = _givenUp.CancelAsync();
@@ -155,7 +143,7 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
     {
         lock (_lock)
         {
-            _pipeline = pipeline;
+            (_pipeline, _topicId) = (pipeline, pipeline.TopicId);
             SendMore();
         }
     }
@@ -171,44 +159,22 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         }
     }
 
-    /// <summary>Gives the oldest batch and its successors a new producer id. The leader has said that it cannot be written.</summary>
+    /// <summary>Gives all batches a new producer id. The leader has said that the oldest cannot be written, so none behind it is.</summary>
     public void Renumber()
     {
         lock (_lock)
         {
-            // A retry that is further behind may be in the log, and keeps its id.
-            var successors = _batches.Zip(_batches.Skip(1)).TakeWhile(pair => Follows(pair.First, pair.Second.Stamp)).Count();
-            _batches[..(successors + 1)].ForEach(batch => batch.Stamp = null);
+            _batches.ForEach(batch => batch.Stamp = null);
             (_producerId, _sequence) = (NewProducerId(), 0);
         }
     }
 
     private static long NewProducerId() => KafkaStamp.FirstGatewayId | KafkaStamp.NewProducerId();
 
-    private static bool IsRetriable(KafkaError error) =>
-        error is KafkaError.RequestTimedOut or KafkaError.NotLeaderOrFollower or KafkaError.UnknownTopicOrPartition;
-
     private static bool Follows(QueuedBatch previous, KafkaStamp? next) =>
         previous.Stamp is { } stamp && next == stamp.After(previous.Records.Count);
 
     private string Unavailable() => $"partition {partition} of topic {topic} does not accept writes now: send the batch again";
-
-    private string? ReasonToReject(QueuedBatch batch)
-    {
-        var isInOrder = _gate.Admits(batch);
-        if (guard.Rejects(this))
-        {
-            return Unavailable();
-        }
-
-        return isInOrder ? null : PreviousNotWritten;
-    }
-
-    private void ExpectRetry(QueuedBatch batch)
-    {
-        _unconfirmed.OnTimedOut(batch);
-        _gate.OnTimedOut(batch);
-    }
 
     private QueuedBatch? NextOldest()
     {
@@ -220,26 +186,6 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
         var next = _batches.Count > 0 ? _batches[0] : null;
         next?.OldestSince = time.GetTimestamp();
         return next;
-    }
-
-    /// <summary>The response to a retry that was cut into <paramref name="parts"/>. It has an offset only if they are adjacent.</summary>
-    private async Task<ProducedPartition> JoinAsync(List<QueuedBatch> parts)
-    {
-        var results = await Task.WhenAll(parts.Select(part => part.Response.Task));
-        var failed = Array.Find(results, result => result.Error != KafkaError.None);
-        lock (_lock)
-        {
-            _unconfirmed.OnCompleted(parts, hasTimedOut: failed?.Error == KafkaError.RequestTimedOut);
-        }
-
-        if (failed is not null)
-        {
-            return parts.Count == 1 ? failed : failed with { RecordErrors = null };
-        }
-
-        var areAdjacent = Enumerable.Range(1, parts.Count - 1)
-            .All(i => results[i].BaseOffset == results[i - 1].BaseOffset + parts[i - 1].Records.Count);
-        return areAdjacent ? results[0] : results[0] with { BaseOffset = -1 };
     }
 
     private async Task SendWhenKnownAsync(Task transaction)
@@ -303,47 +249,32 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
             Rewind();
             _batches.RemoveAt(0);
             (_producerId, _sequence) = (NewProducerId(), 0);
-            var error = (failure as ApiException)?.ToPartitionError();
-            if (error == KafkaError.OutOfOrderSequenceNumber && MayHaveOvertaken(batch) && NeedsRetriableError(batch))
+            if (failure is not ApiException e)
             {
-                error = KafkaError.RequestTimedOut;
+                // Its client has gone, or the exception closes the connection.
+                Complete(batch, KafkaError.RequestTimedOut);
+                batch.Response.SetException(failure);
+                return NextOldest();
             }
 
-            // An idempotent producer retries a corrupt batch too.
-            var retried = error == KafkaError.CorruptMessage && batch.IsIdempotent ? KafkaError.RequestTimedOut : error;
-            Complete(batch, error == KafkaError.DuplicateSequenceNumber ? KafkaError.None : retried ?? KafkaError.RequestTimedOut);
-            if (retried == KafkaError.RequestTimedOut)
+            var (error, behind) = QueueRules.OnFailure(e.ToPartitionError(), batch.SequencesIn(_topicId), _last, batch.Quirks);
+            Complete(batch, behind ?? error);
+            if (behind is { } retriable)
             {
-                ExpectRetry(batch);
-                _batches.ForEach(ExpectRetry);
-            }
-
-            if (retried is { } retriable && IsRetriable(retriable))
-            {
-                var behind = new ProducedPartition(partition, retriable, ErrorMessage: PreviousNotWritten);
-                _batches.ForEach(later => later.Response.SetResult(behind));
+                var retry = new ProducedPartition(partition, retriable, ErrorMessage: PreviousNotWritten);
+                _batches.ForEach(later => later.Response.SetResult(retry));
                 _batches.Clear();
             }
 
-            if (failure is ApiException e)
-            {
-                batch.Response.SetResult(
-                    new ProducedPartition(partition, error!.Value, RecordErrors: e.ToRecordErrors(), ErrorMessage: e.Message));
-            }
-            else
-            {
-                batch.Response.SetException(failure);
-            }
-
+            batch.Response.SetResult(new ProducedPartition(partition, error, RecordErrors: e.ToRecordErrors(), ErrorMessage: e.Message));
             return NextOldest();
         }
     }
 
-    // No more than a leader remembers of the producer.
     private void SendMore()
     {
         while (_pipeline is not null && _inFlight < _batches.Count && _batches[_inFlight] is { TxnId.IsCompletedSuccessfully: true } batch
-            && _inFlight < (_isProbing ? 1 : batch.IsIdempotent ? KafkaBatch.MostUnderWay : KafkaBatch.MaxInFlightOfGateway))
+            && _inFlight < QueueRules.Window(batch.IsIdempotent, _isProbing))
         {
             // A leader orders only the batches of one producer id.
             if (_inFlight > 0 && !batch.IsIdempotent && _batches[_inFlight - 1] is { IsIdempotent: false } previous
@@ -352,7 +283,8 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
                 return;
             }
 
-            var isPipelined = _inFlight > 0 || MayHaveOvertaken(batch) || batch is { HasOvertaken: true, Stamp.FirstSequence: > 0 };
+            var isPipelined = _inFlight > 0
+                || (batch.SequencesIn(_topicId) is { } sequences && QueueRules.MayHaveOvertaken(sequences, _last, batch.Quirks));
             batch.Sent = _pipeline.Send(Number(batch), isPipelined, batch.TxnId.Result, batch.Records.Bytes);
             _inFlight++;
         }
@@ -371,51 +303,9 @@ internal sealed class PartitionQueue(string topic, int partition, BatchSender se
 
     private void Complete(QueuedBatch batch, KafkaError error)
     {
-        if (batch is { IsIdempotent: true, Records: var records })
+        if (batch.SequencesIn(_topicId) is { } sequences)
         {
-            _last = new Completed(records.ProducerId, records.ProducerEpoch, records.FirstSequence, records.Count, error);
+            _last = new CompletedBatch(sequences, error);
         }
     }
-
-    private Completed? PredecessorOf(QueuedBatch batch) =>
-        _last is { } last && (last.ProducerId, last.Epoch) == (batch.Records.ProducerId, batch.Records.ProducerEpoch) ? last : null;
-
-    /// <summary>
-    /// Whether the client may still have an earlier batch to send. A partition that has forgotten the producer cannot tell, and the client
-    /// would report the overtaken batch as delivered. A client retries from its oldest batch, so a retry has overtaken nothing.
-    /// </summary>
-    private bool MayHaveOvertaken(QueuedBatch batch)
-    {
-        if (!batch.IsIdempotent || batch.Records.FirstSequence == 0)
-        {
-            return false;
-        }
-
-        if (PredecessorOf(batch) is not { } previous)
-        {
-            return batch.CanOvertake;
-        }
-
-        var distance = (batch.Records.FirstSequence - previous.FirstSequence) & int.MaxValue;
-        if (previous.Error == KafkaError.None)
-        {
-            return batch.CanOvertake && distance != previous.Count;
-        }
-
-        var isRetry = distance is 0 or > int.MaxValue / 2;
-        return !isRetry;
-    }
-
-    /// <summary>
-    /// Whether the batches before this one may have been written through another connection. Then it is the client's oldest, for which
-    /// a sequence error is fatal.
-    /// </summary>
-    private bool NeedsRetriableError(QueuedBatch batch) => PredecessorOf(batch)?.Error switch
-    {
-        null or KafkaError.None or KafkaError.NotLeaderOrFollower => true,
-        { } error => batch.CanOvertake && IsRetriable(error),
-    };
-
-    [StructLayout(LayoutKind.Auto)]
-    private readonly record struct Completed(long ProducerId, short Epoch, int FirstSequence, int Count, KafkaError Error);
 }

@@ -40,6 +40,8 @@ internal sealed class Pipeline : IDisposable
 
     public Destination Destination { get; }
 
+    public long TopicId => _partition.TopicId;
+
     public Task<ReadOnlyMemory<byte>> Send(KafkaStamp? stamp, bool isPipelined, long txnId, ReadOnlyMemory<byte> bytes)
     {
         var header = new BatchHeader(_partition.Channel, Leader.Term, stamp, isPipelined, txnId) { TopicId = _partition.TopicId };

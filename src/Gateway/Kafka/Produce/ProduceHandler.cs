@@ -111,6 +111,7 @@ internal sealed class ProduceHandler(
         {
             TxnId = batch.IsTransactional ? lookups!.TxnIdAsync(topic, partition.Index, batch) : QueuedBatch.NoTransaction,
             Lookups = batch.IsTransactional ? lookups : null,
+            HasSiblings = request.Topics is not [{ Partitions.Count: 1 }],
         };
         call.Client.ProducesWithoutIdempotence |= !queued.IsIdempotent;
         var queue = queues.Of(topic, partition.Index, factory);

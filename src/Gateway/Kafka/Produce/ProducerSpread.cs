@@ -22,7 +22,7 @@ internal sealed class ProducerSpread(Brokers brokers, TopicDirectory topics, IOp
     public bool TryRedirect(SpreadState state, PartitionQueue queue, QueuedBatch batch, KafkaCall call)
     {
         var (client, topic) = (call.Client, queue.Topic);
-        if (!batch.IsIdempotent || client.Library != ClientLibrary.Librdkafka
+        if (!batch.IsIdempotent || !client.Has(Quirks.SendsOnePartitionPerRequest)
             || brokers.Known is not { IsAutomatic: true } view || view.IsCopy(topic)
             || topics.Cached(topic)?.Partitions.Count is not { } partitions)
         {

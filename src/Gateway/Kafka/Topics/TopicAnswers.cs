@@ -47,18 +47,25 @@ internal sealed class TopicAnswers(
         }
 
         client.KnowsOneBroker = view.Role.Brokers.Count == 0;
+        var (needsPrimary, epoch) = (redirects.NamesPrimaryTo(client, request.AllowAutoTopicCreation), LeaderEpochFor(client));
         var operations = request.IncludeTopicOperations ? AllowedOperations.OfTopic : AllowedOperations.NotAsked;
         return new MetadataResponse(
             0,
             view.All,
             view.Role.KafkaClusterId,
-            view.ControllerId(client.HasWritten),
-            [.. found.Select(t => t.LedBy(p => LeaderOf(t, p), client.LeaderEpoch) with { Operations = operations })],
+            view.ControllerId(redirects.NamesPrimaryTo(client)),
+            [.. found.Select(t => t.LedBy(p => LeaderOf(t, p), epoch) with { Operations = operations })],
             request.IncludeClusterOperations ? AllowedOperations.OfCluster : AllowedOperations.NotAsked);
 
         int LeaderOf(Found topic, int partition) => view.LeaderId(
-            topic.Name!, partition, topic.Partitions, client.HasWritten || redirects.SendsReader(view, topic.Name!, partition, client));
+            topic.Name!, partition, topic.Partitions, needsPrimary || redirects.SendsReader(view, topic.Name!, partition, client));
     }
+
+    /// <summary>
+    /// The epoch cannot rise: a partition has different leaders for different connections. It need not, since no offset is reused. It is
+    /// not -1 for all, because librdkafka 2.1 to 2.6 ignores -1 for good once it has seen 0, as it has from older gateways.
+    /// </summary>
+    private static int LeaderEpochFor(KafkaClient client) => client.Has(Quirks.IgnoresEqualLeaderEpoch) ? -1 : 0;
 
     private bool MayBeAtPrimary(Found topic, BrokerView view) => topic.Name is { } name && view.IsCopy(name) && topic.Error switch
     {

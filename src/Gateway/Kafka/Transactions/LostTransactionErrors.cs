@@ -14,13 +14,13 @@ namespace Baton.Gateway.Kafka.Transactions;
 /// INVALID_TXN_STATE in Produce    shuts down      aborts, bumps its epoch   aborts, and fails once more
 /// </code>
 /// </summary>
-internal sealed class LostTransactionErrors(LostTransactionError setting, KafkaCall call)
+internal sealed class LostTransactionErrors(LostTransactionError setting, Quirks quirks)
 {
     private bool Fences => setting == LostTransactionError.Fenced
-        || (setting == LostTransactionError.Auto && (call.IsFromStreams() || call.Client.Library == ClientLibrary.Unnamed));
+        || (setting == LostTransactionError.Auto && (quirks & (Quirks.SurvivesOnlyFencing | Quirks.CannotBumpEpoch)) != Quirks.None);
 
     /// <summary>Streams also shuts down on the errors for an id that is gone, and for a batch behind its transaction's abort.</summary>
-    private bool FencesForAnyCause => Fences && call.IsFromStreams();
+    private bool FencesForAnyCause => Fences && quirks.HasFlag(Quirks.SurvivesOnlyFencing);
 
     /// <summary>The client's error where the coordinator has responded with <paramref name="error"/>.</summary>
     public KafkaError? OfRequest(KafkaError? error) => error switch
@@ -37,7 +37,7 @@ internal sealed class LostTransactionErrors(LostTransactionError setting, KafkaC
         TransactionError.UnknownProducerId when Fences => KafkaError.InvalidProducerEpoch,
         TransactionError.InvalidProducerIdMapping when Fences => KafkaError.InvalidProducerIdMapping,
         TransactionError.UnknownProducerId or TransactionError.InvalidProducerIdMapping
-            when call.Client.Library == ClientLibrary.Librdkafka => KafkaError.UnknownProducerId,
+            when quirks.HasFlag(Quirks.AbortsOnUnknownProducer) => KafkaError.UnknownProducerId,
         _ => KafkaError.InvalidTxnState,
     };
 }

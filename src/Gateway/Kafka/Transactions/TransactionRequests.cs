@@ -48,7 +48,7 @@ internal sealed class TransactionRequests(
         }
     }
 
-    public LostTransactionErrors ErrorsFor(KafkaCall call) => new(settings.Value.LostTransactionError, call);
+    public LostTransactionErrors ErrorsFor(KafkaCall call) => new(settings.Value.LostTransactionError, call.Client.Quirks);
 
     public async Task<object> HandleAsync(object request, KafkaCall call)
     {
@@ -66,7 +66,7 @@ internal sealed class TransactionRequests(
             if (request is EndTxnRequest or AddOffsetsToTxnRequest)
             {
                 var step = call.Client.NextTransactionStep();
-                if (request is AddOffsetsToTxnRequest added && call.Client.MayBeLibrdkafka)
+                if (request is AddOffsetsToTxnRequest added && call.Client.Has(Quirks.KeepsDroppedCoordinator))
                 {
                     _ = CloseIfStuckAsync(added, call.Client, step, call.Aborted);
                 }

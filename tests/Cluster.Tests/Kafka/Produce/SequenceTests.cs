@@ -1,7 +1,9 @@
 using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Gateways;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
@@ -117,6 +119,50 @@ public sealed class SequenceTests
 
             Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None], await InTurnAsync(client, 0, [50, 50]));
         });
+
+    [Fact]
+    public Task A_producer_goes_on_in_a_recreated_topic_although_the_old_one_has_acknowledged_a_later_batch() =>
+        KafkaScenario.RunAsync(["Kafka:HoldMs=100"], async s =>
+        {
+            await s.CreateTopicAsync("t");
+            using var client = await s.ConnectAsync(Librdkafka);
+            var lost = LinkTap.Batches(s.Node, async (_, node) =>
+            {
+                await node();
+                throw new ApiException(ApiErrorCode.Internal, "the response is lost");
+            });
+            Assert.Equal([KafkaError.RequestTimedOut], await InTurnAsync(client, 0, [0]));
+            lost.Remove();
+            Assert.Equal([KafkaError.None], await InTurnAsync(client, 0, [1]));
+
+            await RecreateAsync(s);
+
+            Assert.Equal([KafkaError.None, KafkaError.RequestTimedOut, KafkaError.None], await InTurnAsync(client, 0, [0, 2, 2]));
+            Assert.Equal([0, 2], await s.WrittenAsync());
+        });
+
+    [Fact]
+    public Task A_batch_does_not_start_its_producer_in_a_recreated_topic_while_the_one_before_it_may_still_be_retried() =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            await s.CreateTopicAsync("t");
+            using var broken = await s.ConnectAsync(Librdkafka);
+            await InTurnAsync(broken, 0, [0, 1]);
+            await RecreateAsync(s);
+
+            // The client has not read the last response, and retries from there.
+            Assert.Equal([KafkaError.RequestTimedOut], await InTurnAsync(broken, 0, [2]));
+            using var next = await s.ConnectAsync(Librdkafka);
+
+            Assert.Equal([KafkaError.RequestTimedOut, KafkaError.None, KafkaError.None], await InTurnAsync(next, 0, [1, 1, 2]));
+            Assert.Equal([1, 2], await s.WrittenAsync());
+        });
+
+    private static async Task RecreateAsync(KafkaScenario s)
+    {
+        await s.Cluster.Operator.InsistAsync("topics delete t --yes");
+        await s.CreateTopicAsync("t");
+    }
 
     private static byte[] Damaged(int sequence)
     {

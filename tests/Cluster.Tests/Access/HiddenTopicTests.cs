@@ -1,0 +1,87 @@
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Core.Api;
+using Baton.Core.Metadata;
+using Baton.Node.Tests.Access;
+
+namespace Baton.Cluster.Tests.Access;
+
+/// <summary>A user without rights gets the same from every HTTP route, whether or not the topic exists.</summary>
+public sealed class HiddenTopicTests
+{
+    private static readonly string[] Topics = ["layoffs", "Layoffs", "layoffs_v2"];
+    private static readonly int[] Partitions = [0, 11, 12, 999, 1_000, int.MaxValue];
+
+    [Fact]
+    public Task No_route_shows_a_topic_that_is_created_deleted_restored_under_another_name_or_created_again() =>
+        KafkaScenario.RunAsync(async s =>
+        {
+            await s.AddUserAsync("intern");
+            var whileAbsent = await ResponsesAsync(s);
+            Assert.All(whileAbsent, response => Assert.Matches(": 40[03] ", response));
+            Func<string, string>[] changes =
+            [
+                topic => $"topics create {topic} --partitions 12",
+                topic => $"topics delete {topic} --yes",
+                topic => $"topics restore {topic} --as old.{topic}",
+                topic => $"topics create {topic} --partitions 12",
+            ];
+
+            var differences = new List<string>();
+            foreach (var change in changes)
+            {
+                foreach (var topic in Topics)
+                {
+                    await s.Cluster.Operator.InsistAsync(change(topic));
+                }
+
+                differences.AddRange((await ResponsesAsync(s)).Zip(whileAbsent).Where(pair => pair.First != pair.Second)
+                    .Select(pair => $"after {change("T")}:\n  {pair.First}\n  {pair.Second}"));
+            }
+
+            Assert.True(differences.Count == 0, string.Join('\n', differences));
+        });
+
+    private static async Task<List<string>> ResponsesAsync(KafkaScenario s)
+    {
+        var responses = new List<string>();
+        foreach (var (path, body) in Topics.SelectMany(RequestsFor))
+        {
+            var response = await s.Http.ExchangeAsync<object>(
+                body is null ? HttpMethod.Get : HttpMethod.Post,
+                s.Gateway.Host,
+                path,
+                body,
+                headers => headers.Add("Authorization", TestUsers.Basic("intern", KafkaUsers.Password)));
+            responses.Add($"{path}: {response.Status} {response.Problem?.Detail} {response.Problem?.Channel}");
+        }
+
+        return responses;
+    }
+
+    private static IEnumerable<(string Path, object? Body)> RequestsFor(string topic)
+    {
+        var stored = KafkaNames.TopicOf(topic);
+        foreach (var name in new[] { topic, stored }.Distinct(StringComparer.Ordinal))
+        {
+            yield return ($"metadata/topics/{name}", null);
+            yield return ($"status/topic?name={name}", null);
+            yield return ("metadata/commands", new MetadataCommandsRequest([new DeleteTopic(name)]));
+            foreach (var partition in Partitions)
+            {
+                yield return ($"topics/{name}/partitions/{partition}/messages", null);
+                yield return ($"topics/{name}/partitions/{partition}/messages", new ProduceMessagesRequest([new([1])]));
+            }
+        }
+
+        var channels = Partitions.SelectMany(p => new[] { $"{topic}-{p}", $"{stored}-{p}", PartitionChannels.NameOf(stored, p, 2) });
+        foreach (var channel in channels.Distinct(StringComparer.Ordinal))
+        {
+            yield return ($"channels/{channel}/messages", null);
+            yield return ($"channels/{channel}/messages", new AppendRequest([new MessageBody([1])]));
+            yield return ($"channels/{channel}/checksum", null);
+            yield return ($"channels/{channel}/transactions", new BeginTransactionRequest());
+            yield return ($"channels/{channel}/import", new { });
+            yield return ("channels/offsets", new { channels = new[] { new { channel } } });
+        }
+    }
+}
