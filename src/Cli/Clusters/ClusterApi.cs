@@ -329,4 +329,8 @@ internal sealed class RefusedException(string detail) : Exception(detail)
 {
     /// <summary>The API's error code; null where the command itself refuses.</summary>
     public string? Code { get; init; }
+
+    /// <summary>The same with the name that the user has typed in place of the stored one that the command has sent.</summary>
+    public RefusedException WithName(string stored, string name) =>
+        new(Message.Replace(stored, name, StringComparison.Ordinal)) { Code = Code };
 }

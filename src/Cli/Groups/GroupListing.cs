@@ -32,8 +32,15 @@ internal static class GroupListing
     public static async Task<GroupView?> FindAsync(ClusterApi cluster, string name, CancellationToken ct)
     {
         var id = KafkaNames.GroupOf(name);
-        return await FindByIdAsync(cluster, id, ct)
-            ?? (id != name && Names.IsValidId(name) ? await FindByIdAsync(cluster, name, ct) : null);
+        try
+        {
+            return await FindByIdAsync(cluster, id, ct)
+                ?? (id != name && Names.IsValidId(name) ? await FindByIdAsync(cluster, name, ct) : null);
+        }
+        catch (RefusedException e)
+        {
+            throw e.WithName(id, name);
+        }
     }
 
     /// <summary>The refusal for a group that does not exist, with the closest name that does.</summary>

@@ -56,8 +56,7 @@ internal static class TopicChangeCommands
         catch (RefusedException e)
         {
             // The coordinator may name a topic as it is stored.
-            var detail = names.Aggregate(e.Message, (text, name) => text.Replace(KafkaNames.TopicOf(name), name, StringComparison.Ordinal));
-            throw new RefusedException(detail) { Code = e.Code };
+            throw names.Aggregate(e, (refusal, name) => refusal.WithName(KafkaNames.TopicOf(name), name));
         }
     }
 

@@ -41,8 +41,15 @@ internal sealed record TopicListing(IReadOnlyList<TopicView> Topics, TopicDefaul
             return null;
         }
 
-        return await FindStoredAsync(cluster, KafkaNames.TopicOf(name), ct)
-            ?? (KafkaNames.IsHidden(name) ? await FindStoredAsync(cluster, name, ct) : null);
+        try
+        {
+            return await FindStoredAsync(cluster, KafkaNames.TopicOf(name), ct)
+                ?? (KafkaNames.IsHidden(name) ? await FindStoredAsync(cluster, name, ct) : null);
+        }
+        catch (RefusedException e)
+        {
+            throw e.WithName(KafkaNames.TopicOf(name), name);
+        }
     }
 
     /// <summary>The topic of that stored name; null if there is none.</summary>

@@ -26,6 +26,12 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     /// <summary>What the request does, where no ACL can allow it.</summary>
     private string? ReservedAction { get; init; }
 
+    /// <summary>What the request calls the resource, if that is not its Kafka name. A denial repeats only this.</summary>
+    private string? GivenName { get; init; }
+
+    /// <summary>The request has given an internal name whose Kafka name is unknown.</summary>
+    private bool IsUnresolved { get; init; }
+
     /// <summary>A right that only the superuser has.</summary>
     /// <param name="action">Completes "the user may not".</param>
     public static RequiredRight Reserved(string action) => OnCluster(AclOperation.All) with { ReservedAction = action };
@@ -47,10 +53,9 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     public static RequiredRight OnGroup(AclOperation operation, string id, MetadataState state)
     {
         ArgumentNullException.ThrowIfNull(state);
-        return !KafkaNames.IsHidden(id) ? new RequiredRight(operation, AclResource.Group, id)
-            : state.Groups.GetValueOrDefault(id)?.Name is { } name && KafkaNames.GroupOf(name) == id
-                ? new RequiredRight(operation, AclResource.Group, name)
-            : Reserved($"use the internal name of group '{Names.Shown(id)}'");
+        var right = new RequiredRight(operation, AclResource.Group, id);
+        return !KafkaNames.IsHidden(id) ? right
+            : right.Resolved(state.Groups.GetValueOrDefault(id)?.Name is { } name && KafkaNames.GroupOf(name) == id ? name : null);
     }
 
     /// <summary>
@@ -61,7 +66,9 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     /// <param name="given">The channel as the client names it: see <see cref="PartitionChannels.Meant"/>.</param>
     /// <param name="isStandalone">The channel exists and belongs to no topic. Its name may still look like a partition's.</param>
     /// <param name="state">The metadata.</param>
-    public static RequiredRight OnChannel(AclOperation operation, string given, bool isStandalone, MetadataState state)
+    /// <param name="inPath">The name in the request's path, if <paramref name="given"/> was resolved from it.</param>
+    public static RequiredRight OnChannel(
+        AclOperation operation, string given, bool isStandalone, MetadataState state, string? inPath = null)
     {
         var channel = PartitionChannels.Meant(given);
         if (Cluster.MetadataChannel.Is(channel))
@@ -69,15 +76,18 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
             return Reserved("use the metadata channel");
         }
 
-        // A restored topic's channels may have another topic's name.
-        if (!isStandalone && state.FindPartition(channel) is ({ Restored: not null } restored, _))
+        if (isStandalone || PartitionChannels.OwnerOf(channel) is not { } owner)
         {
-            return OnTopic(operation, restored.Name, restored.Config);
+            return new RequiredRight(operation, AclResource.Topic, channel);
         }
 
-        return isStandalone || PartitionChannels.OwnerOf(channel) is not { } owner
-            ? new RequiredRight(operation, AclResource.Topic, channel)
+        // A restored topic's channels may have another topic's name.
+        var right = state.FindPartition(channel) is ({ Restored: not null } restored, _)
+            ? OnTopic(operation, restored.Name, restored.Config)
             : OnTopic(operation, PartitionChannels.KafkaTopicIn(given) ?? owner.Topic, ConfigOf(owner.Topic));
+        var typed = inPath ?? given;
+        var named = PartitionChannels.KafkaTopicIn(typed) ?? PartitionChannels.OwnerOf(PartitionChannels.Meant(typed))?.Topic;
+        return right with { GivenName = named };
 
         IReadOnlyDictionary<string, string>? ConfigOf(string topic) => state.FindRetired(channel) is var (retired, _)
             ? new Dictionary<string, string>(StringComparer.Ordinal) { [KafkaNames.Setting] = retired.KafkaName }
@@ -108,7 +118,7 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     public bool IsIn(Rights rights)
     {
         ArgumentNullException.ThrowIfNull(rights);
-        return ReservedAction is not null
+        return ReservedAction is not null || IsUnresolved
             ? rights.IsSuperuser
             : IsOnAll ? rights.AllowOnAll(Operation, Resource)
             : rights.Allow(Operation, Resource, Name) || (Operation == AclOperation.Create && rights.AllowOnCluster(Operation));
@@ -123,8 +133,8 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
             AclResource.TransactionalId when IsOnAll => "every transactional id",
             AclResource.Group when IsOnAll => "every group",
             AclResource.Topic when IsOnAll => "every topic",
-            AclResource.Group => $"group '{Names.Shown(Name)}'",
-            _ => $"topic '{Names.Shown(Name)}'",
+            AclResource.Group => $"group '{Names.Shown(GivenName ?? Name)}'",
+            _ => $"topic '{Names.Shown(GivenName ?? Name)}'",
         });
 
     private static RequiredRight OnAll(AclOperation operation, AclResource resource) =>
@@ -142,7 +152,9 @@ public sealed record RequiredRight(AclOperation Operation, AclResource Resource,
     // A name that Baton does not accept is a Kafka name already, even if it begins like an internal one.
     private static RequiredRight OnTopic(AclOperation operation, string name, IReadOnlyDictionary<string, string>? config) =>
         !KafkaNames.IsHidden(name) || !TopicNames.IsValid(name) ? new RequiredRight(operation, AclResource.Topic, name)
-        : config is not null && KafkaNames.Of(name, config) is var kafka && kafka != name
-            ? new RequiredRight(operation, AclResource.Topic, kafka)
-        : Reserved($"use the internal name of topic '{name}'");
+        : new RequiredRight(operation, AclResource.Topic, name)
+            .Resolved(config is not null && KafkaNames.Of(name, config) is var kafka && kafka != name ? kafka : null);
+
+    private RequiredRight Resolved(string? kafkaName) =>
+        kafkaName is null ? this with { IsUnresolved = true } : this with { Name = kafkaName, GivenName = Name };
 }

@@ -85,22 +85,23 @@ public static partial class ProblemAnswers
         var problem = Problem.From(answer.Error, answer.Leader) with
         {
             Status = status,
-            Detail = DetailOf(context, answer.Error.Detail),
+            Detail = DetailOf(context, answer.Error),
             FirstAvailable = answer.FirstAvailable,
             Departure = answer.Departure,
         };
         return context.Response.WriteAsJsonAsync(problem, BatonJson.Options, Problem.MediaType, context.RequestAborted);
     }
 
-    private static string DetailOf(HttpContext context, string detail)
+    private static string DetailOf(HttpContext context, ApiError error)
     {
+        var detail = error.Detail;
         if (context.Features.Get<GivenTopics>() is { } given)
         {
             detail = KafkaText.WithTopics(detail, given.Names);
         }
 
-        // Gateways recognise this error by the stored name that they have sent.
-        if (MetadataRules.SaysTopicExists(detail))
+        // Gateways recognise an existing topic's error by the stored name that they have sent. A denial must not show what exists.
+        if (MetadataRules.SaysTopicExists(detail) || error.Code == ApiErrorCode.Forbidden)
         {
             return detail;
         }

@@ -74,11 +74,11 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
             new CreateAcls([OnTopic(Alice, Write, topic), OnTopic("bob", All, Acl.Wildcard), OnTopic("bob", All, topic, deny: true)]));
         var own = KafkaNames.TopicOf(topic);
 
-        foreach (var channel in new[] { $"{topic}-0-g2", PartitionChannels.NameOf(own, 0, 2) })
+        foreach (var (channel, named) in new[] { ($"{topic}-0-g2", topic), (PartitionChannels.NameOf(own, 0, 2), own) })
         {
             await TestNode.OkAsync<AppendResponse>(AppendAsync(scene.Leader, channel));
             var problem = await ForbiddenAsync(AppendAsync(scene.Leader, channel, "bob"));
-            Assert.Equal($"user bob needs the right Write on topic '{topic}'", problem.Detail);
+            Assert.Equal($"user bob needs the right Write on topic '{named}'", problem.Detail);
         }
 
         await ForbiddenAsync(GetAsync(scene.Leader, $"channels/{PartitionChannels.NameOf(own, 0, 1)}/messages", "bob"));
@@ -144,7 +144,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
         var joined = new SetGroupMembership(id, "MyGroup", new GroupMembership(1, null, null, null, []));
         var state = MetadataState.Empty.Apply(1, DateTimeOffset.UnixEpoch, joined);
 
-        Assert.Equal(new RequiredRight(Read, AclResource.Group, "MyGroup"), RequiredRight.OnGroup(Read, id, state));
+        Assert.Equal("MyGroup", RequiredRight.OnGroup(Read, id, state).Name);
     }
 
     [Fact]

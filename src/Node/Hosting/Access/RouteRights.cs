@@ -69,8 +69,8 @@ internal static class RouteRights
         return rule(user, request);
     }
 
-    private static Rule OnChannel(AclOperation operation) =>
-        (user, request) => user.RequireOnChannelsAsync(operation, [(string)request.RouteValues["channel"]!]);
+    private static Rule OnChannel(AclOperation operation) => (user, request) =>
+        user.RequireOnChannelsAsync(operation, [(string)request.RouteValues["channel"]!], inPath: request.Path.Value!.Split('/')[2]);
 
     // A salvage read also returns deleted and expired records, for as long as their segment is stored.
     private static Task ReadMessages(UserRequest user, HttpRequest request)

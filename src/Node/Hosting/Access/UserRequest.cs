@@ -53,9 +53,9 @@ internal sealed class UserRequest(
         return state;
     }
 
-    /// <summary>Requires a right on the topic of each channel, given as the client names it.</summary>
+    /// <summary>Requires a right on the topic of each channel, given as the client names it or as resolved from its path.</summary>
     /// <exception cref="ApiException">As <see cref="RequireAsync"/>; NotFound for Read on a retired partition.</exception>
-    public async Task RequireOnChannelsAsync(AclOperation operation, IReadOnlyList<string> channels)
+    public async Task RequireOnChannelsAsync(AclOperation operation, IReadOnlyList<string> channels, string? inPath = null)
     {
         if (user.IsSuperuser)
         {
@@ -64,7 +64,7 @@ internal sealed class UserRequest(
 
         var standalone = await StandaloneAsync(channels.Select(PartitionChannels.Meant));
         var metadata = await RequireAsync(state =>
-            channels.Select(c => RequiredRight.OnChannel(operation, c, standalone.Contains(PartitionChannels.Meant(c)), state)));
+            channels.Select(c => RequiredRight.OnChannel(operation, c, standalone.Contains(PartitionChannels.Meant(c)), state, inPath)));
 
         // A retired partition keeps its leader for the salvage. The ACLs of its name are meant for the topic that has replaced it.
         if (operation == AclOperation.Read && channels.Select(PartitionChannels.Meant).FirstOrDefault(IsRetired) is { } retired)
