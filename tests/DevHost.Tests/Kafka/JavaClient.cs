@@ -1,3 +1,5 @@
+using Baton.Testing;
+
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>Apache Kafka's own client, from the jars that <c>tests/kafka-clients.sh</c> fetches.</summary>
@@ -19,9 +21,9 @@ internal static class JavaClient
         ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", Path.Combine(Folder!, "*"), Scripts.PathOf(source), .. arguments];
 }
 
-/// <summary>A fact that needs Java's client.</summary>
+/// <summary>A fact that needs Java's client. A long one is also skipped like a <see cref="LongFactAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 internal sealed class JavaFactAttribute : FactAttribute
 {
-    public JavaFactAttribute() => Skip = JavaClient.Missing;
+    public JavaFactAttribute(bool isLong = false) => Skip = isLong && !Sampled.All ? LongFactAttribute.Reason : JavaClient.Missing;
 }

@@ -52,6 +52,22 @@ public sealed partial class KafkaClusterTests
         }
     }
 
+    [LongFact]
+    public async Task Kafkajs_gets_an_error_when_it_reuses_the_sequence_of_a_written_batch_and_a_new_producer_goes_on()
+    {
+        var small = $"{_topic}.small";
+        await _admin.CreateTopicsAsync(
+            [new() { Name = _topic }, new() { Name = small, Configs = new() { ["max.message.bytes"] = "1024" } }]);
+        await using var producer = ScriptProducer.Kafkajs(Servers, "idempotent");
+        Assert.Equal(["0"], await producer.SendAsync((_topic, "first")));
+        Assert.Equal(["MESSAGE_TOO_LARGE", "MESSAGE_TOO_LARGE"], await producer.SendAsync((_topic, "written"), (small, new('x', 2_000))));
+
+        Assert.Equal(["OUT_OF_ORDER_SEQUENCE_NUMBER"], await producer.SendAsync((_topic, "reused")));
+
+        Assert.Equal(["2"], await producer.SendAsync((_topic, "replaced")));
+        Assert.Equal(["first", "written", "replaced"], Read());
+    }
+
     // The error of each of 100 records.
     private async Task<ErrorCode[]> ProduceEveryTenthWithoutKeyAsync(Action<ProducerConfig> configure)
     {

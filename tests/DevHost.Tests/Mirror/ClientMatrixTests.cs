@@ -106,7 +106,29 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         await AllWorkAsync("loss", _pair.A);
     }
 
-    private async Task StartPairAsync(int? idsOfA, int? idsOfB)
+    [JavaFact(isLong: true)]
+    public async Task Java_follows_a_promotion_to_a_secondary_that_was_attached_after_it_connected()
+    {
+        await StartPairAsync(null, null, attaches: false);
+        await using var producer = ScriptProducer.Java($"{_pair.A.Kafka}", "metadata.max.age.ms=3600000");
+        Assert.Equal(["0"], await producer.SendAsync(("java", "alone")));
+        Assert.Equal("1", await producer.CallAsync("brokers"));
+
+        await Mirroring.AttachAsync(_pair.A, _pair.B, default);
+        await MirrorClient.UntilAsync("the producer knows the secondary", async () =>
+        {
+            await producer.SendAsync(("java", "attached"));
+            return await producer.CallAsync("brokers") == "2";
+        });
+        await Mirroring.EqualAsync(_pair.A, default);
+        await LoseAsync(_pair.A, Loss.Everything);
+        await TwoClusters.AppliedAsync(_pair.B, TwoClusters.ForceUpdate(_pair.B), default);
+
+        await producer.SendAsync(("java", "promoted"));
+        Assert.EndsWith("attached promoted", await _pair.B.TextsAsync("java-0"), StringComparison.Ordinal);
+    }
+
+    private async Task StartPairAsync(int? idsOfA, int? idsOfB, bool attaches = true)
     {
         _pair = await TwoClusters.StartAsync(
             _folder,
@@ -125,7 +147,10 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
             },
             default);
         await _pair.A.RunAsync([.. Follower.Libraries.Select(l => new CreateTopic(l.Name, Follower.Partitions, 1, null))]);
-        await Mirroring.AttachAsync(_pair.A, _pair.B, default);
+        if (attaches)
+        {
+            await Mirroring.AttachAsync(_pair.A, _pair.B, default);
+        }
     }
 
     private Task StartAsync(string servers, bool hasShortTimeouts = false, string? except = null)

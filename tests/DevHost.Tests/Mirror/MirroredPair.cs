@@ -21,6 +21,8 @@ public class MirroredPair : IAsyncLifetime
 
     protected virtual Conditions Conditions => Conditions.Plain;
 
+    protected virtual bool NeedsLogin => true;
+
     public virtual async Task InitializeAsync()
     {
         var clientSecret = ClusterSecrets.Create("clients").ClientSecret;
@@ -33,7 +35,7 @@ public class MirroredPair : IAsyncLifetime
                 Channels = 1,
                 KafkaPort = 0,
                 Secrets = o.Secrets with { ClientSecret = clientSecret },
-                GatewaySettings = Settings(("Kafka__TakesAnyone", "false")),
+                GatewaySettings = Settings(("Kafka__TakesAnyone", NeedsLogin ? "false" : "true")),
                 NodeSettings = Settings(("Metadata__GroupDelayMs", "0")),
 
                 // A starved node must not count as a dead one.

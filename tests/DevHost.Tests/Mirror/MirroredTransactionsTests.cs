@@ -122,6 +122,30 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
         }
     }
 
+    [LongFact]
+    public async Task Kafkajs_is_fenced_when_a_promotion_has_lost_its_transaction_and_a_new_producer_goes_on()
+    {
+        const string Topic = "fenced";
+        await using var producer = ScriptProducer.Kafkajs(
+            $"{pair.Secondary.Kafka},{pair.Primary.Kafka}", "transactional", password: pair.Primary.Secrets.ClientSecret);
+        Assert.Equal(ScriptProducer.Ok, await producer.CallAsync("begin"));
+        Assert.Equal(["0"], await producer.SendAsync((Topic, "lost")));
+        await MirrorClient.UntilAsync("the secondary has the topic", async () =>
+            (await pair.Secondary.TopicsAsync()).Any(t => t.Name == Topic)
+            && (await pair.Secondary.MirrorAsync()).Cut?.Mode == PromotionMode.Cut);
+
+        await pair.Primary.KillEverythingAsync();
+        await pair.PromoteAsync();
+
+        Assert.Equal(["INVALID_PRODUCER_EPOCH"], await producer.SendAsync((Topic, "rejected")));
+        Assert.Equal(ScriptProducer.Ok, await producer.CallAsync("begin"));
+        await producer.SendAsync((Topic, "promoted"));
+        Assert.Equal(ScriptProducer.Ok, await producer.CallAsync("commit"));
+        await MirrorClient.UntilAsync("the commit is visible", () => Task.Run(() => Read(Topic).Any()));
+        Assert.Equal(["promoted"], Read(Topic));
+        await pair.ReattachAsync();
+    }
+
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     private T LogIn<T>(T config)
