@@ -20,20 +20,44 @@ internal static partial class ClientQuirks
 
     public static IReadOnlyList<Row> Table { get; } =
     [
-        new(Quirks.Overtakes, IsJava, $"{Kafka}/pull/23234", "TEST"),
-        new(Quirks.Overtakes, IsLibrdkafka, $"{Librdkafka}/issues/4953", "TEST"),
-        new(Quirks.ReusesSequences, IsUnnamed, $"{Kafkajs}/pull/1050", "TEST"),
-        new(Quirks.SendsOnePartitionPerRequest, IsLibrdkafka, $"{Librdkafka}/issues/1700", "TEST"),
-        new(Quirks.CannotBumpEpoch, IsUnnamed, $"{Kafkajs}/blob/v2.2.4/src/producer/eosManager/index.js", "TEST"),
-        new(Quirks.SurvivesOnlyFencing, IsStreams, $"{Kafka}/pull/15919", "TEST"),
-        new(Quirks.AbortsOnUnknownProducer, IsLibrdkafka, $"{Librdkafka}/blob/v2.14.1/src/rdkafka_request.c", "TEST"),
-        new(Quirks.KeepsDroppedCoordinator, MayBeLibrdkafka, $"{Librdkafka}/issues/5511", "TEST"),
-        new(Quirks.IgnoresEqualLeaderEpoch, IsLibrdkafka24To27, $"{Librdkafka}/pull/4901", "TEST"),
-        new(Quirks.ForgetsBootstrapServers, IsJava, $"{Kafka}/pull/13277", "TEST"),
-        new(Quirks.SharesMetadataConnection, IsLibrdkafka, "", "TEST"),
-        new(Quirks.SharesMetadataConnection, c => IsJava(c) && !HasProducerId(c), "", "TEST"),
-        new(Quirks.SharesMetadataConnection, c => IsKafkaPython(c) && !HasProducerId(c), "", "TEST"),
-        new(Quirks.AutoCreatesOnlyAsProducer, IsLibrdkafka, "", "TEST"),
+        // No test makes a real client overtake: that is a race inside it.
+        new(Quirks.Overtakes, IsJava, $"{Kafka}/pull/23234",
+            "SequenceTests.A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences", IsImitated: true),
+        new(Quirks.Overtakes, IsLibrdkafka, "https://github.com/confluentinc/confluent-kafka-go/issues/921",
+            "SequenceTests.A_client_that_can_overtake_retries_from_its_oldest_batch_before_it_may_skip_sequences", IsImitated: true),
+
+        new(Quirks.ReusesSequences, IsUnnamed, $"{Kafkajs}/blob/v2.2.4/src/producer/sendMessages.js",
+            "KafkaClusterTests.Kafkajs_gets_an_error_when_it_reuses_the_sequence_of_a_written_batch_and_a_new_producer_goes_on"),
+        new(Quirks.SendsOnePartitionPerRequest, IsLibrdkafka, $"{Librdkafka}/issues/1700",
+            "VirtualBrokerTests.Librdkafka_uses_more_connections_only_with_idempotence_and_a_certificate_for_their_host"),
+        new(Quirks.CannotBumpEpoch, IsUnnamed, $"{Kafkajs}/blob/v2.2.4/src/protocol/requests/initProducerId/index.js",
+            "MirroredTransactionsTests.Kafkajs_is_fenced_when_a_promotion_has_lost_its_transaction_and_a_new_producer_goes_on"),
+
+        // The tests have no jar of Kafka Streams.
+        new(Quirks.SurvivesOnlyFencing, IsStreams, $"{Kafka}/pull/15919",
+            "TransactionErrorTests.Streams_is_fenced_when_a_partition_has_ended_its_transaction_or_its_id_is_gone", IsImitated: true),
+
+        new(Quirks.AbortsOnUnknownProducer, IsLibrdkafka, $"{Librdkafka}/blob/v2.14.1/src/rdkafka_request.c#L4117",
+            "MirroredTransactionsTests.After_an_asynchronous_promotion_each_transfer_is_booked_once_and_no_transaction_stays_open"),
+        new(Quirks.KeepsDroppedCoordinator, MayBeLibrdkafka, $"{Librdkafka}/issues/5511",
+            "MirroredTransactionsTests.Producers_that_are_sending_offsets_when_the_primary_dies_do_not_hang"),
+
+        // The test runs such a version only if BATON_LIBRDKAFKA names one.
+        new(Quirks.IgnoresEqualLeaderEpoch, IsLibrdkafka24To27, $"{Librdkafka}/pull/4901",
+            "ClientMatrixTests.Clients_follow_a_switchover_and_return_when_the_whole_new_primary_is_lost"),
+
+        new(Quirks.ForgetsBootstrapServers, IsJava, $"{Kafka}/pull/13277",
+            "ClientMatrixTests.Java_follows_a_promotion_to_a_secondary_that_was_attached_after_it_connected"),
+        new(Quirks.SharesMetadataConnection, IsLibrdkafka, $"{Librdkafka}/blob/v2.14.1/src/rdkafka_broker.c#L1554",
+            "SecondaryClientsTests.Librdkafka_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write"),
+        new(Quirks.SharesMetadataConnection, c => IsJava(c) && !HasProducerId(c),
+            $"{Kafka}/blob/a123bc021bfd39b745028a5346b07afbd66bcce5/clients/src/main/java/org/apache/kafka/clients/NetworkClient.java",
+            "SecondaryClientsTests.Java_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write"),
+        new(Quirks.SharesMetadataConnection, c => IsKafkaPython(c) && !HasProducerId(c),
+            "https://github.com/dpkp/kafka-python/blob/2.0.2/kafka/client_async.py",
+            "SecondaryClientsTests.Kafka_python_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write"),
+        new(Quirks.AutoCreatesOnlyAsProducer, IsLibrdkafka, $"{Librdkafka}/blob/v2.14.1/src/rdkafka_conf.c#L4442",
+            "SecondaryClientsTests.A_librdkafka_producer_with_acks_0_writes_its_first_message_to_the_primary"),
     ];
 
     /// <summary>The quirks of all rows that apply.</summary>
@@ -70,5 +94,6 @@ internal static partial class ClientQuirks
     /// <param name="AppliesTo">Recognises it.</param>
     /// <param name="Source">The library's issue, or its code where the behaviour is intended.</param>
     /// <param name="Test">A test in <c>tests/DevHost.Tests</c> that runs the library.</param>
-    internal sealed record Row(Quirks Quirk, Func<ClientSoftware, bool> AppliesTo, string Source, string Test);
+    /// <param name="IsImitated">No test does. <paramref name="Test"/> is in <c>tests/Cluster.Tests</c>, and imitates the library.</param>
+    internal sealed record Row(Quirks Quirk, Func<ClientSoftware, bool> AppliesTo, string Source, string Test, bool IsImitated = false);
 }
