@@ -50,6 +50,13 @@ internal static class ClientAccess
     public static string? UserAuthorization(this HttpContext context) =>
         context.Features.Get<Identity>() == Identity.Superuser ? null : context.Request.Headers.Authorization.ToString();
 
+    /// <summary>Whether the caller has <paramref name="right"/> by the ACLs that this gateway has cached.</summary>
+    public static bool IsKnownToHave(this HttpContext context, RequiredRight right)
+    {
+        var users = context.RequestServices.GetRequiredService<UserCache>().Current;
+        return context.Features.GetRequiredFeature<Identity>().RightsIn(users) is { } rights && right.IsIn(rights);
+    }
+
     /// <summary>
     /// Returns if the caller has <paramref name="right"/>. A route that looks anything up with the gateway's own rights calls it first. A
     /// denial is confirmed with the metadata leader, so that a new ACL works at once.
@@ -57,12 +64,12 @@ internal static class ClientAccess
     /// <exception cref="ApiException">Forbidden; Unauthorized if the user was removed; Unavailable.</exception>
     public static async Task RequireAsync(this HttpContext context, RequiredRight right)
     {
-        var (identity, users) = (context.Features.GetRequiredFeature<Identity>(), context.RequestServices.GetRequiredService<UserCache>());
-        if (identity.RightsIn(users.Current) is { } known && right.IsIn(known))
+        if (context.IsKnownToHave(right))
         {
             return;
         }
 
+        var (identity, users) = (context.Features.GetRequiredFeature<Identity>(), context.RequestServices.GetRequiredService<UserCache>());
         if (!right.IsIn(identity.RightsIn(await users.ReadAsync(context.RequestAborted)) ?? throw BasicAuthenticator.Rejected()))
         {
             throw right.DeniedTo(identity.Name).ToException();

@@ -27,6 +27,11 @@ internal sealed record ForwardedRequest(HttpMethod Method, string? Channel, stri
     /// <summary>The caller's Authorization header, with a password or a token. The node gets it instead of the gateway's secret.</summary>
     public string? UserAuthorization { get; init; }
 
+    /// <summary>
+    /// Its caller may have no right to know that the channel exists. Any node checks that first, since a wait for the leader shows it.
+    /// </summary>
+    public bool NeedsRightsCheck { get; init; }
+
     /// <summary>Its response may be streamed at the client's pace, so it gets a connection of its own and not the link.</summary>
     public bool IsOfHttpClient { get; init; }
 

@@ -75,12 +75,13 @@ internal sealed class Forwarder(
         var anyNode = random.Next();
         RouteEntry? hint = null;
         PooledProducer? producer = null;
+        var isAllowed = request is not { NeedsRightsCheck: true };
         try
         {
             while (true)
             {
                 var newer = routes.Superseded;
-                var destination = routes.Find(channel ?? MetadataChannel.Name)
+                var destination = (isAllowed ? routes.Find(channel ?? MetadataChannel.Name) : null)
                     ?? (request is not null && MayBeAnswered(request) ? routes.AnyNode(anyNode++) : null);
                 if (destination is null)
                 {
@@ -136,6 +137,13 @@ internal sealed class Forwarder(
                 {
                     // Some node was asked, which knows of no such partition either: no reason to hold up those who ask it for others.
                     await UnknownAsync(unknown, hold, newer);
+                    continue;
+                }
+
+                if (!isAllowed && setback.Reason == RetryReason.NotLeader)
+                {
+                    // A node says that only to a caller who has the rights.
+                    isAllowed = true;
                     continue;
                 }
 

@@ -1,3 +1,5 @@
+using Baton.Core.Metadata;
+using Baton.Core.Users;
 using Baton.Gateway.Access;
 using Baton.Gateway.Forwarding;
 using Baton.Gateway.Settings;
@@ -16,7 +18,13 @@ internal sealed class ClientForwarder(Forwarder forwarder, IOptions<GatewaySetti
         try
         {
             // Set here, so that no route can send a user's request with the gateway's secret.
-            var ofCaller = request with { UserAuthorization = context.UserAuthorization(), IsOfHttpClient = true };
+            var user = context.UserAuthorization();
+            var ofCaller = request with
+            {
+                UserAuthorization = user,
+                IsOfHttpClient = true,
+                NeedsRightsCheck = user is not null && request.Channel is { } channel && !context.IsKnownToHave(RightToSee(channel)),
+            };
             using var answer = await (paths?.AnswerAsync(ofCaller, hold, aborted) ?? forwarder.AnswerAsync(ofCaller, hold, aborted));
             await answer.PassOnAsync(context.Response, aborted);
         }
@@ -25,4 +33,8 @@ internal sealed class ClientForwarder(Forwarder forwarder, IOptions<GatewaySetti
             await request.Body.ReleasedAsync();
         }
     }
+
+    // Without the metadata an internal name is not resolved, so a node checks it.
+    private static RequiredRight RightToSee(string channel) =>
+        RequiredRight.OnChannel(AclOperation.Describe, channel, isStandalone: false, MetadataState.Empty);
 }

@@ -1,6 +1,11 @@
+using System.Net.Http.Headers;
+using Baton.Cluster.Tests.Kafka;
+using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
+using Baton.Core.Cluster;
 using Baton.Core.Metadata;
+using Baton.Core.Users;
 using Baton.Node.Tests.Access;
 
 namespace Baton.Cluster.Tests.Access;
@@ -41,17 +46,51 @@ public sealed class HiddenTopicTests
             Assert.True(differences.Count == 0, string.Join('\n', differences));
         });
 
+    [Fact]
+    public Task No_route_shows_a_topic_whose_leader_is_dead() => KafkaScenario.RunAsync(
+        KafkaScenario.Smallest with { Nodes = 2, Settings = ["Placement:AutoRebalance=false"] },
+        async s =>
+        {
+            await s.AddUserAsync("intern");
+            var whileAbsent = await ResponsesAsync(s);
+            var dying = s.Cluster.A.OtherThan(await s.Http.LeaderAsync(MetadataChannel.Name));
+            foreach (var topic in Topics)
+            {
+                await s.Cluster.Operator.InsistAsync($"topics create {topic}");
+                await s.LeadAsync(PartitionChannels.NameOf(KafkaNames.TopicOf(topic), 0, 1), dying);
+            }
+
+            s.Cluster.A.ControlPlane.KillForNow();
+            dying.KillForNow();
+
+            Assert.Equal(whileAbsent, await ResponsesAsync(s));
+        });
+
+    [Fact]
+    public Task A_user_with_rights_reaches_the_leader_by_a_name_that_only_a_node_can_check() =>
+        KafkaScenario.RunAsync(KafkaScenario.Smallest with { Nodes = 3 }, async s =>
+        {
+            await s.AddUserAsync("intern", KafkaUsers.OnTopic("intern", AclOperation.Write, "Layoffs"));
+            await s.Cluster.Operator.InsistAsync("topics create Layoffs");
+            var path = $"channels/{PartitionChannels.NameOf(KafkaNames.TopicOf("Layoffs"), 0, 1)}/messages";
+
+            for (var lsn = 1; lsn <= 10; lsn++)
+            {
+                var response = await s.Http.ExchangeAsync<AppendResponse>(
+                    HttpMethod.Post, s.Gateway.Host, path, new AppendRequest([new MessageBody([1])]), LogIn);
+                Assert.Equal(lsn, response.Value.LastLsn);
+            }
+        });
+
+    private static void LogIn(HttpRequestHeaders headers) => headers.Add("Authorization", TestUsers.Basic("intern", KafkaUsers.Password));
+
     private static async Task<List<string>> ResponsesAsync(KafkaScenario s)
     {
         var responses = new List<string>();
         foreach (var (path, body) in Topics.SelectMany(RequestsFor))
         {
             var response = await s.Http.ExchangeAsync<object>(
-                body is null ? HttpMethod.Get : HttpMethod.Post,
-                s.Gateway.Host,
-                path,
-                body,
-                headers => headers.Add("Authorization", TestUsers.Basic("intern", KafkaUsers.Password)));
+                body is null ? HttpMethod.Get : HttpMethod.Post, s.Gateway.Host, path, body, LogIn);
             responses.Add($"{path}: {response.Status} {response.Problem?.Detail} {response.Problem?.Channel}");
         }
 
