@@ -60,7 +60,11 @@ internal sealed class CreatePartitionsHandler(
                     limits.Rejected(Caps.PartitionsPerTopic, $"topic {asked.Name} cannot grow to {asked.Count} partitions");
                 }
 
-                await (asked.Count == topic.Partitions.Count ? secondaries.ConfirmAsync(held, end) : Task.CompletedTask);
+                if (asked.Count == topic.Partitions.Count)
+                {
+                    await secondaries.ConfirmAsync(held, end);
+                }
+
                 var problem = CheckCount(asked.Count, topic) ?? await CheckAssignmentsAsync(asked, topic, end);
                 isWriting = problem is null && !request.ValidateOnly;
                 return isWriting ? await GrowAsync(new GrowTopic(topic.Name, asked.Count), held, end) : problem ?? AdminResult.Ok;

@@ -17,9 +17,13 @@ internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirecto
         async Task<AdminResult> DeleteAsync(TopicToDelete topic, Catalogue held, CancellationToken end)
         {
             var view = topic.Name is null ? await FindAsync(topic.TopicId, held, end) : (await held.FindAsync(topic.Name, end))?.View;
-            await (view is null ? secondaries.ConfirmAsync(held, end) : Task.CompletedTask);
-            return view is null ? Unknown(topic)
-                : names.Contains(KafkaNames.Of(view)) && ids.Contains(IdOf(view)) ? AdminResult.Duplicate
+            if (view is null)
+            {
+                await secondaries.ConfirmAsync(held, end);
+                return Unknown(topic);
+            }
+
+            return names.Contains(KafkaNames.Of(view)) && ids.Contains(IdOf(view)) ? AdminResult.Duplicate
                 : await WriteAsync(view, held, end) ? AdminResult.Ok with { Topic = view }
                 : Unknown(topic);
         }

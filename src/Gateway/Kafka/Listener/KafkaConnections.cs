@@ -161,7 +161,8 @@ internal sealed partial class KafkaConnections(
         }
     }
 
-    private async Task<KafkaCall> AnswerAsync(RequestBuffer request, KafkaClient client, ConnectionRequests requests, CancellationToken gone)
+    private async Task<KafkaCall> AnswerAsync(
+        RequestBuffer request, KafkaClient client, ConnectionRequests requests, CancellationToken gone)
     {
         KafkaCall? call = null;
         try
