@@ -4333,6 +4333,8 @@ components:
         brokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
         topics: {$ref: '#/components/schemas/TopicFilter'}
         isSuperseded: {type: boolean}
+        isReadOnlyCopy: {type: boolean}
+        lostBrokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
         isAttaching: {type: boolean, description: The node cannot yet tell the broker ids or the primary.}
         epoch: {type: integer, format: int64}
         lineage: {type: string, format: uuid}

@@ -166,6 +166,15 @@ public sealed record MirrorRoleView(
     /// <summary>The primary was promoted in this cluster's place, so reads here would show a tail that the primary lacks.</summary>
     public bool IsSuperseded { get; init; }
 
+    /// <summary>The primary has detached this cluster as read-only, so its copies no longer change. Nodes up to 0.5.0 do not say.</summary>
+    public bool IsReadOnlyCopy { get; init; }
+
+    /// <summary>
+    /// The clusters that <see cref="Brokers"/> leaves out because they are probably down: the primary that this one has replaced, or a
+    /// secondary that the witness lets it do without. Nodes up to 0.5.0 send none.
+    /// </summary>
+    public IReadOnlyList<MirrorBroker>? LostBrokers { get; init; }
+
     /// <summary>
     /// The broker ids or the primary may be wrong, so no client is told them. A new secondary has no metadata from its primary yet. A node
     /// that has started or resumed has not loaded the metadata, or cannot yet tell whether its cluster was replaced.

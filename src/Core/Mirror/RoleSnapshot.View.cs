@@ -21,20 +21,18 @@ public readonly partial record struct RoleSnapshot
         }
 
         var (state, promoted) = (Metadata.Mirror, SupersededBy);
-        var brokers = from peer in AdvertisedPeers(mirror, isSuperseded: promoted is not null)
-                      let id = state?.BrokerIdOf(peer.ClusterId)
-                      let address = KafkaAddress.Parse(peer.Kafka)
-                      where id is not null && address is not null
-                      select new MirrorBroker(peer.ClusterId, id.Value, address);
+        var advertised = AdvertisedPeers(mirror, isSuperseded: promoted is not null);
         return new MirrorRoleView(
             ClusterId,
             state?.KafkaClusterId ?? ClusterId,
             state?.BrokerIdOf(ClusterId) ?? 1,
             promoted ?? mirror.Source ?? mirror.ReadOnlyCopyOf?.ClusterId ?? ClusterId,
-            [.. brokers])
+            [.. BrokersOf(advertised, state)])
         {
             Topics = mirror.Topics,
             IsSuperseded = promoted is not null,
+            IsReadOnlyCopy = mirror.ReadOnlyCopyOf is not null,
+            LostBrokers = [.. BrokersOf(mirror.Candidates.Except(advertised), state)],
             IsAttaching = !KnowsPrimary(mirror, promoted, uptime),
             PromotedFrom = mirror.PromotedFrom,
             PromotionBroadcastId = mirror.PromotionBroadcastId,
@@ -44,6 +42,13 @@ public readonly partial record struct RoleSnapshot
             IsPaced = isPaced,
         };
     }
+
+    private static IEnumerable<MirrorBroker> BrokersOf(IEnumerable<MirrorPeer> peers, MirrorState? state) =>
+        from peer in peers
+        let id = state?.BrokerIdOf(peer.ClusterId)
+        let address = KafkaAddress.Parse(peer.Kafka)
+        where id is not null && address is not null
+        select new MirrorBroker(peer.ClusterId, id.Value, address);
 
     private static IReadOnlyList<MirrorPeer> AdvertisedPeers(MirrorStanding mirror, bool isSuperseded)
     {

@@ -54,6 +54,7 @@ internal static class RoleSituations
         "awaiting its successor" => Of(Following, Own),
         "promoted but not yet recorded" => Primary with { Check = new PromotionCheck(Version, Claim) },
         "witness lost" => Of(Witnessed(WitnessPhase.Replaced), Own),
+        "promoted" => Of(Detached with { PromotedFrom = "b", FormerPrimary = B }, Own),
         "promoted one replaced in turn" =>
             Of(Detached with { PromotedFrom = "b", FormerPrimary = B }, Own) with { Check = new PromotionCheck(Version, Claim) },
         "claim under an old configuration" => Primary with { Check = new PromotionCheck(Version - 1, Claim) },

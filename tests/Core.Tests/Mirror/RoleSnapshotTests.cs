@@ -169,6 +169,20 @@ public sealed class RoleSnapshotTests
     }
 
     [Theory]
+    [InlineData("primary", "", false)]
+    [InlineData("primary alone", "b", false)]
+    [InlineData("promoted", "b", false)]
+    [InlineData("promoted one replaced in turn", "", false)]
+    [InlineData("secondary", "", false)]
+    [InlineData("read-only", "", true)]
+    public void Gateways_are_told_of_lost_brokers_and_of_a_read_only_copy(string situation, string lost, bool isReadOnly)
+    {
+        var view = Named(situation).View(Uptime, servesConsumerProtocol: true, isPaced: false);
+
+        Assert.Equal((lost, isReadOnly), (string.Join(',', view.LostBrokers!.Select(b => b.ClusterId)), view.IsReadOnlyCopy));
+    }
+
+    [Theory]
     [InlineData("primary without metadata")]
     [InlineData("new secondary")]
     [InlineData("claim with metadata behind")]
