@@ -231,7 +231,8 @@ public sealed partial class GroupCoordination(string groupId, GroupLimits limits
             return isCurrent ? GroupError.None : GroupError.IllegalGeneration;
         }
 
-        if (FindInstance(instanceId) is not { } holder || (member is null && MayHaveReplaced(holder, generation)))
+        // librdkafka forgets its id when its session times out, and sends heartbeats until it joins again. Nobody has replaced it.
+        if (memberId.Length == 0 || FindInstance(instanceId) is not { } holder || (member is null && MayHaveReplaced(holder, generation)))
         {
             return GroupError.UnknownMember;
         }

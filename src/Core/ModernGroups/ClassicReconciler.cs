@@ -147,7 +147,9 @@ public sealed class ClassicReconciler(Reconciler rules, TopicCatalog catalog)
             return member.Classic is null ? GroupError.UnknownMember : GroupError.None;
         }
 
-        return instanceId is null || group.FindInstance(instanceId) is null ? GroupError.UnknownMember : GroupError.FencedInstanceId;
+        // A member that has forgotten its id was not replaced, and joins again.
+        var isReplaced = memberId.Length > 0 && instanceId is not null && group.FindInstance(instanceId) is not null;
+        return isReplaced ? GroupError.FencedInstanceId : GroupError.UnknownMember;
     }
 
     private static GroupError CheckMember(ModernGroup group, string memberId, string? instanceId, int generation) =>

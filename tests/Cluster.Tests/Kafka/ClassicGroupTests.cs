@@ -37,6 +37,29 @@ public sealed class ClassicGroupTests
     });
 
     [Fact]
+    public Task A_static_member_that_has_forgotten_its_id_is_not_fenced_and_joins_again() => KafkaScenario.RunAsync(async s =>
+    {
+        await s.CreateTopicAsync("t");
+        var first = await FormAsync(s.Client);
+        var heartbeat = new HeartbeatRequest(Group, first.Generation, "", "pod");
+        object[] requests =
+        [
+            heartbeat,
+            new SyncGroupRequest(Group, first.Generation, "", "pod", null, null, []),
+            Commit(1) with { Generation = first.Generation, InstanceId = "pod" },
+        ];
+
+        foreach (var request in requests)
+        {
+            Assert.Equal([KafkaError.UnknownMemberId], await s.Client.ErrorsAsync(request));
+        }
+
+        var back = await s.Client.CallAsync<JoinGroupResponse>(Join);
+        Assert.Empty(await s.Client.ErrorsAsync(heartbeat with { MemberId = back.MemberId }));
+        Assert.Equal([KafkaError.FencedInstanceId], await s.Client.ErrorsAsync(heartbeat with { MemberId = first.MemberId }));
+    });
+
+    [Fact]
     public Task A_lost_response_leaves_no_member_id_that_a_rebalance_waits_for() => KafkaScenario.RunAsync(async s =>
     {
         var leader = await FormAsync(s.Client);

@@ -94,6 +94,7 @@ public sealed class GroupConversionTests
         Assert.Equal([0, 1, 3], JoinModern("m", "pod0").Assignment![0].Partitions);
         Assert.Equal(GroupError.FencedInstanceId, Heartbeat("a", Generation, "pod0"));
         Assert.Equal(GroupError.None, Heartbeat("b", Generation, "pod1"));
+        Assert.Equal(GroupError.UnknownMember, Heartbeat("", Generation, "pod1"));
         Assert.Equal([2], JoinModern("n", "pod1").Assignment![0].Partitions);
 
         var first = Join("", "pod0", newId: "c");
