@@ -14,7 +14,9 @@ internal sealed class Invoicing(Clients clients)
     /// <exception cref="KafkaException">A fatal error or a timeout. The next run continues from the last commit.</exception>
     public void RunToEnd()
     {
-        using var producer = clients.Producer(new() { TransactionalId = InstanceId });
+        // With the default strategy, librdkafka can hang in SendOffsetsToTransaction after it has lost all connections.
+        using var producer = clients.Producer(
+            new() { TransactionalId = InstanceId, MetadataRecoveryStrategy = MetadataRecoveryStrategy.None });
 
         // Fences a previous run, and aborts the transaction that it left open.
         producer.InitTransactions(Shop.Timeout);

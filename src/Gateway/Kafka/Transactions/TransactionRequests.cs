@@ -55,9 +55,9 @@ internal sealed class TransactionRequests(
         var (api, (path, id, fencedSince), began) = (KafkaApi.Find(call.Header.ApiKey)!, RouteOf(request), time.GetTimestamp());
         try
         {
-            var version = id is null ? null : (await LookUpAsync(new(id), call.Aborted)).Version.ToString(CultureInfo.InvariantCulture);
+            long? version = id is null ? null : (await LookUpAsync(new(id), call.Aborted)).Version;
             var body = new RepeatableBody(MessageCodec.WriteBody(api, request), "application/octet-stream");
-            var query = version is null ? QueryString.Empty : QueryString.Create("version", version);
+            var query = version is { } seen ? QueryString.Create("version", seen.ToString(CultureInfo.InvariantCulture)) : default;
             var forwarded = new ForwardedRequest(HttpMethod.Post, null, $"/transactions/{path}", query, body) { Slack = Slack };
             var left = Hold - time.GetElapsedTime(began);
             using var answer = await forwarder.AnswerAsync(forwarded, left > LastTry ? left : LastTry, call.Aborted);
@@ -68,7 +68,7 @@ internal sealed class TransactionRequests(
                 var step = call.Client.NextTransactionStep();
                 if (request is AddOffsetsToTxnRequest added && call.Client.Has(Quirks.KeepsDroppedCoordinator))
                 {
-                    _ = CloseIfStuckAsync(added, call.Client, step, call.Aborted);
+                    _ = CloseIfStuckAsync(added, version!.Value, call.Client, step, call.Aborted);
                 }
             }
 
@@ -97,15 +97,14 @@ internal sealed class TransactionRequests(
     // librdkafka drops a broker that has left the list, and all of them when it has no connection left, but keeps it as the group's
     // coordinator. It then hangs before TxnOffsetCommit until any of its connections changes state:
     // https://github.com/confluentinc/librdkafka/issues/5511. The second check spares a commit that a failover has delayed.
-    private async Task CloseIfStuckAsync(AddOffsetsToTxnRequest added, KafkaClient client, long step, CancellationToken gone)
+    private async Task CloseIfStuckAsync(AddOffsetsToTxnRequest added, long version, KafkaClient client, long step, CancellationToken gone)
     {
-        var lookup = new TransactionLookup(added.TransactionalId, added.ProducerId, added.ProducerEpoch, Partitions: []);
         try
         {
             for (var check = 0; check < 2; check++)
             {
                 await Task.Delay(FindCoordinatorHandler.LookupInterval, time, gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                if (gone.IsCancellationRequested || client.TransactionStep != step || (await LookUpAsync(lookup, gone)).HasOffsets)
+                if (gone.IsCancellationRequested || client.TransactionStep != step || await HasNewOffsetsAsync(added, version, gone))
                 {
                     return;
                 }
@@ -118,6 +117,12 @@ internal sealed class TransactionRequests(
 
         connections.CloseWhere(c => c == client && c.TransactionStep == step);
     }
+
+    // TxnOffsetCommit comes on another connection, maybe to another gateway. It raises the producer's version if it changes an offset.
+    // So does the beginning of a transaction, which has no offsets yet.
+    private async Task<bool> HasNewOffsetsAsync(AddOffsetsToTxnRequest added, long version, CancellationToken ct) =>
+        (await LookUpAsync(new(added.TransactionalId), ct)).Version != version
+        && (await LookUpAsync(new(added.TransactionalId, added.ProducerId, added.ProducerEpoch, Partitions: []), ct)).HasOffsets;
 
     /// <summary>Its route, its transactional id, and the first version that knows PRODUCER_FENCED.</summary>
     private static (string? Path, string? TransactionalId, short FencedSince) RouteOf(object request) => request switch

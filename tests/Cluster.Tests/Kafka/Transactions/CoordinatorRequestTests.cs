@@ -66,24 +66,28 @@ public sealed class CoordinatorRequestTests
         }
     });
 
-    [Fact]
-    public Task A_librdkafka_connection_that_stalls_behind_AddOffsetsToTxn_is_closed_only_if_its_offsets_have_not_arrived() =>
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public Task A_librdkafka_connection_that_stalls_behind_AddOffsetsToTxn_is_closed_only_if_no_new_offsets_arrive(bool commits) =>
         KafkaScenario.RunAsync(async s =>
         {
             await s.CreateTopicAsync("t");
             using var client = await s.ConnectAsync(new() { Software = "librdkafka" });
             var app = await InitAsync(client);
-            await SucceedAsync(client, app.AddOffsets);
-            await SucceedAsync(s.Client, app.CommitOffset(1));
-            var lookups = Tap.Watch(s.Node, Lookups);
-            await s.Cluster.AdvanceAsync(FindCoordinatorHandler.LookupInterval * 3);
-            Assert.Equal((1, false), (lookups.Count, client.IsClosed));
+            foreach (var offset in (long[])[1, 2])
+            {
+                await SucceedAsync(client, app.AddOffsets);
+                await SucceedAsync(s.Client, app.CommitOffset(offset));
+                await s.Cluster.AdvanceAsync(FindCoordinatorHandler.LookupInterval * 3);
+                Assert.False(client.IsClosed);
+            }
 
-            await SucceedAsync(client, app.Commit, app.AddOffsets);
-            lookups.Requests.Clear();
+            await SucceedAsync(client, commits ? [app.Commit, app.AddOffsets] : [app.AddOffsets]);
+            var began = s.Cluster.Now;
 
             await s.Cluster.UntilAsync("the connection is closed", () => client.IsClosed);
-            Assert.Equal(2, lookups.Count);
+            Assert.InRange((s.Cluster.Now - began) / FindCoordinatorHandler.LookupInterval, 1.5, 3);
         });
 
     [Fact]
