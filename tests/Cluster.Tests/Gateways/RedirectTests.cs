@@ -91,6 +91,8 @@ public sealed class RedirectTests
             await superseding;
 
             Assert.Equal(KafkaError.NotLeaderOrFollower, await held);
+            var grow = new CreatePartitionsRequest([new("new", 2, null)], 10_000, false);
+            Assert.Equal([KafkaError.NotController], await client.ErrorsAsync(grow));
             await Assert.ThrowsAsync<IOException>(() => client.MetadataAsync("new"));
         });
 

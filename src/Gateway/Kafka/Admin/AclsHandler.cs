@@ -65,7 +65,10 @@ internal sealed class AclsHandler(Catalogue catalogue, UserCache users, Secondar
         {
             left = [.. (await users.ReadAsync(ct)).Acls];
             var matchesAny = request.Filters.Any(f => Matcher(f, version) is { } matcher && left.Any(matcher));
-            await (matchesAny ? Task.CompletedTask : secondaries.ConfirmAsync(catalogue, ct));
+            if (!matchesAny)
+            {
+                await secondaries.ConfirmAsync(catalogue, topic: null, ct);
+            }
         }
         catch (ApiException e)
         {

@@ -109,6 +109,7 @@ internal sealed class AlterConfigsHandler(
 
     private async Task<AdminResult> AlterTopicAsync(Resource resource, bool validateOnly, CancellationToken ct)
     {
+        await brokers.CheckNotFrozenAsync(resource.Name, ct);
         if (await catalogue.FindAsync(resource.Name, ct) is not var (topic, defaults))
         {
             return AdminResult.UnknownTopic(resource.Name);
@@ -132,7 +133,7 @@ internal sealed class AlterConfigsHandler(
         }
         else if (!validateOnly)
         {
-            await secondaries.ConfirmAsync(catalogue, ct);
+            await secondaries.ConfirmAsync(catalogue, resource.Name, ct);
         }
 
         return AdminResult.Ok;

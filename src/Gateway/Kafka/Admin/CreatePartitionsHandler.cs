@@ -50,6 +50,7 @@ internal sealed class CreatePartitionsHandler(
             request.TimeoutMs,
             async (held, end) =>
             {
+                await brokers.CheckNotFrozenAsync(asked.Name, end);
                 if (await held.FindAsync(asked.Name, end) is not { View: var topic })
                 {
                     return AdminResult.UnknownTopic(asked.Name);
@@ -62,7 +63,7 @@ internal sealed class CreatePartitionsHandler(
 
                 if (asked.Count == topic.Partitions.Count)
                 {
-                    await secondaries.ConfirmAsync(held, end);
+                    await secondaries.ConfirmAsync(held, asked.Name, end);
                 }
 
                 var problem = CheckCount(asked.Count, topic) ?? await CheckAssignmentsAsync(asked, topic, end);

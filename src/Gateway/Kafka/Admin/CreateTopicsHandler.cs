@@ -151,7 +151,7 @@ internal sealed class CreateTopicsHandler(
             {
                 if (await held.FindAsync(topic.Name, end) is not null)
                 {
-                    await secondaries.ConfirmAsync(held, end);
+                    await secondaries.ConfirmAsync(held, topic.Name, end);
                     return Exists(topic.Name);
                 }
 

@@ -19,7 +19,7 @@ internal sealed class DeleteTopicsHandler(TopicChangeRunner runner, TopicDirecto
             var view = topic.Name is null ? await FindAsync(topic.TopicId, held, end) : (await held.FindAsync(topic.Name, end))?.View;
             if (view is null)
             {
-                await secondaries.ConfirmAsync(held, end);
+                await secondaries.ConfirmAsync(held, topic.Name, end);
                 return Unknown(topic);
             }
 

@@ -45,7 +45,13 @@ internal sealed class DescribeConfigsHandler(Catalogue catalogue, Brokers broker
                     ? ConfigDescriptions.OfTopic(topic.View.Config, topic.Defaults)
                     : null,
             };
-            return configs is null ? Failed(asked, AdminResult.UnknownTopic(asked.Name)) : Found(asked, request, configs);
+            if (configs is null)
+            {
+                await brokers.CheckNotFrozenAsync(asked.Name, ct);
+                return Failed(asked, AdminResult.UnknownTopic(asked.Name));
+            }
+
+            return Found(asked, request, configs);
         }
         catch (ApiException e)
         {

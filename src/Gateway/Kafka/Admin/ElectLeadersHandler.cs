@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -6,7 +7,7 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Admin;
 
 /// <summary>ElectLeaders. The broker that leads a partition is always its preferred leader, so no election is needed.</summary>
-internal sealed class ElectLeadersHandler(TopicDirectory topics)
+internal sealed class ElectLeadersHandler(TopicDirectory topics, Brokers brokers)
 {
     public async Task<ElectLeadersResponse> HandleAsync(ElectLeadersRequest request, CancellationToken ct)
     {
@@ -16,6 +17,7 @@ internal sealed class ElectLeadersHandler(TopicDirectory topics)
             Func<int, KafkaError> errorOf;
             try
             {
+                await brokers.CheckNotFrozenAsync(asked.Name, ct);
                 var topic = await topics.LookUpAsync(asked.Name, ct);
                 errorOf = p => topic?.Find(p) is null ? KafkaError.UnknownTopicOrPartition : KafkaError.ElectionNotNeeded;
             }

@@ -85,7 +85,7 @@ internal sealed class GroupConfigs(Catalogue catalogue, SecondaryConfirmation se
         }
         else
         {
-            await secondaries.ConfirmAsync(catalogue, ct);
+            await secondaries.ConfirmAsync(catalogue, topic: null, ct);
         }
 
         return AdminResult.Ok;

@@ -15,8 +15,11 @@ internal sealed class SecondaryConfirmation(Brokers brokers, TimeProvider time)
     /// Under RPO 0, waits until the secondaries have the present metadata. A request that finds nothing to change calls it: it may be the
     /// retry of one that timed out, and its client takes the response for a success.
     /// </summary>
-    /// <exception cref="ApiException">No response in time; or this cluster was replaced, and may have changes that are lost.</exception>
-    public async Task ConfirmAsync(Catalogue catalogue, CancellationToken ct)
+    /// <param name="catalogue">Makes the calls.</param>
+    /// <param name="topic">The topic that the request names, if any.</param>
+    /// <param name="ct">Ends the wait.</param>
+    /// <exception cref="ApiException">No response in time; or this cluster was replaced or is read-only, and names the primary.</exception>
+    public async Task ConfirmAsync(Catalogue catalogue, string? topic, CancellationToken ct)
     {
         var (began, before) = (time.GetTimestamp(), brokers.Known);
         var page = await catalogue.EmptyPageAsync(ct);
@@ -28,7 +31,8 @@ internal sealed class SecondaryConfirmation(Brokers brokers, TimeProvider time)
         }
 
         var now = await brokers.ReadAsync(ct);
-        if (!now.IsPrimary && (now.Role.IsSuperseded || before is { IsPrimary: true } or { Role.IsSuperseded: true }))
+        var isReplaced = !now.IsPrimary && (now.Role.IsSuperseded || before is { IsPrimary: true } or { Role.IsSuperseded: true });
+        if (isReplaced || now.IsFrozen(topic))
         {
             throw MirrorAccess.ToPrimary(now.Role.Primary, "is the primary").ToException();
         }

@@ -47,6 +47,13 @@ internal sealed partial class GroupRequests(
     {
         request = InHighestVersion(request, call.Header.Version);
         LogReasons(request);
+
+        // Its nodes would serve the offsets and members from before the detach.
+        if (brokers.Known is { Role.IsReadOnlyCopy: true } && !(await brokers.ReadAsync(call.Aborted)).IsPrimary)
+        {
+            return InVersion(call.Header.Version, Failed(request, KafkaError.NotCoordinator));
+        }
+
         var (api, query) = (KafkaApi.Find(call.Header.ApiKey)!, QueryOf(request, call));
         if (await NeedsLatestBodyAsync(request, call.Aborted))
         {

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Topics;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Kafka.Produce;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
@@ -9,7 +10,7 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Messages;
 
 /// <summary>Moves the beginnings of partitions on, for admin clients and for stream processors that clear what they have read.</summary>
-internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets, LeaderCalls leaders, WriteProbes probes)
+internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets, LeaderCalls leaders, WriteProbes probes, Brokers brokers)
 {
     /// <summary>The offset that stands for a partition's end.</summary>
     private const long End = -1;
@@ -72,6 +73,7 @@ internal sealed class RecordDeletions(TopicDirectory topics, OffsetLists offsets
 
         try
         {
+            await brokers.CheckNotFrozenAsync(topic, ct);
             if (await lookup is not { } known || known.Find(asked.Index) is not { Channel: var channel })
             {
                 return Refused(KafkaError.UnknownTopicOrPartition);

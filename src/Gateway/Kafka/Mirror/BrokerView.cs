@@ -31,6 +31,10 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>Whether another broker accepts the writes to <paramref name="topic"/>.</summary>
     public bool IsCopy(string topic) => !IsPrimary && Role.Topics?.Matches(topic) == true;
 
+    /// <summary>Whether the primary's changes of <paramref name="topic"/> no longer arrive here. Null stands for any metadata.</summary>
+    public bool IsFrozen(string? topic = null) =>
+        (Role.IsSuperseded || Role.IsReadOnlyCopy) && (topic is null ? !IsPrimary : IsCopy(topic));
+
     /// <summary>The broker that changes topics.</summary>
     public int ControllerId(bool needsPrimary) => needsPrimary || Role.IsSuperseded ? Primary.NodeId : Self.NodeId;
 

@@ -16,7 +16,7 @@ internal sealed class Redirects(
     Brokers brokers, ClusterWatch watch, RouteTable routes, TopicDirectory topics, IOptions<KafkaSettings> settings, TimeProvider time)
 {
     /// <summary>Whether this cluster may lack topics that the primary has had for seconds.</summary>
-    public bool HasStaleMetadata(BrokerView view) => !view.IsPrimary && (view.Role.IsSuperseded || IsUnwell(MetadataChannel.Name));
+    public bool HasStaleMetadata(BrokerView view) => view.IsFrozen() || (!view.IsPrimary && IsUnwell(MetadataChannel.Name));
 
     /// <summary>
     /// Whether a secondary's Metadata names the primary as the leader and the controller. A connection does not show what its client does
@@ -34,7 +34,8 @@ internal sealed class Redirects(
     /// <summary>Whether <paramref name="client"/> is to read the partition at the primary.</summary>
     public bool SendsReader(BrokerView view, string topic, int partition, KafkaClient client) =>
         view.IsCopy(topic)
-        && (view.Role.IsSuperseded || (settings.Value.RedirectsReaders && (IsUnwell(topic, partition) || IsHeldBack(client))));
+        && (view.Role.IsSuperseded
+            || (settings.Value.RedirectsReaders && (view.Role.IsReadOnlyCopy || IsUnwell(topic, partition) || IsHeldBack(client))));
 
     /// <summary>Whether the topic is written at another cluster, as last heard. It costs a primary no call and no lock.</summary>
     public bool IsCopy(string topic) => brokers.Known?.IsCopy(topic) == true;
@@ -43,7 +44,7 @@ internal sealed class Redirects(
     /// <exception cref="ApiException">It names the primary.</exception>
     public void CheckWrite(string topic, int partition)
     {
-        if (IsCopy(topic) && brokers.Last is var view && (view.Role.IsSuperseded || IsUnwell(topic, partition)))
+        if (IsCopy(topic) && brokers.Last is var view && (view.IsFrozen() || IsUnwell(topic, partition)))
         {
             throw MirrorAccess.ToPrimary(view.Role.Primary, "is the primary").ToException();
         }

@@ -39,11 +39,21 @@ internal sealed class TopicAnswers(
         // if the next response names the right one before it has moved (rd_kafka_toppar_broker_update).
         var view = await brokers.ReadKnownAsync(call);
 
-        // Java would ask this idle connection again and again for a topic that the primary may have.
-        if (Array.Find(found, t => MayBeAtPrimary(t, view)) is { } missing)
+        if (view.Role.IsReadOnlyCopy)
         {
+            // It stays stale, so a client with no other address needs the response to learn of the primary.
+            found = Array.ConvertAll(found, t => MayBeAtPrimary(t, view) ? t with { Error = KafkaError.LeaderNotAvailable } : t);
+            if (MustLeave(found, view))
+            {
+                client.Close();
+            }
+        }
+        else if (Array.Find(found, t => MayBeAtPrimary(t, view)) is { } missing)
+        {
+            // Java would ask this idle connection again and again for a topic that the primary may have.
             throw new ApiException(
-                ApiErrorCode.Unavailable, $"topic {missing.Name} is not known here, and cluster {view.Role.Primary} may have it");
+                ApiErrorCode.Unavailable,
+                $"topic {missing.Name ?? $"{missing.Id}"} is not known here, and cluster {view.Role.Primary} may have it");
         }
 
         client.KnowsOneBroker = view.Role.Brokers.Count == 0;
@@ -67,9 +77,17 @@ internal sealed class TopicAnswers(
     /// </summary>
     private static int LeaderEpochFor(KafkaClient client) => client.Has(Quirks.IgnoresEqualLeaderEpoch) ? -1 : 0;
 
-    private bool MayBeAtPrimary(Found topic, BrokerView view) => topic.Name is { } name && view.IsCopy(name) && topic.Error switch
+    /// <summary>
+    /// Whether a read-only copy closes the connection behind its response. A client that kept asking here would miss new topics and
+    /// partitions. One that uses this cluster's own topics stays, unless it has asked for a topic that only the primary may have.
+    /// </summary>
+    private bool MustLeave(Found[] found, BrokerView view) =>
+        found.Any(t => MayBeAtPrimary(t, view))
+        || (settings.Value.RedirectsReaders && found.Length > 0 && found.All(t => t.Name is { } name && view.IsCopy(name)));
+
+    private bool MayBeAtPrimary(Found topic, BrokerView view) => (topic.Name is null || view.IsCopy(topic.Name)) && topic.Error switch
     {
-        KafkaError.UnknownTopicOrPartition => redirects.HasStaleMetadata(view),
+        KafkaError.UnknownTopicOrPartition or KafkaError.UnknownTopicId => redirects.HasStaleMetadata(view),
         KafkaError.LeaderNotAvailable => redirects.HasStaleMetadata(view) || watch.Health.IsPrimaryUnreachable,
         _ => false,
     };

@@ -2,6 +2,7 @@ using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Edge.Naming;
 using Baton.Gateway.Forwarding;
+using Baton.Gateway.Kafka.Mirror;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
@@ -9,7 +10,7 @@ using Baton.Kafka.Messages;
 namespace Baton.Gateway.Kafka.Transactions;
 
 /// <summary>DescribeProducers: asks each partition's leader.</summary>
-internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCalls leaders, KnownNames names)
+internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCalls leaders, Brokers brokers, KnownNames names)
 {
     private const int CallsInFlight = 16;
 
@@ -19,7 +20,7 @@ internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCall
         foreach (var topic in request.Topics)
         {
             var partitions = new List<PartitionProducers>();
-            var lookup = new Lazy<Task<KnownTopic?>>(() => topics.LookUpAsync(topic.Name, ct));
+            var lookup = new Lazy<Task<KnownTopic?>>(() => LookUpAsync(topic.Name, ct));
             foreach (var some in topic.Partitions.Chunk(CallsInFlight))
             {
                 partitions.AddRange(await Task.WhenAll(some.Select(p => DescribeAsync(lookup.Value, p, ct))));
@@ -33,6 +34,12 @@ internal sealed class DescribeProducersHandler(TopicDirectory topics, LeaderCall
 
     // The coordinator has no epoch that a client could use.
     private static ActiveProducer Of(KnownProducer p) => new(p.ProducerId, p.Epoch, p.LastSequence, p.LastWriteMs, -1, p.OpenFromLsn - 1);
+
+    private async Task<KnownTopic?> LookUpAsync(string topic, CancellationToken ct)
+    {
+        await brokers.CheckNotFrozenAsync(topic, ct);
+        return await topics.LookUpAsync(topic, ct);
+    }
 
     private async Task<PartitionProducers> DescribeAsync(Task<KnownTopic?> lookup, int partition, CancellationToken ct)
     {

@@ -1,0 +1,114 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Scenarios;
+using Baton.Kafka;
+using Baton.Kafka.Messages;
+
+namespace Baton.Cluster.Tests.Gateways;
+
+/// <summary>What Kafka clients are told by a read-only copy. It has the topic <c>old</c>, and lacks <c>new</c>.</summary>
+public sealed class ReadOnlyCopyTests
+{
+    // Broker ids.
+    private const int A = 1, B = 2;
+
+    private const KafkaError NotLeader = KafkaError.NotLeaderOrFollower, NotController = KafkaError.NotController;
+
+    private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka" };
+
+    [Fact]
+    public Task Metadata_names_the_primary_calls_no_topic_unknown_and_ends_the_connection() => RunAsync("", [], async cluster =>
+    {
+        (MetadataRequest Request, KafkaError Error, int? Leader)[] cases =
+        [
+            (new([new("old")], false), KafkaError.None, A),
+            (new(null, false), KafkaError.None, A),
+            (new([new("new")], false), KafkaError.LeaderNotAvailable, null),
+            (new([new("new")], true), KafkaError.LeaderNotAvailable, null),
+            (new([new(Guid.AllBitsSet, null)], false), KafkaError.LeaderNotAvailable, null),
+        ];
+        foreach (var (request, error, leader) in cases)
+        {
+            using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);
+
+            var metadata = await client.CallAsync<MetadataResponse>(request);
+
+            var topic = metadata.Topics.Single();
+            Assert.Equal((error, leader), (topic.Error, topic.Partitions.SingleOrDefault()?.LeaderId));
+            Assert.Contains(metadata.Brokers, broker => broker.NodeId == A);
+            await cluster.UntilAsync("the connection is closed", () => client.IsClosed);
+        }
+    });
+
+    [Fact]
+    public Task Every_request_that_the_copy_would_get_wrong_is_sent_to_the_primary() => RunAsync("", [], async cluster =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);
+
+        // As at a secondary, a tool that is pointed at this cluster must not delete the primary's topics.
+        Assert.Equal(B, (await client.CallAsync<MetadataResponse>(new MetadataRequest([], false))).ControllerId);
+        (object Request, KafkaError Error)[] cases =
+        [
+            (new ListOffsetsRequest(-1, 0, [new("old", [new(0, -1, -1)])]), NotLeader),
+            (new DeleteRecordsRequest([new("new", [new(0, 0)])], 10_000), NotLeader),
+            (new DescribeProducersRequest([new("new", [0])]), NotLeader),
+            (new CreateTopicsRequest([new("old", 1, -1, [], [])], 10_000, false), NotController),
+            (new CreateTopicsRequest([new("new", 1, -1, [], [])], 10_000, false), NotController),
+            (new DeleteTopicsRequest([new("new", Guid.Empty)], [], 10_000), NotController),
+            (new DeleteTopicsRequest([new(null, Guid.AllBitsSet)], [], 10_000), NotController),
+            (new CreatePartitionsRequest([new("new", 2, null)], 10_000, false), NotController),
+            (new CreatePartitionsRequest([new("old", 1, null)], 10_000, false), NotController),
+            (new IncrementalAlterConfigsRequest([new(2, "new", [new("retention.ms", 0, "-1")])], false), NotController),
+            (new DescribeConfigsRequest([new(2, "new", null)], false), NotController),
+            (new ElectLeadersRequest(0, [new("new", [0])], 0), NotController),
+            (new DeleteAclsRequest([new(1, null, 1, null, null, 1, 1)]), NotController),
+            (new OffsetFetchRequest("", null, [new("g", null)], false), KafkaError.NotCoordinator),
+            (new DescribeGroupsRequest(["g"]), KafkaError.NotCoordinator),
+        ];
+
+        foreach (var (request, error) in cases)
+        {
+            Assert.Equal((request, error), (request, (await client.ErrorsAsync(request)).FirstOrDefault()));
+        }
+
+        foreach (var topic in (string[])["old", "new"])
+        {
+            Assert.Equal((NotLeader, NotLeader), (await client.ProduceAsync(topic), (await client.FetchAsync(topic))[0].Error));
+        }
+    });
+
+    [Fact]
+    public Task Topics_that_were_not_mirrored_keep_their_clients() => RunAsync("--exclude own", [], async cluster =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);
+        Assert.Equal([KafkaError.UnknownTopicOrPartition], await client.ErrorsAsync(new MetadataRequest([new("own")], false)));
+        Assert.Empty(await client.ErrorsAsync(new CreateTopicsRequest([new("own", 1, -1, [], [])], 10_000, false)));
+
+        var metadata = await client.CallAsync<MetadataResponse>(new MetadataRequest([new("own"), new("old")], false));
+
+        Assert.Equal([A, B], metadata.Brokers.Select(broker => broker.NodeId).Order());
+        Assert.Equal([B, A], metadata.Topics.Select(topic => topic.Partitions[0].LeaderId));
+        Assert.Equal(KafkaError.None, await client.ProduceAsync("own"));
+    });
+
+    [Fact]
+    public Task Readers_are_served_if_they_are_not_to_be_redirected() => RunAsync("", ["Kafka:RedirectsReaders=false"], async cluster =>
+    {
+        using var client = await cluster.ConnectAsync(cluster.B, Librdkafka);
+
+        Assert.Equal([B], await client.LeadersAsync("old"));
+        Assert.Equal(KafkaError.None, (await client.FetchAsync("old"))[0].Error);
+        Assert.Empty(await client.ErrorsAsync(new DescribeConfigsRequest([new(2, "old", null)], false)));
+    });
+
+    private static Task RunAsync(string filter, string[] settings, Func<TestCluster, Task> test) =>
+        TestCluster.RunAsync(Pair.Plan with { Settings = settings }, async cluster =>
+        {
+            await cluster.Operator.InsistAsync("topics create old --partitions 1 -c a");
+            await cluster.Pair.AttachAndVerifyAsync(filter);
+            await cluster.Operator.InsistAsync("detach b --read-only -c a --yes");
+            await cluster.UntilAsync("b is read-only", () => cluster.B.Role.IsReadOnlyCopy);
+            await cluster.Operator.InsistAsync("topics create new --partitions 1 -c a");
+            await test(cluster);
+        });
+}
