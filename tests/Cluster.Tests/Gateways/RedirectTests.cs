@@ -41,6 +41,28 @@ public sealed class RedirectTests
             }
         });
 
+    [Fact]
+    public Task A_promoted_cluster_lists_its_former_primary_only_to_librdkafka_from_2_10_on() => RunAsync([], async cluster =>
+    {
+        await cluster.Pair.AttachAndVerifyAsync();
+        cluster.A.Lose(TimeSpan.FromHours(1), isSilent: false);
+        await cluster.Pair.PromoteAsync();
+        using var client = await cluster.ConnectAsync(cluster.B);
+        await cluster.EventuallyAsync("b leads", async () => await client.LeadersAsync(Topic) is [B, B]);
+        (string Name, string Version, int[] Brokers)[] libraries =
+        [
+            ("confluent-kafka-dotnet", "2.16.0", [A, B]), ("librdkafka", "2.8.0", [B]), ("apache-kafka-java", "4.1.0", [B]), ("", "", [B]),
+        ];
+
+        foreach (var (name, version, brokers) in libraries)
+        {
+            await client.CallAsync<ApiVersionsResponse>(new ApiVersionsRequest(name, version));
+            var metadata = await client.MetadataAsync(Topic);
+            Assert.Equal(brokers, metadata.Brokers.Select(broker => broker.NodeId).Order());
+            Assert.Equal((B, B), (metadata.ControllerId, await client.CoordinatorAsync(Clients.KafkaClient.GroupKey)));
+        }
+    });
+
     [LongTheory]
     [Trait("Gate", "true")]
     [InlineData("true", A, KafkaError.NotLeaderOrFollower)]

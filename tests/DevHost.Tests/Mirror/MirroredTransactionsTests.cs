@@ -123,6 +123,31 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
     }
 
     [LongFact]
+    public async Task Librdkafka_keeps_the_lost_primary_listed_and_sends_further_offsets_after_a_promotion()
+    {
+        const string Topic = "further";
+        await pair.SetMaxLagAsync(0);
+        using var consumer = _clients.Consumer(c => LogIn(c).GroupId = Topic);
+        var (producer, member) = (await HoldAsync(Topic, "open"), consumer.ConsumerGroupMetadata);
+        producer.SendOffsetsToTransaction([new(Topic, 0, 1)], member, Patience);
+
+        await pair.Primary.KillEverythingAsync();
+        await pair.PromoteAsync();
+        await producer.ProduceAsync(Topic, Clients.Message("promoted"));
+
+        // A call that hangs ignores its timeout, and the producer cannot be disposed of then.
+        await Task.Run(() => producer.SendOffsetsToTransaction([new(Topic, 0, 2)], member, Patience)).WaitAsync(Patience);
+        producer.CommitTransaction(Patience);
+        using (var admin = new DependentAdminClientBuilder(producer.Handle).Build())
+        {
+            Assert.Equal(2, admin.GetMetadata(Patience).Brokers.Count(b => b.BrokerId <= MirrorState.MaxClusters));
+        }
+
+        producer.Dispose();
+        await pair.ReattachAsync();
+    }
+
+    [LongFact]
     public async Task Kafkajs_is_fenced_when_a_promotion_has_lost_its_transaction_and_a_new_producer_goes_on()
     {
         const string Topic = "fenced";

@@ -41,6 +41,8 @@ internal static partial class ClientQuirks
             "MirroredTransactionsTests.After_an_asynchronous_promotion_each_transfer_is_booked_once_and_no_transaction_stays_open"),
         new(Quirks.KeepsDroppedCoordinator, MayBeLibrdkafka, $"{Librdkafka}/issues/5511",
             "MirroredTransactionsTests.Producers_that_are_sending_offsets_when_the_primary_dies_do_not_hang"),
+        new(Quirks.DropsUnlistedBrokers, IsLibrdkafkaFrom210, $"{Librdkafka}/pull/4557",
+            "MirroredTransactionsTests.Librdkafka_keeps_the_lost_primary_listed_and_sends_further_offsets_after_a_promotion"),
 
         // The test runs such a version only if BATON_LIBRDKAFKA names one.
         new(Quirks.IgnoresEqualLeaderEpoch, IsLibrdkafka24To27, $"{Librdkafka}/pull/4901",
@@ -80,6 +82,8 @@ internal static partial class ClientQuirks
 
     private static bool IsLibrdkafka24To27(ClientSoftware client) => !IsJava(client) && Versions24To27().IsMatch(client.Version);
 
+    private static bool IsLibrdkafkaFrom210(ClientSoftware client) => IsLibrdkafka(client) && VersionsFrom210().IsMatch(client.Version);
+
     private static bool IsKafkaPython(ClientSoftware client) =>
         client.Name == "kafka-python" || (IsUnnamed(client) && client.ClientId.StartsWith("kafka-python-", StringComparison.Ordinal));
 
@@ -88,6 +92,9 @@ internal static partial class ClientQuirks
 
     [GeneratedRegex(@"(?<![0-9.])2\.[4-7]\.[0-9]", RegexOptions.None, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex Versions24To27();
+
+    [GeneratedRegex(@"(?<![0-9.])(2\.[1-9][0-9]|[3-9]\.[0-9]+)\.[0-9]", RegexOptions.None, matchTimeoutMilliseconds: Timeout.Infinite)]
+    private static partial Regex VersionsFrom210();
 
     /// <summary>One quirk of one library.</summary>
     /// <param name="Quirk">What the library does.</param>

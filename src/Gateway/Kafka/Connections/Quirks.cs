@@ -38,4 +38,7 @@ internal enum Quirks
 
     /// <summary>By default only its producers allow auto-creation in a Metadata request.</summary>
     AutoCreatesOnlyAsProducer = 1 << 10,
+
+    /// <summary>It drops a broker that Metadata leaves out, so it <see cref="KeepsDroppedCoordinator"/> after a promotion.</summary>
+    DropsUnlistedBrokers = 1 << 11,
 }

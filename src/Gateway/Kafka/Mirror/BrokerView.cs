@@ -25,6 +25,9 @@ internal sealed record BrokerView(MirrorRoleView Role, Broker Self, int IdsPerCl
     /// <summary>All brokers: the only ids that a client may name, as in a replica assignment.</summary>
     public IReadOnlyList<Broker> All => [.. Role.Brokers.Select(Of).Prepend(Self).SelectMany(b => VirtualBrokers.Of(b, IdsPerCluster))];
 
+    /// <summary>The same with the lost clusters' first brokers, which a client may still take for a coordinator.</summary>
+    public IReadOnlyList<Broker> AllAndLost => [.. All, .. (Role.LostBrokers ?? []).Select(Of)];
+
     /// <summary>Whether clients have no other cluster to go to for writes.</summary>
     public bool IsPrimary => Primary.NodeId == Self.NodeId;
 

@@ -61,7 +61,7 @@ internal sealed class TopicAnswers(
         var operations = request.IncludeTopicOperations ? AllowedOperations.OfTopic : AllowedOperations.NotAsked;
         return new MetadataResponse(
             0,
-            view.All,
+            client.Has(Quirks.DropsUnlistedBrokers) ? view.AllAndLost : view.All,
             view.Role.KafkaClusterId,
             view.ControllerId(redirects.NamesPrimaryTo(client)),
             [.. found.Select(t => t.LedBy(p => LeaderOf(t, p), epoch) with { Operations = operations })],
