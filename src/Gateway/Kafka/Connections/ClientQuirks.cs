@@ -93,7 +93,7 @@ internal static partial class ClientQuirks
     [GeneratedRegex(@"(?<![0-9.])2\.[4-7]\.[0-9]", RegexOptions.None, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex Versions24To27();
 
-    [GeneratedRegex(@"(?<![0-9.])(2\.[1-9][0-9]|[3-9]\.[0-9]+)\.[0-9]", RegexOptions.None, matchTimeoutMilliseconds: Timeout.Infinite)]
+    [GeneratedRegex(@"(?<![0-9.])(?:2\.[1-9][0-9]|[3-9]\.[0-9]+)\.[0-9]", RegexOptions.None, matchTimeoutMilliseconds: Timeout.Infinite)]
     private static partial Regex VersionsFrom210();
 
     /// <summary>One quirk of one library.</summary>
