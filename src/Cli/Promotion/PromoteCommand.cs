@@ -101,6 +101,8 @@ internal static class PromoteCommand
             {
                 PossibleLoss.Print(asked.Output, expected, source, asked.Cluster.Now, asked.Parsed.GetValue(KeepAll));
             }
+
+            InterruptedImports.Print(asked.Output, plan.Expected);
         }
 
         if (failed.Count > 0 || asked.Parsed.GetValue(DryRun))
@@ -119,7 +121,7 @@ internal static class PromoteCommand
         var what = witness is not null ? $"{id} will accept writes, and {source} will become its secondary automatically."
             : $"{id} will accept writes, and will not follow {source} again unless you attach it."
                 + (hasWitness ? $" The witness is removed. If {source} is running, it may accept writes too." : "");
-        if (!await Confirmation.AskAsync(asked, id, what, cancellationToken))
+        if (!await Confirmation.AskAsync(asked, id, what + InterruptedImports.Confirmation(plan.Expected), cancellationToken))
         {
             return ExitCode.Wrong;
         }

@@ -39,6 +39,11 @@ internal static class MirrorTable
             console.MarkupLine(Printable.Cell($"Witness: {WitnessText.Summary(witness)}."));
         }
 
+        if (ImportWarning.Of(mirror.Importing) is { } importing)
+        {
+            console.MarkupLine($"[yellow]{Printable.Cell(importing)}[/]");
+        }
+
         if (mirror.ExcludedCount > 0)
         {
             console.MarkupLine(

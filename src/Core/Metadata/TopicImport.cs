@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Baton.Core.Api;
 
 namespace Baton.Core.Metadata;
@@ -14,12 +15,53 @@ public static class TopicImport
     /// <summary>Why a client cannot set or remove the config.</summary>
     public const string Reserved = $"{Setting} marks a topic that is being imported: only `baton import` sets and removes it.";
 
+    /// <summary>Follows the source in the config's value while the topic <see cref="IsEnding"/>.</summary>
+    private const string Ending = " (ending)";
+
     /// <summary>The source of a topic with these configs; null unless it is importing.</summary>
-    public static string? SourceOf(IReadOnlyDictionary<string, string>? config) => config?.GetValueOrDefault(Setting);
+    public static string? SourceOf(IReadOnlyDictionary<string, string>? config) =>
+        config?.GetValueOrDefault(Setting) is var value && IsEndingValue(value) ? value![..^Ending.Length] : value;
+
+    /// <summary>
+    /// Whether the cutover has begun: the secondaries are told that the import is over, while the topic is still importing here.
+    /// </summary>
+    public static bool IsEnding(TopicState topic) => IsEndingValue(topic.Config.GetValueOrDefault(Setting));
+
+    /// <summary>The configs that a secondary gets.</summary>
+    public static ImmutableSortedDictionary<string, string> MirroredConfig(TopicState topic) =>
+        IsEnding(topic) ? topic.Config.Remove(Setting) : topic.Config;
+
+    /// <summary>The importing topics.</summary>
+    public static IEnumerable<TopicState> Importing(this MetadataState state) =>
+        state.Topics.Values.Where(topic => topic.Config.ContainsKey(Setting));
+
+    /// <summary>The importing topic that <paramref name="command"/> would make writable; null if there is none.</summary>
+    public static TopicState? FindFinishedBy(this MetadataState state, MetadataCommand command) =>
+        command is UpdateTopicConfig { Name: { } name, Config: { } changes, ImportId: { } id }
+        && changes.TryGetValue(Setting, out var value) && value is null
+        && state.Topics.GetValueOrDefault(name) is { } topic && topic.TopicId == id && topic.Config.ContainsKey(Setting)
+            ? topic
+            : null;
+
+    /// <summary>What a cutover has to get to the secondaries, besides records. Each part stays equal until it is written again.</summary>
+    public static IEnumerable<object> MetadataOf(MetadataState state, TopicState topic) =>
+    [
+        topic.TopicId,
+        topic.PartitionCount,
+        topic.Config,
+        .. (state.GroupsOfTopic.GetValueOrDefault(topic.Name) ?? []).Select(group => state.Groups[group].Offsets[topic.Name]),
+    ];
 
     /// <summary>The topic of <paramref name="channel"/>, if that is importing.</summary>
     public static TopicState? FindImporting(this MetadataState state, string channel) =>
         state.FindPartition(channel) is var (topic, _) && topic.Config.ContainsKey(Setting) ? topic : null;
+
+    /// <summary>The command after which an importing topic <see cref="IsEnding"/>.</summary>
+    public static UpdateTopicConfig BeginEnding(TopicState topic) =>
+        new(topic.Name, new Dictionary<string, string?>(StringComparer.Ordinal) { [Setting] = SourceOf(topic.Config) + Ending })
+        {
+            ImportId = topic.TopicId,
+        };
 
     /// <summary>The cutover, which makes the topic writable. A repeat succeeds.</summary>
     public static UpdateTopicConfig Finish(string name, long topicId) =>
@@ -39,10 +81,13 @@ public static class TopicImport
         _ => null,
     };
 
+    private static bool IsEndingValue(string? value) => value?.EndsWith(Ending, StringComparison.Ordinal) == true;
+
     private static ApiError? CheckUpdate(TopicState topic, UpdateTopicConfig update)
     {
-        var changesSource = update.Config.TryGetValue(Setting, out var source) && source != SourceOf(topic.Config);
-        if (changesSource && (source is not null || update.ImportId is null))
+        var changes = update.Config.TryGetValue(Setting, out var value) && value != topic.Config.GetValueOrDefault(Setting);
+        var isStepOfCutover = value is null || (SourceOf(topic.Config) is { } source && value == source + Ending);
+        if (changes && (!isStepOfCutover || update.ImportId is null))
         {
             return ApiError.InvalidArgument(Reserved);
         }

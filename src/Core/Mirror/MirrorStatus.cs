@@ -46,6 +46,9 @@ public sealed record MirrorStatus(
     /// <summary>The cut of a secondary, or of a promoted cluster.</summary>
     public CutStatus? Cut { get; init; }
 
+    /// <summary>The mirrored topics whose import a promotion would end, by their Kafka names; null if there is none.</summary>
+    public IReadOnlyList<string>? Importing { get; init; }
+
     /// <summary>Every mirrored partition; only where asked for.</summary>
     public IReadOnlyList<PartitionMirror>? Partitions { get; init; }
 }

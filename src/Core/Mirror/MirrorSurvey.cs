@@ -75,6 +75,7 @@ public sealed class MirrorSurvey(
                 : new(epoch, IsDone: false),
             Cut = mirror.Source is null ? CutOfPromotion() : CutOfSecondary(now),
             UnsentChannels = HasSecondaries && Unsent() is { Count: > 0 } unsent ? unsent : null,
+            Importing = MirroredImports.Running(metadata) is { Count: > 0 } importing ? importing : null,
             Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
         };
     }

@@ -18,6 +18,9 @@ public sealed record TopicLoss(IReadOnlyList<PartitionMirror> Partitions, long? 
     /// <summary>The promotion's mode and cut. Null where the cluster did not report them, as before version 0.4.0.</summary>
     public CutStatus? Cut { get; init; }
 
+    /// <summary>See <see cref="MirrorStatus.Importing"/>. Null after the promotion.</summary>
+    public IReadOnlyList<string>? Importing { get; init; }
+
     /// <summary>The time through which everything is kept; null where that is not known, or there is no partition and no cut.</summary>
     public DateTimeOffset? CompleteAt() => IsKnown() ? Partitions.Select(p => p.CompleteAt).Append(Cut?.At).Min() : null;
 

@@ -83,6 +83,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
         {
             Transactions = status.Transactions,
             Cut = status.Cut,
+            Importing = status.Importing,
         };
     }
 

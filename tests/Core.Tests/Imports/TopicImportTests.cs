@@ -15,6 +15,9 @@ public sealed class TopicImportTests
         ["finish"] = TopicImport.Finish("importing", 1),
         ["finish again"] = TopicImport.Finish("plain", 2),
         ["finish an earlier topic"] = TopicImport.Finish("importing", 7),
+        ["begin to end"] = TopicImport.BeginEnding(State.Topics["importing"]),
+        ["begin to end without the id"] = TopicImport.BeginEnding(State.Topics["importing"]) with { ImportId = null },
+        ["begin to end a plain topic"] = TopicImport.BeginEnding(State.Topics["plain"]),
         ["remove the config"] = new UpdateTopicConfig("importing", Source(null)),
         ["write the config back"] = new UpdateTopicConfig("importing", Source("kafka")),
         ["change the source"] = new UpdateTopicConfig("importing", Source("other")) { ImportId = 1 },
@@ -29,6 +32,9 @@ public sealed class TopicImportTests
     [InlineData("finish", null)]
     [InlineData("finish again", null)]
     [InlineData("finish an earlier topic", ApiErrorCode.Conflict)]
+    [InlineData("begin to end", null)]
+    [InlineData("begin to end without the id", ApiErrorCode.InvalidArgument)]
+    [InlineData("begin to end a plain topic", ApiErrorCode.InvalidArgument)]
     [InlineData("remove the config", ApiErrorCode.InvalidArgument)]
     [InlineData("write the config back", null)]
     [InlineData("change the source", ApiErrorCode.InvalidArgument)]

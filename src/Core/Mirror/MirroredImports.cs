@@ -1,0 +1,20 @@
+using Baton.Core.Metadata;
+
+namespace Baton.Core.Mirror;
+
+/// <summary>The imports of mirrored topics. A new epoch skips offsets in every partition, and so ends them for good.</summary>
+public static class MirroredImports
+{
+    /// <summary>The Kafka names of the topics whose import can continue.</summary>
+    public static IReadOnlyList<string> Running(MetadataState state) => Names(state, hasEnded: false);
+
+    /// <summary>The Kafka names of the topics that are still importing, and whose import a new epoch has ended.</summary>
+    public static IReadOnlyList<string> Ended(MetadataState state) => Names(state, hasEnded: true);
+
+    private static List<string> Names(MetadataState state, bool hasEnded) =>
+    [
+        .. from topic in state.Importing()
+           where state.Mirror?.Topics.Matches(topic) == true && (MirrorAccess.EpochOf(topic, state.Mirror) > 0) == hasEnded
+           select KafkaNames.Of(topic.Name, topic.Config),
+    ];
+}
