@@ -1159,6 +1159,7 @@ paths:
       summary: Changes the metadata with 1 to 1,000 commands, atomically.
       description: >-
         404 or 409 if a command is rejected, 400 if one is malformed. Internal commands require the control secret.
+        The end of an import gets 409 `SecondaryBehind` until every secondary has the topic whole: repeat the request.
       tags: [catalogue]
       security: [clientSecret: [], user: []]
       parameters:
@@ -3681,7 +3682,7 @@ components:
         channel: {type: string}
         error: {type: string, enum: [invalidArgument, unauthorized, forbidden, featureDisabled, notFound, requestTimeout, conflict,
           replicateViolation, outOfOrderSequence, duplicateSequence, invalidProducerEpoch, invalidTransactionState,
-          corruptMessage, payloadTooLarge, rangeNotSatisfiable, notLeader, overloaded, internal, unavailable]}
+          corruptMessage, payloadTooLarge, rangeNotSatisfiable, notLeader, overloaded, internal, unavailable, secondaryBehind]}
         lsn: {type: integer, format: int64}
         timestamp: {type: integer, format: int64}
         sizeBytes: {type: integer, format: int64, description: 'With timestamp -2: the bytes of its segments.'}
@@ -4408,6 +4409,7 @@ components:
         transactions: {$ref: '#/components/schemas/TransactionReport'}
         partitions: {type: array, items: {$ref: '#/components/schemas/PartitionMirror'}}
         cut: {$ref: '#/components/schemas/CutStatus'}
+        importing: {type: array, items: {type: string}, description: The mirrored topics whose import a promotion would end.}
     MirrorTopic:
       type: object
       required: [type, topic]
@@ -4797,12 +4799,12 @@ components:
           type: string
           description: >-
             400 `InvalidArgument` and `CorruptMessage`, 401 `Unauthorized`, 403 `Forbidden` and `FeatureDisabled`, 404 `NotFound`, 408
-            `RequestTimeout`, 409 `Conflict`, `ReplicateViolation`, `OutOfOrderSequence`, `DuplicateSequence`,
+            `RequestTimeout`, 409 `Conflict`, `ReplicateViolation`, `OutOfOrderSequence`, `DuplicateSequence`, `SecondaryBehind`,
             `InvalidProducerEpoch` and `InvalidTransactionState`, 413 `PayloadTooLarge`, 416 `RangeNotSatisfiable`, 421 `NotLeader`,
             429 `Overloaded`, 500 `Internal`, 503 `Unavailable`.
           enum: [InvalidArgument, Unauthorized, Forbidden, FeatureDisabled, NotFound, RequestTimeout, Conflict, ReplicateViolation,
             PayloadTooLarge, RangeNotSatisfiable, NotLeader, Overloaded, Internal, Unavailable,
-            OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, InvalidTransactionState, CorruptMessage]
+            OutOfOrderSequence, DuplicateSequence, InvalidProducerEpoch, InvalidTransactionState, CorruptMessage, SecondaryBehind]
         leader: {$ref: '#/components/schemas/LeaderHint', description: 'With NotLeader: the node to retry at.'}
         records: {type: array, items: {$ref: '#/components/schemas/RejectedRecord'}, description: 'With InvalidArgument for a Kafka
             batch: the first 10,000 records that violate the topic''s policy.'}
@@ -5612,7 +5614,8 @@ components:
       type: object
       required: [kind, subject, cause, fix]
       properties:
-        kind: {type: string, description: 'channel, group, limit, storage, node, job, or pending for what is normal for some seconds.'}
+        kind: {type: string, description: 'channel, group, limit, storage, node, job, import, or pending for what is normal for some
+          seconds.'}
         subject: {type: string}
         cause: {type: string}
         fix: {type: string}
@@ -5984,6 +5987,7 @@ components:
         problem: {type: string}
         transactions: {$ref: '#/components/schemas/TransactionReport'}
         cut: {$ref: '#/components/schemas/CutStatus'}
+        importing: {type: array, items: {type: string}, description: 'In a dry run: the topics whose import it would end.'}
     TopicMessage:
       type: object
       required: [offset, timestamp, headers]

@@ -42,7 +42,14 @@ internal static class AbortCommand
 
             // A topic that was cut over while the operator typed may have records that the source lacks.
             topics = [.. (await ImportingAsync(target, ct)).IntersectBy(topics.Select(topic => topic.TopicId), topic => topic.TopicId)];
-            await (keeps ? target.FinishAsync(topics, ct) : DeleteAsync(target, topics, ct));
+            if (keeps)
+            {
+                await target.FinishAsync(topics, checkAsync: null, ct);
+            }
+            else
+            {
+                await DeleteAsync(target, topics, ct);
+            }
         }
 
         var line = topics.Count == 0 ? "No selected topic is being imported."

@@ -11,7 +11,7 @@ namespace Baton.Cli.Import;
 
 /// <summary>
 /// <c>import cutover</c>. It checks that the source is quiet, copies the rest, checks again, copies the groups' offsets, and makes the
-/// topics writable. Every step before the last can be repeated, and after the last a repeat finds no importing topic.
+/// topics writable, which waits for the secondaries. Every step can be repeated, and after the last a repeat finds no importing topic.
 /// </summary>
 internal sealed class CutoverCommand(ImportSession session)
 {
@@ -106,8 +106,10 @@ internal sealed class CutoverCommand(ImportSession session)
                 }
             });
 
-        Require(Overridden(await ChangesSinceAsync(plan, last, ct), IgnoreWrites));
-        await session.Target.FinishAsync(plan.Topics.Select(topic => topic.Target!), ct);
+        await session.Target.FinishAsync(
+            plan.Topics.Select(topic => topic.Target!),
+            checkAsync: async () => Require(Overridden(await ChangesSinceAsync(plan, last, ct), IgnoreWrites)),
+            ct);
         var done = $"Cut over {NamesOf(plan)}, with the offsets of {Lines.Count(groups.Count(group => !group.IsBlocked), "group")}.";
 
         // Nothing fences the source, so a producer that wakes up now can only be reported.

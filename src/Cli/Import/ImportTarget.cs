@@ -2,6 +2,7 @@ using System.Globalization;
 using Baton.Cli.Catalogue;
 using Baton.Cli.Clusters;
 using Baton.Cli.Groups;
+using Baton.Cli.Text;
 using Baton.Cli.Topics;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
@@ -16,6 +17,10 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
     private const int MessagesPerRead = 1_000;
 
     private static readonly Version FirstVersion = new(0, 5, 0);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Backoff = TimeSpan.FromMilliseconds(500);
+
+    private TimeSpan _nextProgress;
 
     /// <summary>Fails at once if the gateway is unreachable or rejects the secret.</summary>
     public static async Task<ImportTarget> ConnectAsync(ClusterApi cluster, CallRetries retries, CancellationToken ct)
@@ -59,12 +64,24 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
     public Task ChangeAsync(IReadOnlyList<MetadataCommand> commands, CancellationToken ct) =>
         retries.RunAsync(end => MetadataClient.WriteAsync(cluster, commands, end), ct);
 
-    /// <summary>Makes topics writable.</summary>
-    public async Task FinishAsync(IEnumerable<TopicView> topics, CancellationToken ct)
+    /// <summary>Makes topics writable. The cluster does that only when every secondary has them whole, and knows that.</summary>
+    /// <param name="topics">The topics.</param>
+    /// <param name="checkAsync">May refuse before each attempt, until the first topic is writable.</param>
+    /// <param name="ct">Gives up.</param>
+    /// <exception cref="RefusedException">A secondary is still behind after <see cref="ImportSession.Timeout"/>.</exception>
+    public async Task FinishAsync(IEnumerable<TopicView> topics, Func<Task>? checkAsync, CancellationToken ct)
     {
-        foreach (var some in topics.Chunk(MetadataLimits.MaxCommandsPerRequest))
+        var began = Machine.Time.GetTimestamp();
+        foreach (var (index, some) in topics.Chunk(MetadataLimits.MaxCommandsPerRequest).Index())
         {
-            await ChangeAsync([.. some.Select(topic => TopicImport.Finish(topic.Name, topic.TopicId))], ct);
+            do
+            {
+                if (index == 0 && checkAsync is not null)
+                {
+                    await checkAsync();
+                }
+            }
+            while (!await TryFinishAsync(some, began, ct));
         }
     }
 
@@ -103,6 +120,28 @@ internal sealed class ImportTarget(ClusterApi cluster, CallRetries retries)
 
     private static bool IsTooOld(string? version) =>
         version is null || (Version.TryParse(version, out var number) && number < FirstVersion);
+
+    private async Task<bool> TryFinishAsync(TopicView[] topics, long began, CancellationToken ct)
+    {
+        try
+        {
+            await ChangeAsync([.. topics.Select(topic => TopicImport.Finish(topic.Name, topic.TopicId))], ct);
+            return true;
+        }
+        catch (RefusedException e) when (e.Code == nameof(ApiErrorCode.SecondaryBehind)
+            && Machine.Time.GetElapsedTime(began) is var waited && waited < ImportSession.Timeout)
+        {
+            if (waited >= _nextProgress)
+            {
+                _nextProgress = waited + ProgressInterval;
+                var left = Lines.Span((ImportSession.Timeout - waited).TotalMilliseconds);
+                await ExitCode.SayAsync($"Waiting: {e.Message.Split(". ")[0]} ({left} left).");
+            }
+
+            await Task.Delay(Backoff, Machine.Time, ct);
+            return false;
+        }
+    }
 
     private Task<MessagePage> ReadAsync(string topic, int partition, string offset, int max, CancellationToken ct)
     {

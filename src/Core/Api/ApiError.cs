@@ -62,6 +62,9 @@ public enum ApiErrorCode
 
     /// <summary>503: something that is needed cannot be reached; try again after the given time.</summary>
     Unavailable,
+
+    /// <summary>409: an import cannot end yet, because a secondary lacks a part of it. A repeat goes on waiting.</summary>
+    SecondaryBehind,
 }
 
 /// <summary>HTTP statuses of <see cref="ApiErrorCode"/>.</summary>
@@ -77,6 +80,7 @@ public static class ApiErrorCodeExtensions
         ApiErrorCode.RequestTimeout => 408,
         ApiErrorCode.Conflict or ApiErrorCode.ReplicateViolation or ApiErrorCode.InvalidTransactionState => 409,
         ApiErrorCode.OutOfOrderSequence or ApiErrorCode.DuplicateSequence or ApiErrorCode.InvalidProducerEpoch => 409,
+        ApiErrorCode.SecondaryBehind => 409,
         ApiErrorCode.PayloadTooLarge => 413,
         ApiErrorCode.RangeNotSatisfiable => 416,
         ApiErrorCode.NotLeader => 421,
@@ -236,6 +240,7 @@ public sealed record Problem(
         [ApiErrorCode.DuplicateSequence] = "Duplicate sequence",
         [ApiErrorCode.InvalidProducerEpoch] = "Invalid producer epoch",
         [ApiErrorCode.InvalidTransactionState] = "Invalid transaction state",
+        [ApiErrorCode.SecondaryBehind] = "Secondary behind",
         [ApiErrorCode.CorruptMessage] = "Corrupt message",
         [ApiErrorCode.PayloadTooLarge] = "Payload too large",
         [ApiErrorCode.RangeNotSatisfiable] = "Range not satisfiable",

@@ -178,6 +178,7 @@ public sealed record PortableMetadata(
     private static PortableTopic Of(TopicState t, string clusterId) =>
         new(t.Name, t.OriginIn(clusterId), t.Logs.Generation, t.BaseEpoch, t.PartitionCount, t.ReplicationFactor, t.Config)
         {
+            Config = TopicImport.MirroredConfig(t),
             RestoredFrom = t.Restored?.From,
         };
 }

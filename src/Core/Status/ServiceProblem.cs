@@ -24,6 +24,9 @@ public sealed record ServiceProblem(string Kind, string Subject, string Cause, s
     /// <summary>A node that has not been failed over does not respond.</summary>
     public const string Node = "node";
 
+    /// <summary>An import cannot continue, and its topic stays read-only.</summary>
+    public const string Import = "import";
+
     /// <summary>Background work keeps failing or hangs. Clients may still be served.</summary>
     public const string Job = "job";
 

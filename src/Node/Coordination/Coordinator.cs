@@ -14,6 +14,8 @@ namespace Baton.Node.Coordination;
 /// </summary>
 internal sealed class Coordinator
 {
+    private readonly ImportCutover _cutover;
+
     public Coordinator(MetadataLog log, IServiceProvider services)
     {
         Log = log;
@@ -27,7 +29,8 @@ internal sealed class Coordinator
         ClassicGroups = Create<ClassicGroups>(Store, Sessions);
         ConsumerGroups = Create<ConsumerGroups>(Store, Sessions, ClassicGroups);
         GroupAdmin = Create<GroupAdmin>(Store, Sessions, ClassicGroups, ConsumerGroups);
-        Commands = Create<CommandWriter>(Store, initializer, GroupAdmin);
+        _cutover = Create<ImportCutover>(Store, log);
+        Commands = Create<CommandWriter>(Store, initializer, GroupAdmin, _cutover);
         Commits = Create<UnchangedCommits>();
         Transactions = Create<TransactionDecisions>(Store);
         Finisher = Create<TransactionFinisher>(Store, Transactions);
@@ -68,7 +71,7 @@ internal sealed class Coordinator
     /// <summary>Writes the markers of decided transactions.</summary>
     public TransactionFinisher Finisher { get; }
 
-    public IEnumerable<ServiceProblem> Problems() => Store.Eviction.Problems().Concat(Sessions.Problems());
+    public IEnumerable<ServiceProblem> Problems() => Store.Eviction.Problems().Concat(Sessions.Problems()).Concat(_cutover.Problems());
 
     /// <summary>Expires idle groups and transactional ids. A secondary gets the deletions from its primary.</summary>
     public async Task SweepAsync()

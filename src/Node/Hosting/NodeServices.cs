@@ -271,6 +271,8 @@ internal static class NodeServices
         // Resolved at the call: the catch-up needs the table of channels, whose channels need the catch-up.
         services.AddSingleton<CatchUpAsync>(provider => ct => provider.GetRequiredService<MetadataCatchUp>().WaitAsync(ct));
         services.AddSingleton<ImportGuard>();
+        services.AddSingleton<TryPassBarrierAsync>(provider => (barrier, secondary, needsNewAcks) =>
+            provider.GetRequiredService<Barriers>().TryPassAsync(barrier, secondary, needsNewAcks: needsNewAcks));
         services.AddSingleton<BasicAuthenticator>();
         services.AddOidc();
         services.AddSingleton<UserAccess>();

@@ -1,6 +1,7 @@
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
+using Baton.Core.Mirror;
 using static Baton.Cluster.Tests.Imports.ImportedTopic;
 
 namespace Baton.Cluster.Tests.Imports;
@@ -51,5 +52,31 @@ public sealed class MirroredImportTests
         var again = await CreateAsync(pair.Primary);
         await again.WriteAsync(0, 2, Batch([0, 1]));
         await again.AssertHasAsync(0, 2, 0, 1);
+    });
+
+    [Fact]
+    public Task Status_and_promote_name_an_import_and_a_promotion_makes_it_a_problem() => Pair.RunAsync(Pair.Plan, async pair =>
+    {
+        const string warning = "Still importing: t. A promotion ends an import for good";
+        var cluster = pair.Cluster;
+        await (await CreateAsync(pair.Primary)).WriteAsync(0, 1, Batch([0]));
+        await pair.UntilEqualAsync();
+        await cluster.ExpectEventuallyAsync("status -c a", 0, warning);
+        await cluster.ExpectEventuallyAsync("status -c b", 0, warning);
+        pair.Primary.Region.KillForNow();
+
+        await cluster.ExpectAsync("promote --primary-timeout 1 --dry-run -c b", 0, warning);
+        await cluster.ExpectAsync("promote --primary-timeout 1 --dry-run --json -c b", 0, "\"importing\":[\"t\"]");
+        await cluster.ExpectAsync("promote --primary-timeout 1 -c b", 1, "The import of t will end. Type b");
+        await cluster.ExpectAsync("promote --primary-timeout 1 --yes -c b", 0, warning);
+
+        var status = await cluster.ExpectAsync("status -c b", 1, "has ended the import of topic t");
+        Assert.Contains("`baton import abort --include t`", status, StringComparison.Ordinal);
+        Assert.DoesNotContain(warning, status, StringComparison.Ordinal);
+
+        // What is kept continues behind the promotion's gap.
+        await cluster.ExpectAsync("import abort --include t --keep --yes -c b");
+        await cluster.ExpectEventuallyAsync("status -c b", 0, "All is well");
+        Assert.True((await cluster.B.Client.AppendAsync("t-0", "mine")).LastLsn > LogGap.LsnsPerEpoch);
     });
 }

@@ -18,6 +18,7 @@ internal sealed class CommandWriter(
     MetadataStore store,
     TopicInitializer initializer,
     GroupAdmin groups,
+    ImportCutover cutover,
     NewChannelCheck newChannels,
     SecondaryTopicGuard secondary,
     ClusterFeatures features,
@@ -112,6 +113,7 @@ internal sealed class CommandWriter(
         await deletedChannels.RemovePredecessorsAsync(store.Term, commands.SelectMany(NamesTakenBy), ct);
         var deleted = commands.OfType<DeleteTopic>().Select(c => store.Cached.Topics.GetValueOrDefault(c.Name ?? ""));
         await secondary.CheckDeleteAsync([.. deleted.OfType<TopicState>()], ct);
+        await cutover.PrepareAsync(commands, ct);
     }
 
     private async Task CheckGroupConfigsAsync(List<UpdateGroupConfig> commands, CancellationToken ct)

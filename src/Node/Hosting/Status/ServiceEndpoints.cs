@@ -19,7 +19,10 @@ internal static class ServiceEndpoints
 {
     /// <summary>Jobs have a metric of their own.</summary>
     private static readonly string[] Kinds =
-        [ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Pending];
+    [
+        ServiceProblem.Channel, ServiceProblem.Group, ServiceProblem.Limit, ServiceProblem.Storage, ServiceProblem.Import,
+        ServiceProblem.Pending,
+    ];
 
     public static void AddServiceCheck(this IServiceCollection services) => services
         .AddSingleton<StorageProblems>()

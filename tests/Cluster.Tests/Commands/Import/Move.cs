@@ -8,7 +8,7 @@ using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Commands.Import;
 
-/// <summary>A move from region b, which stands for the Kafka cluster, to region a.</summary>
+/// <summary>A move from the last region, which stands for the Kafka cluster, to region a.</summary>
 internal sealed class Move(TestCluster cluster)
 {
     private readonly Dictionary<Region, Task<(Producer Producer, ProducerId Id)>> _producers = [];
@@ -16,7 +16,7 @@ internal sealed class Move(TestCluster cluster)
 
     public TestCluster Cluster => cluster;
 
-    public Region Source => cluster.B;
+    public Region Source => cluster.Regions[^1];
 
     public Region Target => cluster.A;
 
@@ -98,10 +98,10 @@ internal sealed class Move(TestCluster cluster)
     public Task CommitAsync(Region region, string group, string topic, long offset, string? metadata = null) =>
         CallAsync(new OffsetCommitRequest(group, -1, "", null, -1, [new(topic, [new(0, offset, LeaderEpoch: 7, metadata)])]), region);
 
-    /// <summary>The group's offset in partition 0 in Baton.</summary>
-    public async Task<FetchedOffset> CommittedAsync(string group, string topic)
+    /// <summary>The group's offset in partition 0, at the target unless a region is given.</summary>
+    public async Task<FetchedOffset> CommittedAsync(string group, string topic, Region? region = null)
     {
-        using var broker = await cluster.ConnectAsync(Target);
+        using var broker = await cluster.ConnectAsync(region ?? Target);
         var request = new OffsetFetchRequest("", null, [new(group, [new(topic, [0])])], RequireStable: true);
         return (await broker.CallAsync<OffsetFetchResponse>(request)).Groups[0].Topics[0].Partitions[0];
     }
