@@ -32,6 +32,7 @@ internal sealed class LifeRun
     private readonly Applications _applications;
     private readonly PairOperator? _pair;
     private readonly StaticMembers _staticMembers;
+    private readonly Importer _importer;
 
     // Each does one thing at a time, beside the others and beside the faults.
     private Task _administrator = Task.CompletedTask, _operator = Task.CompletedTask, _deployer = Task.CompletedTask;
@@ -44,6 +45,7 @@ internal sealed class LifeRun
         (_topics, _users) = (new Topics(cluster, _ledger), new Users(cluster, _ledger));
         _applications = new Applications(cluster, _ledger, _topics);
         _staticMembers = new StaticMembers(cluster);
+        _importer = new Importer(cluster, _ledger);
         _pair = shape == Shape.OneRegion ? null : new PairOperator(cluster, shape, _ledger);
     }
 
@@ -95,6 +97,7 @@ internal sealed class LifeRun
     private async Task StartAsync(LifeEvent next)
     {
         _applications.Rush(TimeSpan.FromSeconds(1));
+        _importer.Step();
         await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
         var region = next.AtSecondary && _pair is not null ? _cluster.PeerOf(_ledger.Acknowledging) : _ledger.Acknowledging;
         Action start = next.Kind switch
@@ -215,8 +218,9 @@ internal sealed class LifeRun
     {
         while (true)
         {
-            _waitingFor = "a protected pair";
-            if ((_pair is null ? _cluster.A : await _pair.RepairAsync()) is { } primary && await IsAllWellAsync())
+            _waitingFor = "a protected pair, and the cutover of the running import";
+            if ((_pair is null ? _cluster.A : await _pair.RepairAsync()) is { } primary
+                && await _importer.CompleteAsync(primary) && await IsAllWellAsync())
             {
                 return primary;
             }
@@ -275,6 +279,7 @@ internal sealed class LifeRun
             }
         }
 
+        await _importer.AuditAsync(primary, logs);
         await _users.AuditAsync();
         _ledger.Secure(mark);
         client.Process.Kill();

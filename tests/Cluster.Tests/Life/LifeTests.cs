@@ -64,6 +64,19 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, Shape.OneRegion, ["Placement:LeaderPolicy=Spread"], events));
     }
 
+    [LongTheory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public Task An_import_that_reaches_its_cutover_while_the_regions_are_apart_survives_the_loss_of_the_primary(int shape)
+    {
+        // Each event begins a step of the import, and the third is its cutover.
+        var idle = new LifeEvent(0, EventKind.Replay, AtSecondary: false, 0, TimeSpan.Zero, Wait: TimeSpan.FromSeconds(3));
+        var cut = idle with { Number = 1, Kind = EventKind.CutRegionsApart, Duration = TimeSpan.FromSeconds(10) };
+        var loss = idle with { Number = 3, Kind = EventKind.LoseRegion, Duration = TimeSpan.FromSeconds(35) };
+        return AssertKeptAsync(new LifePlan(0, (Shape)shape, [], [idle, cut, idle with { Number = 2 }, loss]));
+    }
+
     private static async Task AssertKeptAsync(LifePlan plan)
     {
         if (await FailedLife.OfAsync(plan) is { } failed)
