@@ -2750,6 +2750,19 @@ paths:
           description: The role as this node knows it.
           content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoleView'}}}
         default: {$ref: '#/components/responses/Problem'}
+    post:
+      operationId: tellMirrorRole
+      summary: A promoted cluster sends its role to a former primary that has not heard of the promotion.
+      tags: [replication]
+      security: [replicationSecret: []]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoleView'}}}
+      responses:
+        '200':
+          description: The role as this node knows it, before it has acted on the request.
+          content: {application/json: {schema: {$ref: '#/components/schemas/MirrorRoleView'}}}
+        default: {$ref: '#/components/responses/Problem'}
 
   /mirror/status:
     servers: [{url: 'http://127.0.0.1:7301', description: node}]
@@ -3031,6 +3044,7 @@ components:
         ignored: {type: boolean, description: 'Superseded before it reached every channel. It is appended for the record and changes
             nothing.'}
         readOnly: {type: boolean, description: The secondaries that it detaches keep rejecting writes.}
+        isFailback: {type: boolean, description: A primary that knew it was replaced has sent it.}
     AppendRequest:
       type: object
       required: [messages]
@@ -4177,7 +4191,7 @@ components:
       required: [clusterId]
       properties:
         clusterId: {type: string}
-        standing: {$ref: '#/components/schemas/MirrorStanding'}
+        standing: {$ref: '#/components/schemas/StoredRole'}
         state: {$ref: '#/components/schemas/MirrorState'}
         supersededBy: {type: string}
         partitionCount: {type: integer, format: int32}
@@ -4315,6 +4329,7 @@ components:
         cutLsn: {type: integer, format: int64}
         cut: {$ref: '#/components/schemas/MirrorCut'}
         witnessUri: {type: string, description: The witness in the secondary's configuration.}
+        highestEpoch: {type: integer, format: int64, description: The epoch from which the secondary's promotion would count.}
     MirrorPeer:
       type: object
       required: [clusterId, uri]
@@ -4338,6 +4353,8 @@ components:
         lostBrokers: {type: array, items: {$ref: '#/components/schemas/MirrorBroker'}}
         isAttaching: {type: boolean, description: The node cannot yet tell the broker ids or the primary.}
         epoch: {type: integer, format: int64}
+        knownEpoch: {type: integer, format: int64, description: The highest epoch of any cluster that it has recorded.}
+        secondaries: {type: array, items: {type: string}}
         lineage: {type: string, format: uuid}
         promotedFrom: {type: string}
         promotionBroadcastId: {type: integer, format: int64}
@@ -4350,7 +4367,7 @@ components:
         nodes: {type: array, items: {type: string, format: uri}}
         metadataLeader: {type: integer, format: int32}
         topics: {type: object, additionalProperties: {type: array, items: {type: integer, format: int32}}}
-    MirrorStanding:
+    StoredRole:
       type: object
       required: [peers]
       properties:
@@ -4369,6 +4386,8 @@ components:
         detachedFrom: {type: string}
         readOnlyCopyOf: {$ref: '#/components/schemas/MirrorPeer'}
         discardVersion: {type: integer, format: int64}
+        successorEpoch: {type: integer, format: int64}
+        overriddenWitness: {$ref: '#/components/schemas/WitnessStanding'}
         isRedacted: {type: boolean}
         witness: {$ref: '#/components/schemas/WitnessStanding'}
         promoteAs: {type: string, enum: [lossless, cut, keepAll]}
@@ -5309,7 +5328,7 @@ components:
             names it.'}
         superseded: {$ref: '#/components/schemas/Supersession', description: 'Another cluster was promoted in this
           one''s place.'}
-        mirror: {$ref: '#/components/schemas/MirrorStanding'}
+        mirror: {$ref: '#/components/schemas/StoredRole'}
     ReplicateTopology:
       description: The edges of a configuration.
       type: object
@@ -5862,6 +5881,7 @@ components:
         version: {type: integer, format: int64}
         by: {type: string}
         broadcastId: {type: integer, format: int64}
+        epoch: {type: integer, format: int64, description: The epoch of the promoted cluster.}
     SwitchoverView:
       type: object
       properties:

@@ -100,7 +100,7 @@ internal sealed class Operator(World world)
     private async Task WaitForSecondaryAsync()
     {
         await world.ExpectAsync(
-            () => Primary.Broadcasts.IsIdle && Primary.Standing.Mirror!.Secondaries.Count > 0
+            () => Primary.Broadcasts.IsIdle && Primary.Standing.Role!.Secondaries.Count > 0
                 && Primary.Mirrored.All(c => Informed(c) is not null),
             "the primary's configuration");
         var (ends, plainEnds) = (Primary.Mirrored.Select(c => (c, c.LastLsn)).ToList(), Primary.Plain.Select(c => c.LastLsn).ToList());
@@ -136,7 +136,7 @@ internal sealed class Operator(World world)
     private async Task<bool> HasJumpedAloneAsync()
     {
         await world.ExpectAsync(
-            () => Other.Partitions.All(p => Other.Leader(p) is { Node.Role.Source: not null } led && led.LastLsn == led.DurableLsn),
+            () => Other.Partitions.All(p => Other.Leader(p) is { Node.Role: PairRole.Secondary } led && led.LastLsn == led.DurableLsn),
             "the last writes");
         return Other.Partitions.Zip(Primary.Partitions).Any(p => p.First.Machine.End.Epochs.Except(p.Second.Machine.End.Epochs).Any());
     }

@@ -78,6 +78,7 @@ internal static class RpoCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
+        await OverrideRisk.WarnAsync(asked);
         var view = await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
         var bound = view.Configuration?.MaxLagMs;
         var text = asked.Parsed.GetValue(Bound);

@@ -68,6 +68,7 @@ internal static class AttachCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
+        await OverrideRisk.WarnAsync(asked);
         using var other = new ClusterApi(NamedCluster.Of(asked.Parsed.GetValue(Other)!)) { Reason = asked.Cluster.Reason };
         var mine = await AttachedCluster.ReadAsync(asked.Cluster, cancellationToken);
         var theirs = await AttachedCluster.ReadAsync(other, cancellationToken);

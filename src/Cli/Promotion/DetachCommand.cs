@@ -48,6 +48,7 @@ internal static class DetachCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
+        await OverrideRisk.WarnAsync(asked);
         var view = await asked.Cluster.GetAsync<ReplicateConfigurationView>("api/replicate-configuration", cancellationToken);
         var (id, left) = (view.ClusterId, asked.Parsed.GetValue(Left));
         if (view.ReadOnlyCopyOf is { } former && left is null)

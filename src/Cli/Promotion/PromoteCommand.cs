@@ -103,6 +103,12 @@ internal static class PromoteCommand
             }
 
             InterruptedImports.Print(asked.Output, plan.Expected);
+            var ignoresWitness = order.IgnoreWitness && configuration.Configuration?.Witness is not null;
+            var isOverride = plan.Source is not null && (isFormerPrimary || ignoresWitness);
+            foreach (var risk in isOverride ? OverrideRisk.OfPromotion(id, source, ignoresWitness) : [])
+            {
+                asked.Output.Line(Printable.Plain(risk));
+            }
         }
 
         if (failed.Count > 0 || asked.Parsed.GetValue(DryRun))

@@ -64,6 +64,7 @@ internal static class SwitchoverCommand
 
     private static async Task<int> RunAsync(Asked asked, CancellationToken cancellationToken)
     {
+        await OverrideRisk.WarnAsync(asked);
         if (asked.Parsed.GetValue(Cancel))
         {
             var cancelled = await asked.Cluster.AdminAsync<ScheduledSwitchover>(HttpMethod.Delete, Path, null, cancellationToken);

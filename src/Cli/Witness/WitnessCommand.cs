@@ -80,6 +80,7 @@ internal static class WitnessCommand
 
     private static async Task<int> SetAsync(Asked asked, CancellationToken ct)
     {
+        await OverrideRisk.WarnAsync(asked);
         var given = GivenWitness(asked.Parsed);
         var view = await ReadPrimaryAsync(asked, ct);
         var current = view.Configuration!;
@@ -134,6 +135,7 @@ internal static class WitnessCommand
 
     private static async Task<int> RemoveAsync(Asked asked, CancellationToken ct)
     {
+        await OverrideRisk.WarnAsync(asked);
         var view = await ReadPrimaryAsync(asked, ct);
         var (current, warning) = (view.Configuration!, (string?)null);
         if (current.Witness is not null)

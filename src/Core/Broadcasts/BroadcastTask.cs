@@ -64,6 +64,10 @@ public sealed record AlterReplicateConfig(Replication.ReplicateConfiguration Con
     /// <summary>The secondaries that it detaches keep rejecting writes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ReadOnly { get; init; }
+
+    /// <summary>A replaced primary has sent it. A successor whose promotion is not stored yet must begin an epoch.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsFailback { get; init; }
 }
 
 /// <summary>Where a broadcast's record stands on one vchannel.</summary>

@@ -96,7 +96,7 @@ public sealed partial record ReplicateGate(string ClusterId, string Channel)
             ? ApiError.ReplicateViolation(
                 $"channel {Channel} is not in the replicate configuration yet, so its records would not be replicated: "
                 + "add it on every cluster, then to the configuration on the primary")
-            : Mirror.MirrorAccess.CheckReadOnly(standing?.Mirror);
+            : Mirror.MirrorAccess.CheckReadOnly(standing?.Role);
     }
 
     /// <summary>Null where records of this source may be appended.</summary>

@@ -10,9 +10,9 @@ namespace Baton.Core.Hooks;
 /// <param name="Version">Version of its replicate configuration.</param>
 public sealed record ProtectionChange(string ClusterId, string Secondary, WitnessPhase Phase, long Version)
 {
-    /// <summary>The event between two standings of a cluster; null if its protection stays.</summary>
-    public static HookEvent? Between(string clusterId, MirrorStanding? before, MirrorStanding? after, long version) =>
-        after is { Witness.Phase: var phase, Source: null, Peers: [var secondary] }
+    /// <summary>The event between two roles of a cluster; null if its protection stays.</summary>
+    public static HookEvent? Between(string clusterId, PairRole? before, PairRole? after, long version) =>
+        after is { Witness.Phase: var phase, Secondaries: [var secondary] }
         && (before?.Witness?.Phase == WitnessPhase.Protected) != (phase == WitnessPhase.Protected)
             ? new HookEvent(
                 phase == WitnessPhase.Protected ? "pair.protected" : "pair.unprotected",

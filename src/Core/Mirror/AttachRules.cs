@@ -27,18 +27,18 @@ public static class AttachRules
             return Superseded(from, successor);
         }
 
-        if (target.Standing is not { } role)
+        if (target.Role is not { } role)
         {
             return CheckFirstAttach(target, source, topics);
         }
 
         var isUnrelated = target.State is { } state && source.Problem is null && source.State?.Lineage != state.Lineage;
-        if ((role.Source is not null && !NeedsCheck(role, target.State, source.State)) || (!isUnrelated && IsFailback(target, source)))
+        if ((role is PairRole.Secondary && !NeedsCheck(role, target.State, source.State)) || (!isUnrelated && IsFailback(target, source)))
         {
             return null;
         }
 
-        if (role.PromotedFrom == from && !isUnrelated && (source.Problem is not null || HasSecondary(source, to)))
+        if (PromotedFrom(target) == from && !isUnrelated && (source.Problem is not null || HasSecondary(source, to)))
         {
             return Superseded(from, to);
         }
@@ -53,7 +53,7 @@ public static class AttachRules
         var why = isUnrelated ? $"Cluster {from} has none of its history: it is another cluster, or was deployed anew."
             : source.Problem is { } unread ? $"Cluster {from} could not be asked whether it has them: {unread}."
             : $"Cluster {from} lacks them.";
-        var promote = role.Source is null ? "" : $"`baton promote --cluster {to}`, then ";
+        var promote = role is PairRole.Secondary ? $"`baton promote --cluster {to}`, then " : "";
         return names.Count == 0 ? null : ApiError.Conflict(
             $"Mirroring {from} would retire acknowledged records of cluster {to}, in {InWords.Few(names)}. {why} "
             + $"To keep the data of {to} instead, run {promote}`baton attach {from} --cluster {to}`. {Override}");
@@ -66,11 +66,11 @@ public static class AttachRules
     /// <param name="role">The secondary's role.</param>
     /// <param name="own">Its state.</param>
     /// <param name="source">The state of its source.</param>
-    public static bool NeedsCheck(MirrorStanding role, MirrorState? own, MirrorState? source)
+    public static bool NeedsCheck(PairRole role, MirrorState? own, MirrorState? source)
     {
         ArgumentNullException.ThrowIfNull(role);
-        return own is not null && own.Version >= role.DiscardVersion
-            && (own.Lineage != source?.Lineage || (!own.IsCopy && role.DetachedFrom is not null));
+        return own is not null && own.Version >= role.Basis.DiscardVersion
+            && (own.Lineage != source?.Lineage || (!own.IsCopy && role.Basis.Origin is RoleOrigin.Detach { From: not null }));
     }
 
     /// <summary>The error for a <paramref name="source"/> that <paramref name="successor"/> has replaced.</summary>
@@ -91,12 +91,16 @@ public static class AttachRules
 
     // A higher epoch alone proves nothing: a detached secondary has one too.
     private static bool IsFailback(ClusterHistory target, ClusterHistory source) =>
-        (source.Standing?.PromotedFrom == target.ClusterId && HasSecondary(target, source.ClusterId))
+        (PromotedFrom(source) == target.ClusterId && HasSecondary(target, source.ClusterId))
         || target.SupersededBy == source.ClusterId
-        || (target.SupersededBy is not null && source.Standing?.DetachedFrom is null && !(source.State?.Epoch <= target.State?.Epoch));
+        || (target.SupersededBy is not null && DetachedFrom(source) is null && !(source.State?.Epoch <= target.State?.Epoch));
 
     private static bool HasSecondary(ClusterHistory cluster, string secondary) =>
-        cluster.Standing is { Source: null } role && role.Peer(secondary) is not null;
+        cluster.Role?.Secondaries.Any(s => s.ClusterId == secondary) == true;
+
+    private static string? PromotedFrom(ClusterHistory cluster) => cluster.Role?.Promotion?.From;
+
+    private static string? DetachedFrom(ClusterHistory cluster) => (cluster.Role?.Basis.Origin as RoleOrigin.Detach)?.From;
 
     private static IEnumerable<PartitionHistory> Unshared(ClusterHistory target, ClusterHistory source)
     {
@@ -107,9 +111,9 @@ public static class AttachRules
     // What the former primary lacks, it has deleted. What its successor lacks, the promotion has given up.
     private static bool IsCopied(PartitionHistory partition, ClusterHistory target, ClusterHistory source)
     {
-        var (former, epoch) = (target.Standing!.PromotedFrom ?? target.Standing.DetachedFrom, partition.LastMessageEpoch());
+        var (former, epoch) = (PromotedFrom(target) ?? DetachedFrom(target), partition.LastMessageEpoch());
         var isOwn = epoch > source.State?.Epoch || (target.State is { IsCopy: false } state && epoch == state.Epoch);
         return !isOwn && former is not null
-            && (source.Standing is null || former == source.ClusterId || former == source.Standing.PromotedFrom);
+            && (source.Role is null || former == source.ClusterId || former == PromotedFrom(source));
     }
 }

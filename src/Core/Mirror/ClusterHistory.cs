@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
@@ -8,8 +9,12 @@ namespace Baton.Core.Mirror;
 /// <param name="ClusterId">The cluster.</param>
 public sealed record ClusterHistory(string ClusterId)
 {
-    /// <summary>Its role, without tokens; null if it never mirrored.</summary>
-    public MirrorStanding? Standing { get; init; }
+    /// <summary>Its stored role, without tokens; null if it never mirrored.</summary>
+    public StoredRole? Standing { get; init; }
+
+    /// <summary>That role. A replaced primary has the one that it had before, and <see cref="SupersededBy"/>.</summary>
+    [JsonIgnore]
+    public PairRole? Role => Standing?.ToRole();
 
     /// <summary>Its mirror state; null if it never mirrored.</summary>
     public MirrorState? State { get; init; }
@@ -39,8 +44,11 @@ public sealed record ClusterHistory(string ClusterId)
     public ClusterHistory WithRole(ReplicateStanding standing)
     {
         ArgumentNullException.ThrowIfNull(standing);
-        return this with { Standing = standing.Mirror?.Redacted(), SupersededBy = standing.Superseded?.By };
+        return WithRole(standing.Role) with { SupersededBy = standing.Superseded?.By };
     }
+
+    /// <summary>This history with <paramref name="role"/>.</summary>
+    public ClusterHistory WithRole(PairRole? role) => this with { Standing = role is null ? null : StoredRole.Of(role).Redacted() };
 }
 
 /// <summary>Where one mirrored partition ends.</summary>

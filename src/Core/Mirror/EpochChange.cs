@@ -29,13 +29,13 @@ public static class EpochChange
     public static bool HasSmallGap(MirrorState? mirror, TopicState? topic, long logEpoch) =>
         mirror?.Promotion?.SmallGapAfter is { } previous && topic?.BaseEpoch + logEpoch == previous;
 
-    /// <summary>The commands that write a result of <see cref="MirrorState.Leading"/>, in order.</summary>
+    /// <summary>The commands that write a result of <see cref="PairRole.StateToLead"/>, in order.</summary>
     /// <param name="state">The metadata.</param>
     /// <param name="next">The result.</param>
-    /// <param name="standing">The configuration.</param>
+    /// <param name="origin">How the cluster became the primary.</param>
     /// <param name="cutAt">When the cut was last known to be current, if that is known.</param>
     public static IReadOnlyList<MetadataCommand> Commands(
-        MetadataState state, MirrorState next, MirrorStanding standing, DateTimeOffset? cutAt = null)
+        MetadataState state, MirrorState next, RoleOrigin origin, DateTimeOffset? cutAt = null)
     {
         if (state.Mirror is not { } mirror || next.Epoch == mirror.Epoch)
         {
@@ -43,7 +43,7 @@ public static class EpochChange
         }
 
         // The primary of a detached cluster goes on, and its promise ends.
-        var asked = standing.PromoteAs ?? (standing.PromotedFrom is null ? PromotionMode.Cut : PromotionMode.Lossless);
+        var asked = origin is RoleOrigin.Promotion forced ? forced.Mode ?? PromotionMode.Lossless : PromotionMode.Cut;
         var best = IsOwnCut(state) ? PromotionMode.Cut : state.BestMode();
         var mode = asked > best ? asked : best;
         var promotion = mode == PromotionMode.KeepAll ? null : new EpochPromotion(

@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
+using static Baton.Core.Mirror.PairRole;
 
 namespace Baton.Core.Mirror;
 
@@ -11,50 +12,42 @@ public static class MirrorAccess
     /// Null where clients may write. Unavailable means that the role is changing and the write should be retried here. A replicate
     /// violation names the primary to go to.
     /// </summary>
-    /// <param name="standing">What the node has heard of the configuration.</param>
+    /// <param name="role">The role that the node has heard.</param>
     /// <param name="state">What it has of the metadata.</param>
-    public static ApiError? CheckWrite(ReplicateStanding standing, MirrorState? state)
+    public static ApiError? CheckWrite(PairRole? role, MirrorState? state) => role switch
     {
-        ArgumentNullException.ThrowIfNull(standing);
-        if (standing.Superseded is { RefusesWrites: true } superseded)
-        {
-            return ReplicateAdmission.Refusal(superseded) with { Primary = superseded.By };
-        }
+        Replaced { Notice: null } replaced => ToPrimary(replaced.Successor.ClusterId, "was promoted in place of this one"),
+        Replaced { Notice: { RefusesWrites: true } notice } => ReplicateAdmission.Refusal(notice) with { Primary = notice.By },
+        Replaced replaced => CheckWrite(replaced.Was, state),
 
-        if (standing.Mirror is { Source: { } primary, HandedOver: var handedOver })
-        {
-            // After a switchover, clients are held until the successor has served this cluster. Before that, it would send them back.
-            return handedOver && state is { IsCopy: false } ? Changing : ToPrimary(primary, "is the primary");
-        }
-
-        if (CheckReadOnly(standing.Mirror) is { } readOnly)
-        {
-            return readOnly;
-        }
-
-        if (standing.Mirror is { HandingOverTo: { } successor })
-        {
-            return new ApiError(ApiErrorCode.Unavailable, $"Writes are paused for a switchover to cluster {successor}.");
-        }
-
-        return standing.Mirror is { IsRedacted: false } mirror && state?.IsCopy != true && (state?.Version ?? 0) == mirror.PrimarySince
-            ? null
-            : Changing;
-    }
+        // After a switchover, clients are held until the successor has served this cluster. Before that, it would send them back.
+        Secondary { Basis.Origin: RoleOrigin.Switchover } when state is { IsCopy: false } => Changing,
+        Secondary secondary => ToPrimary(secondary.Source.ClusterId, "is the primary"),
+        ReadOnlyCopy => CheckReadOnly(role),
+        HandingOver paused => new ApiError(ApiErrorCode.Unavailable, $"Writes are paused for a switchover to cluster {paused.Successor}."),
+        { Basis: { IsRedacted: false } basis } when state?.IsCopy != true && (state?.Version ?? 0) == basis.PrimarySince => null,
+        _ => Changing,
+    };
 
     /// <summary>
     /// The new primary of a former primary that is its secondary now, and has none of its metadata yet; null on any other cluster. Until
     /// then the users and offsets here are out of date, and any partition may end with records that the new primary lacks. A promotion ends
     /// that too. It does not apply after a switchover, or to a detached cluster, whose data is its own.
     /// </summary>
-    public static string? AwaitedSuccessor(MirrorStanding? role, MirrorState? state) =>
-        role is { Source: { } primary, HandedOver: false, DetachedFrom: null } && state is { Slots.Count: > 1 }
-        && (!state.IsCopy || state.Version < role.PrimarySince)
-            ? primary
+    public static string? AwaitedSuccessor(PairRole? role, MirrorState? state) =>
+        role is Secondary { Basis.Origin: RoleOrigin.Attach } secondary && state is { Slots.Count: > 1 }
+        && (!state.IsCopy || state.Version < role.Basis.PrimarySince)
+            ? secondary.Source.ClusterId
             : null;
 
+    /// <summary>Whether <paramref name="secondary"/> may fetch: the role and the metadata both make this cluster its primary.</summary>
+    public static bool Serves(PairRole? role, MirrorState? state, string secondary) =>
+        role is not (null or Secondary) && role.Peer(secondary) is not null
+        && state is { IsCopy: false } && (state.Version, state.Topics) == (role.Basis.PrimarySince, role.Topics)
+        && state.BrokerIdOf(secondary) is not null;
+
     /// <summary>Null unless the cluster was detached as read-only.</summary>
-    public static ApiError? CheckReadOnly(MirrorStanding? role) => role?.ReadOnlyCopyOf is { } former
+    public static ApiError? CheckReadOnly(PairRole? role) => role is ReadOnlyCopy { Of: var former }
         ? ToPrimary(former.ClusterId, "has detached this one as read-only")
         : null;
 
@@ -62,10 +55,10 @@ public static class MirrorAccess
     /// Whether a cluster serves OffsetFetch although it rejects commits. A copy's offsets may be old, and a consumer that requires stable
     /// ones would process records twice. So that consumer is sent to the primary, if its address is known.
     /// </summary>
-    public static bool ServesOffsets(MirrorStanding? role, MirrorState? state, bool requireStable) =>
-        state is { IsCopy: true } && (role?.Peer(role.Source) ?? role?.ReadOnlyCopyOf) is { } primary
+    public static bool ServesOffsets(PairRole? role, MirrorState? state, bool requireStable) =>
+        state is { IsCopy: true } && ((role as Secondary)?.Source ?? (role as ReadOnlyCopy)?.Of) is { } primary
             ? !requireStable || primary.Kafka is null
-            : role?.HandingOverTo is not null;
+            : role?.Handover is not null;
 
     /// <summary>The error while a node does not know the role of its cluster.</summary>
     public static ApiError Changing { get; } =

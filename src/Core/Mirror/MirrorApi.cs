@@ -108,6 +108,9 @@ public sealed record MirrorMetadataRequest(string ClusterId, TopicFilter Topics,
     /// <summary>The witness that its configuration names.</summary>
     public string? WitnessUri { get; init; }
 
+    /// <summary>Its <see cref="MirrorState.HighestEpoch"/>, from which its promotion would count. Versions up to 0.5.0 send none.</summary>
+    public long HighestEpoch { get; init; }
+
     /// <summary>The cut that it has.</summary>
     public MirrorCut? Cut { get; init; }
 }
@@ -151,14 +154,17 @@ public sealed record MirrorRoute(IReadOnlyList<Uri> Nodes, int MetadataLeader, I
         Topics.TryGetValue(topic, out var leaders) && partition < leaders.Count ? NodeAt(leaders[partition]) : null;
 }
 
-/// <summary><c>GET /metadata/role</c> and <c>GET /mirror/role</c>: where Kafka clients belong, as one node knows it.</summary>
+/// <summary>
+/// <c>GET /metadata/role</c> and <c>GET /mirror/role</c>: where Kafka clients belong, as one node knows it. A promoted
+/// cluster sends its own with <c>POST /mirror/role</c> to a former primary that has not heard of the promotion.
+/// </summary>
 /// <param name="ClusterId">The node's cluster.</param>
 /// <param name="KafkaClusterId">The cluster id for Kafka clients.</param>
 /// <param name="BrokerId">The cluster's broker id.</param>
 /// <param name="Primary">The cluster that takes writes.</param>
 /// <param name="Brokers">The other clusters that have a Kafka address.</param>
 public sealed record MirrorRoleView(
-    string ClusterId, string KafkaClusterId, int BrokerId, string Primary, IReadOnlyList<MirrorBroker> Brokers)
+    string ClusterId, string KafkaClusterId, int BrokerId, string Primary, IReadOnlyList<MirrorBroker> Brokers) : IRequestBody
 {
     /// <summary>The mirrored topics; null where none are.</summary>
     public TopicFilter? Topics { get; init; }
@@ -181,14 +187,20 @@ public sealed record MirrorRoleView(
     /// </summary>
     public bool IsAttaching { get; init; }
 
-    /// <summary>See <see cref="MirrorStanding.PromotedFrom"/>.</summary>
+    /// <summary>See <see cref="RoleOrigin.Promotion.From"/>.</summary>
     public string? PromotedFrom { get; init; }
 
-    /// <summary>See <see cref="MirrorStanding.PromotionBroadcastId"/>.</summary>
+    /// <summary>See <see cref="RoleOrigin.Promotion.BroadcastId"/>.</summary>
     public long? PromotionBroadcastId { get; init; }
 
     /// <summary>See <see cref="MirrorState.Epoch"/>.</summary>
     public long Epoch { get; init; }
+
+    /// <summary>The highest epoch of any cluster that it has recorded. Versions up to 0.5.0 send none.</summary>
+    public long? KnownEpoch { get; init; }
+
+    /// <summary>The clusters that its configuration makes its secondaries. Versions up to 0.5.0 send none.</summary>
+    public IReadOnlyList<string>? Secondaries { get; init; }
 
     /// <summary>See <see cref="MirrorState.Lineage"/>. Versions before 0.5.0 send none.</summary>
     public Guid? Lineage { get; init; }
@@ -200,23 +212,47 @@ public sealed record MirrorRoleView(
     public bool IsPaced { get; init; }
 
     /// <summary>
-    /// Whether this cluster has replaced <paramref name="primary"/>, which is in <paramref name="epoch"/>. A promotion that a failback has
-    /// overtaken does not count, although a node may name it until its next heartbeat.
+    /// Whether a promotion stands between this cluster and <paramref name="other"/>, so that the one in the lower epoch must stop. Either
+    /// this one has replaced it, or it has replaced this one, which still takes it for its secondary.
     /// </summary>
-    public bool HasReplaced(string primary, long epoch) => PromotedFrom == primary && Epoch > epoch;
+    /// <param name="other">The other cluster.</param>
+    /// <param name="promotedFrom">The primary that it has replaced, if any.</param>
+    public bool Opposes(string other, string? promotedFrom) => PromotedFrom == other
+        || (promotedFrom == ClusterId && Primary == ClusterId && Secondaries?.Contains(other, StringComparer.Ordinal) == true);
 
-    /// <summary>The same by the role and state of <paramref name="primary"/>. False while that has yet to begin its epoch.</summary>
-    public bool HasReplaced(string primary, MirrorStanding role, MirrorState? state)
+    /// <summary>Whether this cluster must tell <paramref name="other"/> that it has replaced it: that may be unable to ask.</summary>
+    public bool MustTell(MirrorRoleView other)
+    {
+        ArgumentNullException.ThrowIfNull(other);
+        return Opposes(other.ClusterId, other.PromotedFrom) && Epoch > other.KnownEpoch;
+    }
+
+    /// <summary>Whether this cluster writes without <paramref name="secondary"/>, which has copied <paramref name="epoch"/>.</summary>
+    public bool Disowns(string secondary, long epoch) =>
+        Primary == ClusterId && !IsAttaching && (Epoch > epoch || Secondaries?.Contains(secondary, StringComparer.Ordinal) == false);
+
+    /// <summary>
+    /// Whether this cluster has replaced <paramref name="primary"/>. False while that has yet to begin its epoch. A promotion that a
+    /// failback has overtaken does not count, although a node may name it until its next heartbeat.
+    /// </summary>
+    public bool HasReplaced(string primary, PairRole role, MirrorState? state)
     {
         ArgumentNullException.ThrowIfNull(role);
-        if ((state?.Version ?? 0) < role.PrimarySince)
+        if ((state?.Version ?? 0) < role.Basis.PrimarySince)
         {
             return false;
         }
 
         // A secondary that was promoted before its first metadata counts its epochs on its own.
         var isUnrelated = Lineage is { } lineage && state is not null && lineage != state.Lineage && role.Peer(ClusterId) is not null;
-        return isUnrelated ? PromotedFrom == primary : HasReplaced(primary, state?.Epoch ?? 0);
+        if (isUnrelated)
+        {
+            return PromotedFrom == primary;
+        }
+
+        // Two lineages share no epochs, so there only the promotion counts.
+        var promotedFrom = Lineage == state?.Lineage ? role.Promotion?.From : null;
+        return Opposes(primary, promotedFrom) && Epoch > (state?.Epoch ?? 0);
     }
 }
 
@@ -224,7 +260,8 @@ public sealed record MirrorRoleView(
 /// <param name="Version">The configuration version under which it saw that.</param>
 /// <param name="By">The promoted cluster.</param>
 /// <param name="BroadcastId">The broadcast that forced it.</param>
-public sealed record SupersessionReport(long Version, string By, long BroadcastId) : IRequestBody;
+/// <param name="Epoch">Its epoch. Versions up to 0.5.0 send none.</param>
+public sealed record SupersessionReport(long Version, string By, long BroadcastId, long Epoch = 0) : IRequestBody;
 
 /// <summary>Another cluster as a Kafka broker.</summary>
 public sealed record MirrorBroker(string ClusterId, int BrokerId, KafkaAddress Address);

@@ -4,13 +4,13 @@ namespace Baton.Core.Mirror;
 
 /// <summary>
 /// What the metadata log holds about mirroring. The metadata leader is its only writer, and makes it follow the
-/// <see cref="MirrorStanding"/>. Clients may write only while the two agree (<see cref="MirrorAccess"/>).
+/// <see cref="PairRole"/>. Clients may write only while the two agree (<see cref="MirrorAccess"/>).
 /// <code>
-/// standing                      state              the metadata leader writes            a crash before that leaves
+/// role                          state              the metadata leader writes            a crash before that leaves
 /// secondary of S                any                S's state, with Source = S            partitions that fetch nothing yet
 /// primary after a switchover    Source = S         Source = null, the same epoch         writes that wait; the next leader does it
 /// primary by force, or dropped  Source = S or old  Source = null, the next epoch         the same
-/// replaced, and primary again   old                the next epoch                        the same
+/// replaced, and primary again   old                an epoch above the successor's        the same
 /// </code>
 /// </summary>
 /// <param name="Lineage">
@@ -27,11 +27,15 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>Clusters that mirror each other's topics.</summary>
     public const int MaxClusters = 8;
 
+    /// <summary>The offsets of a higher epoch would exceed what JSON numbers hold exactly.</summary>
+    public const long MaxEpoch = (1L << 53) / LogGap.LsnsPerEpoch;
+
     /// <summary>Rises whenever a cluster becomes primary without a switchover.</summary>
     public long Epoch { get; init; }
 
     /// <summary>
-    /// The highest epoch that this cluster has known. Above <see cref="Epoch"/> once it was attached to an older primary.
+    /// The highest epoch that this cluster has known. It is above <see cref="Epoch"/> in both clusters once one that was detached follows
+    /// its primary again, and in a secondary whose primary has begun an epoch without it.
     /// </summary>
     public long HighestEpoch { get; init; }
 
@@ -44,7 +48,7 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <summary>The cluster that the topics are copies from; null where they are this cluster's to write.</summary>
     public string? Source { get; init; }
 
-    /// <summary>With a source, the configuration version when it was written. Else <see cref="MirrorStanding.PrimarySince"/>.</summary>
+    /// <summary>With a source, the configuration version when it was written. Else <see cref="RoleBasis.PrimarySince"/>.</summary>
     public long Version { get; init; }
 
     /// <summary>The state of RPO 0. Null until every node of both clusters supports cuts, which came with 0.4.0.</summary>
@@ -60,44 +64,15 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     [JsonIgnore]
     public bool IsCopy => Source is not null;
 
-    /// <summary>The state that a cluster must have while it is no secondary. Equal to <paramref name="state"/> where it has it.</summary>
-    /// <param name="state">The state that it has.</param>
-    /// <param name="standing">What the metadata leader has heard.</param>
-    /// <param name="clusterId">The cluster.</param>
-    /// <param name="lineage">A new id, for a cluster that has no state yet.</param>
-    public static MirrorState? Leading(MirrorState? state, MirrorStanding standing, string clusterId, Guid lineage)
-    {
-        ArgumentNullException.ThrowIfNull(standing);
-
-        // A state of a later version was written by a leader that had heard more than this one.
-        if (standing is not { Source: null, ReadOnlyCopyOf: null, Topics: { } topics } || state?.Version > standing.PrimarySince)
-        {
-            return state;
-        }
-
-        var next = (state ?? new MirrorState(lineage, clusterId, [], topics))
-            .WithSlots([clusterId, .. standing.Peers.Select(p => p.ClusterId)]);
-        if (standing.PrimarySince > next.Version)
-        {
-            var goesOn = standing.TookOver && next.IsCopy && next.Epoch == next.HighestEpoch;
-            var epoch = goesOn ? next.Epoch : next.NextEpoch(clusterId);
-            next = next with { Source = null, Version = standing.PrimarySince, Epoch = epoch, HighestEpoch = epoch };
-            if (state is not null && standing is { TookOver: false, PromotedFrom: null })
-            {
-                // It has left its pair without replacing the primary. Its own id may be the one that the pair goes on with.
-                next = next with { KafkaClusterId = $"{clusterId}-{epoch}" };
-            }
-        }
-
-        return next with { Topics = topics, BaseEpoch = standing.Peers.Count > 0 ? next.Epoch : next.BaseEpoch };
-    }
-
     /// <summary>The state of a secondary that has <paramref name="own"/>, once it follows this one.</summary>
     /// <param name="own">The secondary's state so far.</param>
     /// <param name="source">The cluster that this state is of.</param>
     /// <param name="version">The secondary's configuration version.</param>
     public MirrorState FollowedBy(MirrorState? own, string source, long version) =>
         this with { Source = source, Version = version, HighestEpoch = Math.Max(HighestEpoch, own?.HighestEpoch ?? 0) };
+
+    /// <summary>This state, once it has heard that another cluster has known <paramref name="epoch"/>.</summary>
+    public MirrorState Knowing(long epoch) => epoch > HighestEpoch ? this with { HighestEpoch = epoch } : this;
 
     /// <summary>The Kafka broker id of a cluster; null where it has no slot.</summary>
     public int? BrokerIdOf(string clusterId) =>
@@ -114,14 +89,15 @@ public sealed record MirrorState(Guid Lineage, string KafkaClusterId, IReadOnlyL
     /// <inheritdoc/>
     public override int GetHashCode() => HashCode.Combine(Epoch, Version);
 
-    private long NextEpoch(string clusterId)
+    /// <summary>The first epoch above <paramref name="after"/> that <paramref name="clusterId"/> may begin.</summary>
+    internal long NextEpoch(string clusterId, long after)
     {
-        var epoch = HighestEpoch - (HighestEpoch % MaxClusters) + BrokerIdOf(clusterId)!.Value - 1;
-        return epoch > HighestEpoch ? epoch : epoch + MaxClusters;
+        var epoch = after - (after % MaxClusters) + BrokerIdOf(clusterId)!.Value - 1;
+        return epoch > after ? epoch : epoch + MaxClusters;
     }
 
     // A slot is given again only when all are taken, and then that of a cluster which has left.
-    private MirrorState WithSlots(IReadOnlyList<string> clusters)
+    internal MirrorState WithSlots(IReadOnlyList<string> clusters)
     {
         List<string> slots = [.. Slots];
         foreach (var cluster in clusters.Except(Slots, StringComparer.Ordinal))

@@ -25,14 +25,14 @@ public sealed class MirrorSurvey(
         where cluster.Channels.TryGetValue(channel.Channel, out var led) && (led.Leader, led.Term) == (node.Key, channel.Term)
         select channel).ToDictionary(c => c.Channel, StringComparer.Ordinal);
 
-    private bool HasSecondaries => standing.Mirror?.Secondaries.Count > 0;
+    private bool HasSecondaries => standing.Role?.Secondaries.Count > 0;
 
     /// <summary>The status.</summary>
     /// <param name="withPartitions">Whether it lists every partition.</param>
     /// <param name="now">The time, for the age of a secondary's cut.</param>
     public MirrorStatus Status(bool withPartitions, DateTimeOffset now = default)
     {
-        if (standing.Mirror is not { Topics: { } filter } mirror)
+        if (standing.Role is not { Topics: { } filter } mirror)
         {
             return new MirrorStatus(null, 0, TakesWrites: true, 0, 0, metadata.Topics.Count, [], []);
         }
@@ -40,8 +40,8 @@ public sealed class MirrorSurvey(
         var topics = metadata.Topics.Values.Where(filter.Matches).ToList();
         var partitions = topics.SelectMany(t => Enumerable.Range(0, t.PartitionCount).Select(p => (Topic: t, Partition: p))).ToList();
         List<string> channels = [MetadataChannel.Name, .. partitions.Select(p => p.Topic.ChannelOf(p.Partition))];
-        var refusal = MirrorAccess.CheckWrite(standing, metadata.Mirror);
-        var peers = mirror.Source is null ? mirror.Peers : [mirror.Peer(mirror.Source)!];
+        var refusal = MirrorAccess.CheckWrite(mirror, metadata.Mirror);
+        var peers = mirror is PairRole.Secondary secondary ? [secondary.Source] : mirror.Peers;
         List<string> silent = [.. nodes.Where(n => n.Value?.Version != standing.Version).Select(n => n.Key).Order(StringComparer.Ordinal)];
         List<string> problems = refusal?.Code == ApiErrorCode.Unavailable ? [refusal.Detail] : [];
         if (MirrorAccess.AwaitedSuccessor(mirror, metadata.Mirror) is { } successor)
@@ -73,7 +73,7 @@ public sealed class MirrorSurvey(
             Transactions = metadata.Mirror is not { IsCopy: false, Epoch: > 0 and var epoch } ? null
                 : metadata.Transactions.Recovery.Epoch == epoch ? metadata.Transactions.Recovery
                 : new(epoch, IsDone: false),
-            Cut = mirror.Source is null ? CutOfPromotion() : CutOfSecondary(now),
+            Cut = mirror is PairRole.Secondary ? CutOfSecondary(now) : CutOfPromotion(),
             UnsentChannels = HasSecondaries && Unsent() is { Count: > 0 } unsent ? unsent : null,
             Importing = MirroredImports.Running(metadata) is { Count: > 0 } importing ? importing : null,
             Partitions = withPartitions ? [.. partitions.Select(p => Of(p.Topic, p.Partition))] : null,
@@ -97,8 +97,8 @@ public sealed class MirrorSurvey(
 
     private MirrorLink LinkTo(string peer, List<string> channels, bool everyNodeSaid, List<string> problems)
     {
-        var isSecondary = standing.Mirror!.Source is not null;
-        var direction = isSecondary ? $"from cluster {peer}" : $"to cluster {peer}";
+        var role = standing.Role!;
+        var direction = role is PairRole.Secondary ? $"from cluster {peer}" : $"to cluster {peer}";
         var mirrored = channels.Select(c => (Channel: c, Link: LinkOf(c, peer))).ToList();
         var others = _said.Keys.Except(channels, StringComparer.Ordinal).Select(c => (Channel: c, Link: LinkOf(c, peer)));
         var broken = mirrored.Where(c => c.Link is not { Problem: null }).Concat(others.Where(c => c.Link?.Problem is not null)).ToList();
@@ -114,10 +114,10 @@ public sealed class MirrorSurvey(
             problems.Add($"Mirroring {direction} is {lagMs / 1_000} s behind.");
         }
 
-        var acceptsWrites = !isSecondary && standing.Mirror.ReplacedBy(standing.Superseded) is null;
-        if (acceptsWrites && standing.Mirror.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
+        var acceptsWrites = role is not (PairRole.Secondary or PairRole.Replaced);
+        if (acceptsWrites && role.MaxLagMs is { } bound && (broken.Count > 0 || (bound > 0 && lagMs > bound)))
         {
-            var next = standing.Mirror.Witness is not null && bound == 0
+            var next = role.Witness is not null && bound == 0
                 ? "They go on once this cluster has removed it in the witness."
                 : "If that cluster is gone, run `baton rpo off`.";
             problems.Add($"Writes wait for cluster {peer}, because maxLagMs is {bound}. {next}");
@@ -140,9 +140,9 @@ public sealed class MirrorSurvey(
     private string? Slowness(string secondary)
     {
         var slow = _said.Keys.Where(c => LinkOf(c, secondary)?.TimeoutAgeMs < TimeoutStreak.EndsAfter.TotalMilliseconds).ToList();
-        var effect = standing.Mirror switch
+        var effect = standing.Role switch
         {
-            { Source: not null } => null,
+            PairRole.Secondary => null,
             { Witness.Phase: WitnessPhase.Alone } => "would time out if they waited for it",
             { MaxLagMs: 0, Witness.IsShared: true } => "time out waiting for it. If this lasts, this cluster goes on alone",
             { MaxLagMs: not null } => "time out waiting for it. `baton rpo off` lets them go on without it",

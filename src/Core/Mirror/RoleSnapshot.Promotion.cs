@@ -6,23 +6,14 @@ namespace Baton.Core.Mirror;
 public readonly partial record struct RoleSnapshot
 {
     /// <summary>The cluster that was promoted in this one's place, from the first news of that until its metadata is here.</summary>
-    public string? SupersededBy
+    public string? SupersededBy => Standing?.Role switch
     {
-        get
-        {
-            if (Standing is not { } standing)
-            {
-                return null;
-            }
-
-            if (standing.Superseded is { RefusesWrites: true } superseded)
-            {
-                return superseded.By;
-            }
-
-            return PromotedUnder(standing) ?? MirrorAccess.AwaitedSuccessor(standing.Mirror, Metadata.Mirror);
-        }
-    }
+        null => null,
+        PairRole.Replaced { Notice.RefusesWrites: false } => null,
+        PairRole.Replaced replaced => replaced.Successor.ClusterId,
+        PairRole.Secondary secondary => MirrorAccess.AwaitedSuccessor(secondary, Metadata.Mirror),
+        _ => PromotedUnder(Standing),
+    };
 
     /// <summary>Whether there is a <see cref="Check"/> that has not expired at the node's <paramref name="uptime"/>.</summary>
     public bool IsChecked(TimeSpan uptime) => Check is { } check && (check.ExpiresAt is null || uptime < check.ExpiresAt);
@@ -31,24 +22,19 @@ public readonly partial record struct RoleSnapshot
     public string? PromotedUnder(ReplicateStanding standing)
     {
         ArgumentNullException.ThrowIfNull(standing);
-        if (standing.Superseded is not null)
+        return standing.Role switch
         {
-            return null;
-        }
-
-        if (standing.Mirror is { Witness.HasLost: true, Peers: [var winner] })
-        {
-            return winner.ClusterId;
-        }
-
-        return PromotionUnder(standing)?.ClusterId;
+            PairRole.Replaced { Notice: null } replaced => replaced.Successor.ClusterId,
+            PairRole.Replaced => null,
+            _ => PromotionUnder(standing)?.ClusterId,
+        };
     }
 
     /// <summary>The response of a cluster that was promoted in this one's place; null if there was none under this configuration.</summary>
     public MirrorRoleView? PromotionUnder(ReplicateStanding standing)
     {
         ArgumentNullException.ThrowIfNull(standing);
-        if (ClaimUnder(standing) is not { } claim || standing.Mirror is not { } mirror)
+        if (ClaimUnder(standing) is not { } claim || standing.Role is not { } mirror)
         {
             return null;
         }
@@ -62,15 +48,85 @@ public readonly partial record struct RoleSnapshot
     /// </summary>
     public bool DoubtsPromotionOf(string target)
     {
-        if (Standing is not { Mirror: { Topics: not null, Source: null } mirror } standing)
+        if (Standing is not { Role: { Topics: not null } mirror and not PairRole.Secondary } standing)
         {
             return false;
         }
 
-        var knownSuccessor = standing.Superseded?.By ?? PromotedUnder(standing);
-        return (mirror.Peer(target) is not null || mirror.PromotedFrom == target) && knownSuccessor != target;
+        var knownSuccessor = (mirror as PairRole.Replaced)?.Successor.ClusterId ?? PromotedUnder(standing);
+        return (mirror.Peer(target) is not null || mirror.Promotion?.From == target) && knownSuccessor != target;
     }
 
-    /// <summary>The response of a cluster that says it has replaced this one. That may be old news.</summary>
-    private MirrorRoleView? ClaimUnder(ReplicateStanding standing) => Check?.Version == standing.Version ? Check.Promoted : null;
+    /// <summary>What the control plane has yet to record of a promotion in this cluster's place; null if nothing.</summary>
+    public SupersessionReport? UnrecordedPromotion()
+    {
+        if (Standing is not { Role: { } role } standing || PromotionUnder(standing) is not { } view)
+        {
+            return null;
+        }
+
+        // Without a broadcast id the promotion is older than 0.5.0, and only the replication tasks record it.
+        if ((view.PromotedFrom == ClusterId ? view.PromotionBroadcastId : role.Promotion?.BroadcastId) is not { } broadcastId)
+        {
+            return null;
+        }
+
+        var isRecorded = role is PairRole.Replaced { Notice: not null } && role.Basis.SuccessorEpoch >= view.Epoch;
+        return isRecorded ? null : new SupersessionReport(standing.Version, view.ClusterId, broadcastId, view.Epoch);
+    }
+
+    /// <summary>
+    /// The state of a secondary whose primary accepts writes without it; else the state that it has. The primary's promise of RPO 0 has
+    /// ended, so the secondary does not promote itself, and an operator's promotion counts from the primary's epoch.
+    /// </summary>
+    public MirrorState? StateAsSecondary()
+    {
+        var state = Metadata.Mirror;
+        if (Standing is not { Role: PairRole.Secondary secondary } standing || state is not { IsCopy: true }
+            || ViewsUnder(standing).FirstOrDefault(v => v.ClusterId == secondary.Source.ClusterId) is not { } primary
+            || !primary.Disowns(ClusterId, state.Epoch))
+        {
+            return state;
+        }
+
+        return state.Knowing(primary.Epoch) with { Sync = state.Sync is null ? null : SyncState.Off };
+    }
+
+    /// <summary>The clusters that this one has replaced, and that still say that they accept writes.</summary>
+    public IReadOnlyList<string> Rivals()
+    {
+        if (Standing is not { Role: not PairRole.Replaced and { Promotion: { } promotion } } standing
+            || PromotionUnder(standing) is not null)
+        {
+            return [];
+        }
+
+        // One that has no secondary and has replaced nobody was detached by its operator.
+        return
+        [
+            .. from view in ViewsUnder(standing)
+               where view.ClusterId == promotion.From && view.Primary == view.ClusterId
+               where view is not { Secondaries: [], PromotedFrom: null }
+               select view.ClusterId,
+        ];
+    }
+
+    /// <summary>The response of a cluster that opposes this one. It may be old news, or of a lower epoch.</summary>
+    private MirrorRoleView? ClaimUnder(ReplicateStanding standing)
+    {
+        MirrorRoleView? claim = null;
+        var views = standing.Role is PairRole.Secondary ? [] : ViewsUnder(standing);
+        for (var i = 0; i < views.Count; i++)
+        {
+            if (views[i].Opposes(ClusterId, standing.Role?.Promotion?.From) && !(claim?.Epoch >= views[i].Epoch))
+            {
+                claim = views[i];
+            }
+        }
+
+        return claim;
+    }
+
+    private IReadOnlyList<MirrorRoleView> ViewsUnder(ReplicateStanding standing) =>
+        Check?.Version == standing.Version ? Check.Views ?? [] : [];
 }

@@ -20,23 +20,25 @@ public readonly partial record struct RoleSnapshot
             };
         }
 
-        var (state, promoted) = (Metadata.Mirror, SupersededBy);
+        var (state, promoted, promotion) = (Metadata.Mirror, SupersededBy, mirror.Promotion);
         var advertised = AdvertisedPeers(mirror, isSuperseded: promoted is not null);
         return new MirrorRoleView(
             ClusterId,
             state?.KafkaClusterId ?? ClusterId,
             state?.BrokerIdOf(ClusterId) ?? 1,
-            promoted ?? mirror.Source ?? mirror.ReadOnlyCopyOf?.ClusterId ?? ClusterId,
+            promoted ?? ((mirror as PairRole.Secondary)?.Source ?? (mirror as PairRole.ReadOnlyCopy)?.Of)?.ClusterId ?? ClusterId,
             [.. BrokersOf(advertised, state)])
         {
             Topics = mirror.Topics,
             IsSuperseded = promoted is not null,
-            IsReadOnlyCopy = mirror.ReadOnlyCopyOf is not null,
+            IsReadOnlyCopy = mirror is PairRole.ReadOnlyCopy,
             LostBrokers = [.. BrokersOf(mirror.Candidates.Except(advertised), state)],
             IsAttaching = !KnowsPrimary(mirror, promoted, uptime),
-            PromotedFrom = mirror.PromotedFrom,
-            PromotionBroadcastId = mirror.PromotionBroadcastId,
+            PromotedFrom = promotion?.From,
+            PromotionBroadcastId = promotion?.BroadcastId,
             Epoch = state?.Epoch ?? 0,
+            KnownEpoch = Math.Max(state?.HighestEpoch ?? 0, mirror.Basis.SuccessorEpoch),
+            Secondaries = [.. mirror.Secondaries.Select(s => s.ClusterId)],
             Lineage = state?.Lineage,
             ServesConsumerProtocol = servesConsumerProtocol,
             IsPaced = isPaced,
@@ -50,38 +52,28 @@ public readonly partial record struct RoleSnapshot
         where id is not null && address is not null
         select new MirrorBroker(peer.ClusterId, id.Value, address);
 
-    private static IReadOnlyList<MirrorPeer> AdvertisedPeers(MirrorStanding mirror, bool isSuperseded)
+    private static IReadOnlyList<MirrorPeer> AdvertisedPeers(PairRole role, bool isSuperseded) => role switch
     {
-        if (mirror.ReadOnlyCopyOf is { } detachedFrom)
-        {
-            return [detachedFrom];
-        }
-
-        if (isSuperseded && mirror.FormerPrimary is { } former)
-        {
-            return [former];
-        }
+        PairRole.ReadOnlyCopy copy => [copy.Of],
+        PairRole.Secondary => role.Peers,
+        _ when isSuperseded => role.Candidates,
 
         // Clients try every listed broker, and kafkajs spends its retries on one that is gone.
-        if (!isSuperseded && mirror.Witness?.Phase == WitnessPhase.Alone)
-        {
-            return [];
-        }
-
-        return mirror.Peers;
-    }
+        { Witness.Phase: WitnessPhase.Alone } => [],
+        _ => role.Peers,
+    };
 
     /// <summary>Whether this node can tell which broker accepts writes. A returning primary would otherwise name itself.</summary>
-    private bool KnowsPrimary(MirrorStanding mirror, string? promoted, TimeSpan uptime)
+    private bool KnowsPrimary(PairRole mirror, string? promoted, TimeSpan uptime)
     {
         var state = Metadata.Mirror;
-        if ((promoted ?? mirror.Source) is { } primary)
+        if ((promoted ?? (mirror as PairRole.Secondary)?.Source.ClusterId) is { } primary)
         {
             return state?.BrokerIdOf(primary) is not null;
         }
 
         // Another cluster says that it has replaced this one. Only this cluster's present epoch tells whether that is old news.
-        var isDisputed = ClaimUnder(Standing!) is not null && (state?.Version ?? 0) < mirror.PrimarySince;
+        var isDisputed = ClaimUnder(Standing!) is not null && (state?.Version ?? 0) < mirror.Basis.PrimarySince;
         return Metadata.LastLsn > 0 && IsChecked(uptime) && !isDisputed;
     }
 }

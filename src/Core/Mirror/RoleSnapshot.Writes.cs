@@ -14,8 +14,8 @@ public readonly partial record struct RoleSnapshot
             return new WriteDecision(MirrorAccess.Changing);
         }
 
-        var wantsHeartbeat = standing.Superseded is null;
-        if (MirrorAccess.CheckWrite(standing, state) is { } refusal)
+        var wantsHeartbeat = standing.Role is not PairRole.Replaced { Notice: not null };
+        if (MirrorAccess.CheckWrite(standing.Role, state) is { } refusal)
         {
             return new WriteDecision(refusal, wantsHeartbeat);
         }

@@ -11,17 +11,16 @@ namespace Baton.Core.Mirror;
 /// <code>
 /// situation                     recognised by                                 writes to mirrored topics   clients belong
 /// not joined                    no HasJoined, no Standing                     wait                        (not told)
-/// metadata ahead                Metadata.Mirror, but no Standing.Mirror       wait                        here
-/// standalone                    no Mirror                                     (none is mirrored)          here
-/// superseded                    Standing.Superseded refuses writes            go to the promoted cluster  there
-/// secondary                     Mirror.Source                                 go to the source (1)        there
-/// detached as read-only         Mirror.ReadOnlyCopyOf                         go to the former primary    there
-/// handing over                  Mirror.HandingOverTo                          wait                        here
+/// metadata ahead                Metadata.Mirror, but no role                  wait                        here
+/// never mirrored                no Mirror                                     (none is mirrored)          here
+/// replaced, secondary,          the role                                      go to the primary (1)       there
+/// read-only copy
+/// handing over                  the role                                      wait                        here
 /// metadata behind               Metadata.Mirror is a copy, or of another      wait                        here
-///                               version than Mirror.PrimarySince
-/// promoted, not yet recorded    the witness or the Check names a successor    go to the promoted cluster  there
+///                               version than the role's PrimarySince
+/// replaced, not yet recorded    the Check names a successor                   go to the promoted cluster  there
 /// not checked, check expired    no Check, or the uptime is past its expiry    wait                        (not told)
-/// primary                       none of these                                 are accepted                here
+/// primary, promoted, standalone none of these                                 are accepted                here
 /// </code>
 /// (1) After a switchover they wait until the metadata is a copy.
 /// A node takes several snapshots for each produce and fetch, which is why this is a struct of references.
@@ -41,18 +40,18 @@ public readonly partial record struct RoleSnapshot(
     ClusterState? Cluster)
 {
     /// <summary>The role of the topics; null where none are mirrored.</summary>
-    public MirrorStanding? Mirror => MirrorOf(Standing);
+    public PairRole? Mirror => MirrorOf(Standing);
 
     /// <summary>Whether the topics and groups here are copies, or were until a moment ago.</summary>
-    public bool IsCopy => Mirror is { } mirror && (mirror.Source is not null || Metadata.Mirror?.IsCopy == true);
+    public bool IsCopy => Mirror is { } mirror && (mirror is PairRole.Secondary || Metadata.Mirror?.IsCopy == true);
 
     /// <summary>Whether acknowledgements and reads wait for the secondaries.</summary>
     public bool IsSynchronous =>
         Mirror is { Secondaries.Count: > 0 } mirror && (mirror.MaxLagMs == 0 || Metadata.Mirror?.Sync is { Waits: true });
 
     /// <summary>The <see cref="Mirror"/> under <paramref name="standing"/>, which needs no other input.</summary>
-    public static MirrorStanding? MirrorOf(ReplicateStanding? standing) => standing?.Mirror is { Topics: not null } mirror ? mirror : null;
+    public static PairRole? MirrorOf(ReplicateStanding? standing) => standing?.Role is { Topics: not null } mirror ? mirror : null;
 
     /// <summary>The metadata leader has heard of the first attach, and this node has not: the topics may be copies already.</summary>
-    private bool IsAhead(MetadataState metadata) => metadata.Mirror is not null && Standing?.Mirror is null;
+    private bool IsAhead(MetadataState metadata) => metadata.Mirror is not null && Standing?.Role is null;
 }

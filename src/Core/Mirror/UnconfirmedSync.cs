@@ -8,14 +8,14 @@ namespace Baton.Core.Mirror;
 public static class UnconfirmedSync
 {
     /// <summary>Whether those secondaries have been detached, so that they get nothing more.</summary>
-    public static bool IsDetached(SyncState? sync, MirrorStanding? mirror) =>
+    public static bool IsDetached(SyncState? sync, PairRole? mirror) =>
         sync is { Phase: SyncPhase.Unconfirmed } && mirror is { Secondaries: [] };
 
     /// <summary>
     /// Whether a detached secondary can never use a partition's next offsets. One jump leaves it behind for good, and it has no topic that
     /// was created later. A restored topic is older than its creation time says.
     /// </summary>
-    public static bool IsOutOfReach(SyncState sync, MirrorStanding? mirror, TopicState topic, bool hasJumped) =>
+    public static bool IsOutOfReach(SyncState sync, PairRole? mirror, TopicState topic, bool hasJumped) =>
         IsDetached(sync, mirror) && (hasJumped || (topic.Restored is null && topic.CreatedAt > TransactionIds.TimeOf(sync.FenceId)));
 
     /// <summary>

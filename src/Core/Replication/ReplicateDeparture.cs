@@ -15,13 +15,3 @@ public sealed record ReplicateDeparture(string By, long BroadcastId, ReplicateCh
 /// <param name="At">When this cluster learnt of it (UTC).</param>
 /// <param name="RefusesWrites">Whether clients' writes are refused until an operator attaches this cluster again or keeps it.</param>
 public sealed record Supersession(string By, long BroadcastId, DateTimeOffset At, bool RefusesWrites);
-
-/// <summary>What the nodes of a cluster must know of its replicate configuration beyond what each channel's own log says.</summary>
-/// <param name="Version">Version of the configuration: when it rises, there may be other CDC tasks.</param>
-/// <param name="Replicates">Several clusters are configured: a channel that no configuration has named yet takes no writes.</param>
-/// <param name="Superseded">Another cluster was promoted in this one's place.</param>
-public sealed record ReplicateStanding(long Version, bool Replicates, Supersession? Superseded = null)
-{
-    /// <summary>The role of its topics; null where no configuration has ever mirrored them.</summary>
-    public Mirror.MirrorStanding? Mirror { get; init; }
-}

@@ -23,30 +23,6 @@ public sealed record WitnessEvidence
     public DateTimeOffset Now { get; init; }
 }
 
-/// <summary>The next thing that a control plane does about the witness.</summary>
-public abstract record WitnessStep
-{
-    private WitnessStep()
-    {
-    }
-
-    /// <summary>Replaces the blob if its ETag is unchanged.</summary>
-    public sealed record Write(WitnessRecord Record) : WitnessStep;
-
-    /// <summary>Writes the phase and raises the configuration version, if the configuration's row is unchanged.</summary>
-    public sealed record Enter(WitnessPhase Phase) : WitnessStep;
-
-    /// <summary>Starts the forced promotion, which claims the witness before it changes anything.</summary>
-    public sealed record Promote : WitnessStep;
-
-    /// <summary>Does not promote although the primary is lost.</summary>
-    /// <param name="Reason">Why not, for operators.</param>
-    public sealed record Refuse(string Reason) : WitnessStep;
-
-    /// <summary>Applies this cluster's configuration with the edge reversed, which makes it the secondary.</summary>
-    public sealed record Follow : WitnessStep;
-}
-
 /// <summary>
 /// Who may acknowledge in a pair with a witness. Under RPO 0 a promoted secondary confirms nothing, so a primary that waits for it cannot
 /// acknowledge. One invariant therefore suffices: <b>while the witness lists the secondary, every node of the primary waits for it, and it
@@ -70,6 +46,7 @@ public abstract record WitnessStep
 ///             the same configuration                   an operation, which resumes
 /// take back   row: Diverged, unless it has lost        a former primary that stays out, whatever the witness says
 ///  (override) blob: next epoch; the promotion          an operation, which resumes. The successor diverges when it returns
+///             blob, if that had failed; row: taken     a secondary that is still listed. The promoted cluster's nodes keep reporting
 /// switch      row: paused; blob: successor             a primary that hands over or resumes. The name means nothing to a secondary
 ///  over       the configuration; blob: next epoch      a new primary that waits until it has taken the witness
 /// release     blob: unlisted at v; row v: Unlisted     as "go alone". For `rpo off`, `detach`, other topics, another witness or none
@@ -77,7 +54,7 @@ public abstract record WitnessStep
 /// </summary>
 public static class WitnessRules
 {
-    /// <summary>The next step of a cluster whose standing has a witness and a peer; null if there is none.</summary>
+    /// <summary>The next step of a cluster whose role has a witness; null if there is none.</summary>
     /// <param name="clusterId">The cluster.</param>
     /// <param name="standing">Its configuration's row in the snapshot.</param>
     /// <param name="record">The blob in the snapshot.</param>
@@ -92,21 +69,21 @@ public static class WitnessRules
             Peer = evidence.Peer?.Version == standing.Version ? evidence.Peer : null,
             Proof = evidence.Proof?.Version == standing.Version ? evidence.Proof : null,
         };
-        return standing.Mirror switch
+        return standing.Role switch
         {
-            not { Witness: not null, Peers.Count: 1, HandingOverTo: null } => null,
-            { Source: { } primary } => AsSecondary(clusterId, primary, record, evidence),
-            _ when record.Primary != clusterId || standing.Mirror.Witness.HasLost => WithoutWitness(clusterId, standing, record, evidence),
-            _ => standing.Superseded is null ? AsPrimary(standing.Mirror, standing.Version, record, evidence) : null,
-        };
-    }
+            PairRole.Promoted { OverriddenWitness: not null } => new WitnessStep.Write(
+                record.Primary == clusterId ? record.Unlisted(standing.Version) : record.TakenBy(clusterId, standing.Version),
+                Then: new PairEvent.WitnessTaken()),
+            not { Witness: not null, Peers.Count: 1, Handover: null } => null,
+            PairRole.Secondary secondary => AsSecondary(clusterId, secondary.Source.ClusterId, record, evidence),
 
-    /// <summary>Whether a primary must unlist its secondary before <paramref name="wanted"/> replaces its configuration.</summary>
-    public static bool NeedsRelease(ReplicateConfiguration? current, ReplicateConfiguration wanted)
-    {
-        ArgumentNullException.ThrowIfNull(wanted);
-        return current?.Witness is { } witness
-            && (witness.Uri, current.MaxLagMs, current.Topics) != (wanted.Witness?.Uri, wanted.MaxLagMs, wanted.Topics);
+            // The successor has told it, so that is reachable and has completed its promotion.
+            PairRole.Replaced { Witness.Phase: WitnessPhase.Replaced, Notice: not null } => new WitnessStep.Follow(),
+            PairRole.Replaced { Witness.HasLost: true } => null,
+            _ when record.Primary != clusterId => WithoutWitness(clusterId, standing, record, evidence),
+            PairRole.Primary primary => AsPrimary(primary, standing.Version, record, evidence),
+            _ => null,
+        };
     }
 
     /// <summary>The record as <paramref name="clusterId"/> may change it; null if the other cluster is the primary.</summary>
@@ -129,9 +106,12 @@ public static class WitnessRules
             : pausedUntil > evidence.Now
                 ? $"automatic failover is paused on {(pausedUntil == record.PausedUntil ? primary : secondary)} until "
                     + InWords.Time(pausedUntil.Value)
-            : evidence.Peer is { IsLossless: false } ? $"{secondary} has no synchronous cut, as while it copies a restored topic"
+            : evidence.Peer is { IsLossless: false }
+                ? $"{secondary} has no synchronous cut, as while it copies a restored topic, or after {primary} has gone on without it"
             : null;
     }
+
+    private static WitnessStep.Apply Enter(WitnessPhase phase) => new(new PairEvent.PhaseEntered(phase));
 
     private static WitnessStep? AsSecondary(string clusterId, string primary, WitnessRecord record, WitnessEvidence evidence) =>
         record.IsClaimedBy(clusterId, primary) ? new WitnessStep.Promote()
@@ -141,30 +121,23 @@ public static class WitnessRules
 
     private static WitnessStep? WithoutWitness(string clusterId, ReplicateStanding standing, WitnessRecord record, WitnessEvidence evidence)
     {
-        var witness = standing.Mirror!.Witness!;
-        if (witness.HasLost)
-        {
-            // Replication reports the supersession, so the new primary is reachable and has completed its promotion.
-            return witness.Phase == WitnessPhase.Replaced && standing.Superseded is not null ? new WitnessStep.Follow() : null;
-        }
-
         if (OwnedBy(record, clusterId, standing.Version) is { } taken)
         {
             return new WitnessStep.Write(taken);
         }
 
         // A secondary that has claimed the witness and still confirms writes has not been promoted yet, and cannot take the clients.
-        return !witness.MayBeListed || record.FormerPrimary != clusterId ? new WitnessStep.Enter(WitnessPhase.Diverged)
-            : evidence.Peer?.Loss is not null || standing.Superseded is not null ? new WitnessStep.Enter(WitnessPhase.Replaced)
+        return !standing.Role!.Witness!.MayBeListed || record.FormerPrimary != clusterId ? Enter(WitnessPhase.Diverged)
+            : evidence.Peer?.Loss is not null || standing.Role is PairRole.Replaced ? Enter(WitnessPhase.Replaced)
             : null;
     }
 
-    private static WitnessStep? AsPrimary(MirrorStanding mirror, long version, WitnessRecord record, WitnessEvidence evidence)
+    private static WitnessStep? AsPrimary(PairRole.Primary mirror, long version, WitnessRecord record, WitnessEvidence evidence)
     {
         var (witness, isListed) = (mirror.Witness!, record.InSync.Count > 0);
         if (evidence.Peer?.Loss is not null && mirror.MaxLagMs == 0 && witness.IsShared)
         {
-            return record.IsFencedAt(version) ? new WitnessStep.Enter(WitnessPhase.Alone) : new WitnessStep.Write(record.Unlisted(version));
+            return record.IsFencedAt(version) ? Enter(WitnessPhase.Alone) : new WitnessStep.Write(record.Unlisted(version));
         }
 
         if (record.PausedUntil != evidence.PausedUntil)
@@ -177,17 +150,17 @@ public static class WitnessRules
             // Only an operator's override leaves the secondary listed in these phases.
             return isListed ? new WitnessStep.Write(record.Unlisted(version))
                 : mirror.WantsRpoZero && !evidence.IsHeld && evidence.Proof is { IsClose: true }
-                    ? new WitnessStep.Enter(WitnessPhase.Joining)
+                    ? Enter(WitnessPhase.Joining)
                 : null;
         }
 
         if (isListed)
         {
-            return witness.Phase == WitnessPhase.Joining ? new WitnessStep.Enter(WitnessPhase.Protected) : null;
+            return witness.Phase == WitnessPhase.Joining ? Enter(WitnessPhase.Protected) : null;
         }
 
         // An unlisting at this version may still be followed by its write of the row. A new version makes that write fail.
-        return record.IsFencedAt(version) || witness.Phase == WitnessPhase.Protected ? new WitnessStep.Enter(WitnessPhase.Joining)
+        return record.IsFencedAt(version) || witness.Phase == WitnessPhase.Protected ? Enter(WitnessPhase.Joining)
             : evidence.Proof is { IsInSync: true } ? new WitnessStep.Write(record.Listed(mirror.Peers[0].ClusterId, version))
             : null;
     }

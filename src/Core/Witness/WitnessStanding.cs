@@ -25,7 +25,7 @@ public enum WitnessPhase
     Diverged,
 }
 
-/// <summary>The witness in a cluster's <see cref="Mirror.MirrorStanding"/>. Only the control plane changes it.</summary>
+/// <summary>The witness in a cluster's <see cref="Mirror.PairRole"/>. Only the control plane changes it.</summary>
 /// <param name="Uri">See <see cref="WitnessConfiguration.Uri"/>.</param>
 /// <param name="Token">See <see cref="WitnessConfiguration.Token"/>.</param>
 /// <param name="DelayMs">See <see cref="WitnessConfiguration.DelayMs"/>.</param>
@@ -60,25 +60,17 @@ public sealed record WitnessStanding(string Uri, string? Token, long DelayMs, st
         ? new(uri, witness.Token, witness.DelayMs ?? WitnessConfiguration.DefaultDelayMs, WitnessConfiguration.PairOf(configuration))
         : null;
 
-    /// <summary>The standing under the next configuration.</summary>
-    /// <param name="standing">The standing so far.</param>
-    /// <param name="after">The next configuration.</param>
-    /// <param name="isSecondary">It makes this cluster the secondary.</param>
-    public static WitnessStanding? After(WitnessStanding? standing, ReplicateConfigurationMeta after, bool isSecondary)
+    /// <summary>This witness of a primary's next configuration, in the phase that the primary has reached with it.</summary>
+    /// <param name="present">The primary's witness so far.</param>
+    /// <param name="maxLagMs">The lag limit of the next configuration.</param>
+    internal WitnessStanding Continuing(WitnessStanding? present, long? maxLagMs)
     {
-        ArgumentNullException.ThrowIfNull(after);
-        if (Of(after.Configuration) is not { } next)
+        if (present?.Uri != Uri)
         {
-            // A forced configuration has one cluster, and so no witness.
-            return after.ForceUpdated && standing?.PromotionId is not null ? standing : null;
+            return this;
         }
 
-        if (isSecondary || standing?.Uri != next.Uri)
-        {
-            return next with { IsShared = isSecondary };
-        }
-
-        var endsAlone = standing.Phase == WitnessPhase.Alone && after.Configuration!.MaxLagMs != 0;
-        return next with { Phase = endsAlone ? WitnessPhase.Unlisted : standing.Phase, IsShared = standing.IsShared };
+        var endsAlone = present.Phase == WitnessPhase.Alone && maxLagMs != 0;
+        return this with { Phase = endsAlone ? WitnessPhase.Unlisted : present.Phase, IsShared = present.IsShared };
     }
 }

@@ -1,3 +1,4 @@
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 
 namespace Baton.Core.Witness;
@@ -35,16 +36,16 @@ public sealed record WitnessStatus(string Uri, long DelayMs, bool IsProtected)
         string clusterId, ReplicateStanding standing, WitnessRecord? record, string? failure, WitnessEvidence evidence)
     {
         ArgumentNullException.ThrowIfNull(standing);
-        var (mirror, witness) = (standing.Mirror!, standing.Mirror!.Witness!);
-        var primary = mirror.Source ?? clusterId;
+        var (mirror, witness) = (standing.Role!, standing.Role!.Witness!);
+        var primary = mirror is PairRole.Secondary secondary ? secondary.Source.ClusterId : clusterId;
         var problem = ProblemOf(standing) ?? (failure is not null ? $"{Unprotected}."
             : record!.Primary != primary ? $"{Unprotected}: the witness names {record.Primary} as the primary."
-            : WitnessRules.Obstacle(record, mirror.Source is null ? mirror.Peers[0].ClusterId : clusterId, primary, evidence) is { } why
+            : WitnessRules.Obstacle(record, primary == clusterId ? mirror.Peers[0].ClusterId : clusterId, primary, evidence) is { } why
                 ? $"{Unprotected}: {why}."
             : null);
         return new WitnessStatus(witness.Uri, witness.DelayMs, problem is null)
         {
-            Phase = mirror.Source is null ? witness.Phase : null,
+            Phase = mirror is PairRole.Secondary ? null : witness.Phase,
             Record = record,
             Problem = failure is null ? problem : $"{problem} {failure}",
         };
@@ -54,21 +55,20 @@ public sealed record WitnessStatus(string Uri, long DelayMs, bool IsProtected)
     public static string? ProblemOf(ReplicateStanding standing)
     {
         ArgumentNullException.ThrowIfNull(standing);
-        var other = standing.Superseded?.By ?? standing.Mirror?.Peers.ElementAtOrDefault(0)?.ClusterId;
-        var reason = standing.Mirror switch
+        var other = ((standing.Role as PairRole.Replaced)?.Successor ?? standing.Role?.Peers.ElementAtOrDefault(0))?.ClusterId;
+        var reason = standing.Role switch
         {
             not { Witness: not null } => null,
-            { Peers: [] } when standing.Superseded is null =>
-                "this cluster is adding its former primary as the secondary. If this lasts, run `baton attach`",
+            PairRole.Promoted => "this cluster is adding its former primary as the secondary. If this lasts, run `baton attach`",
             { Witness.Phase: WitnessPhase.Replaced } =>
                 $"{other} has promoted itself. This cluster follows it once it can reach it. {IfLostToo(other)}",
-            { Witness.Phase: var phase } when phase == WitnessPhase.Diverged || standing.Superseded is not null =>
+            PairRole.Replaced =>
                 $"{other} was promoted, and may lack writes of this cluster. If this lasts, run `baton salvage`, then `baton attach`. "
                 + IfLostToo(other),
             { WantsRpoZero: false } => "the witness needs RPO 0. Run `baton rpo 0`",
             { Witness.Phase: WitnessPhase.Alone } =>
                 $"this cluster acknowledges writes without {other}, which is listed again when it has caught up",
-            { Source: null, Witness.Phase: not WitnessPhase.Protected } => $"{other} is not listed as in sync yet",
+            not PairRole.Secondary and { Witness.Phase: not WitnessPhase.Protected } => $"{other} is not listed as in sync yet",
             _ => null,
         };
         return reason is null ? null : $"{Unprotected}: {reason}.";

@@ -48,7 +48,7 @@ internal sealed class CdcTasksGiveUp(
                 ended += over.Length;
                 if (known.Count > 0)
                 {
-                    await configurations.RaiseAsync(configuration.ChangeId, configuration, configuration, ct);
+                    await configurations.RaiseVersionAsync(configuration, ct);
                 }
 
                 return true;

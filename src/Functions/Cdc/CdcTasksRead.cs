@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Access;
 using Baton.Functions.Mirror;
@@ -63,8 +64,8 @@ internal sealed class SalvageRead(CdcTaskStore tasks, ReplicateConfigurationStor
         var rows = await tasks.ListAsync(cancellationToken);
         var listed = rows.Select(r => r.Task).Where(t => t.Version <= standing.Version && (t.Departure is not null || (t.State == CdcTaskState.Running && t.TargetCluster == standing.Superseded?.By)));
         var channels = listed.Select(t => new ChannelSalvage(t.Channel, t.TargetCluster, t.Departure?.From.Lsn, t.Salvage));
-        var partitions = standing.Mirror is { Topics: not null } topics
-            ? await mirror.SalvageAsync(standing.Superseded?.By ?? topics.Source ?? "", cancellationToken)
+        var partitions = standing.Role is { Topics: not null } role
+            ? await mirror.SalvageAsync(standing.Superseded?.By ?? (role as PairRole.Secondary)?.Source.ClusterId ?? "", cancellationToken)
             : [];
         return Results.Json(new SalvageView(standing.Superseded, [.. channels, .. partitions]), BatonJson.Options);
     }

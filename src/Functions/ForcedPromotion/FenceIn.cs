@@ -23,6 +23,9 @@ internal sealed record Fenced(long BroadcastId, BroadcastMessage Message, bool M
     /// <summary>It has won the witness, so the pair is restored afterwards.</summary>
     public bool HasWitness { get; init; }
 
+    /// <summary>Its override could not write the witness, which is tried again afterwards.</summary>
+    public bool SkippedWitness { get; init; }
+
     /// <summary>The cluster is no secondary, but a primary that was replaced.</summary>
     public bool WasReplaced { get; init; }
 }
@@ -129,7 +132,10 @@ internal sealed class FenceIn(
                 return new FenceState();
             default:
                 var left = (await read).Meta.Configuration!;
-                if (left.Witness is not null && await witness.ClaimAsync(promotion.IgnoreWitness, cancellationToken) is { } lost)
+                var (lost, hasSkipped) = (await read).Role?.Witness is null
+                    ? default
+                    : await witness.ClaimAsync(id, await asked, promotion.IgnoreWitness, cancellationToken);
+                if (lost is not null)
                 {
                     return new FenceState(Refused: lost);
                 }
@@ -145,7 +151,8 @@ internal sealed class FenceIn(
                 var message = ConfigurationMessage.Forced(state, await asked, mirrorsTopics);
                 var broadcastId = await broadcasts.AllocateIdAsync(cancellationToken);
                 var fenced = new Fenced(broadcastId, message, mirrorsTopics, isReplaced ? null : left.MaxLagMs);
-                return new FenceState(Fenced: fenced with { HasWitness = hasWitness, WasReplaced = isReplaced });
+                fenced = fenced with { HasWitness = hasWitness, SkippedWitness = hasSkipped, WasReplaced = isReplaced };
+                return new FenceState(Fenced: fenced);
         }
     }
 }

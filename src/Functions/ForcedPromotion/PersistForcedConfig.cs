@@ -42,59 +42,42 @@ internal sealed class PersistForcedConfig(
             task => appended.Aggregate(task, (t, a) => BroadcastRules.Ack(t, t.BroadcastId, a.VChannel, a.Ack, t.Message, now)),
             cancellationToken);
 
-        // A switchover may have arrived since the claim, and this cluster may have listed the other one as its secondary.
-        if (fenced.HasWitness && await configurations.ReadAsync(cancellationToken) is var row
-            && (row.OwnBroadcastId ?? 0) < fenced.BroadcastId && WitnessGuard.MustRelease(row, configuration)
-            && await witness.ReleaseAsync(operationId, configuration, ignoresWitness: false, cancellationToken) is { } failure)
-        {
-            throw failure.ToException();
-        }
-
         if (fenced.WasReplaced)
         {
             await conditional.RunAsync("the CDC tasks", ct => EndTasksAsync(fenced, ct), cancellationToken);
         }
 
-        var stored = await configurations.ApplyAsync(
-            operationId,
-            current => current.OwnBroadcastId >= fenced.BroadcastId
-                ? null
-                : fenced.HasWitness && WitnessGuard.MustRelease(current, configuration)
-                ? throw new ApiException(ApiErrorCode.Unavailable, "The secondary may be listed in the witness again; the step is retried.")
-                : current with
-                {
-                    Meta = new ReplicateConfigurationMeta(
-                        configuration, current.Meta.Version, ForceUpdated: true, now, LeftBy(appended, current.Meta)),
-                    OwnBroadcastId = fenced.BroadcastId,
-                    Superseded = null,
-                    Mirror = RoleBefore(current, operationId, fenced, promoteAs),
-                },
-            cancellationToken);
+        var wonBy = fenced.HasWitness ? operationId : null;
+        var forced = new PairEvent.Forced(configuration.Topics, fenced.BroadcastId, promoteAs, wonBy, fenced.SkippedWitness);
+        var stored = await conditional.RunAsync("the replicate configuration", StoreAsync, cancellationToken);
         logger.LogInformation(
             "Promotion {OperationId}: applied configuration version {Version} (forceUpdate=true)", operationId, stored.Meta.Version);
-    }
 
-    private static MirrorStanding? RoleBefore(StoredConfiguration current, string operationId, Fenced fenced, PromotionMode? promoteAs)
-    {
-        if (current.Mirror is not { } mirror)
+        async Task<StoredConfiguration> StoreAsync(CancellationToken ct)
         {
-            return null;
+            // No lock keeps out a process that slept, so the broadcast id tells a repeat that comes after another change.
+            var current = await configurations.ReadAsync(ct);
+            if (current.ChangeId == operationId || current.OwnBroadcastId >= fenced.BroadcastId)
+            {
+                return current;
+            }
+
+            // A switchover may have arrived since the claim, and this cluster may have listed the other one as its secondary.
+            if (fenced.HasWitness && WitnessChange.MustRelease(current.Role, configuration))
+            {
+                if (await witness.ReleaseAsync(operationId, configuration, ct) is { } failure)
+                {
+                    throw failure.ToException();
+                }
+
+                return await StoreAsync(ct);
+            }
+
+            var left = LeftBy(appended, current.Meta);
+            var meta = new ReplicateConfigurationMeta(configuration, current.Meta.Version, ForceUpdated: true, now, left);
+            var next = current with { Meta = meta, ChangeId = operationId, OwnBroadcastId = fenced.BroadcastId };
+            return await configurations.PutInForceAsync(current, next, forced, ct);
         }
-
-        if (current.ReplacedBy is { } successor)
-        {
-            mirror = mirror.InNewEpoch(current.Meta.Version + 1, successor.ClusterId);
-        }
-
-        return mirror with
-        {
-            PromoteAs = promoteAs,
-            PromotionBroadcastId = fenced.BroadcastId,
-            FormerPrimary = current.ReplacedBy ?? mirror.Peer(mirror.Source),
-            Witness = fenced.HasWitness && mirror.Witness is { } won
-                ? won with { Phase = WitnessPhase.Alone, PromotionId = operationId }
-                : null,
-        };
     }
 
     // They would hold the channels' logs for the lost successor. They are read first: a later attach changes them before the configuration.

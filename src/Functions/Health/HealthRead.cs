@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Functions.ReplicateConfiguration;
@@ -33,8 +34,8 @@ internal sealed class HealthRead(
         var refusal = stored switch
         {
             _ when RoleOf(stored) == ClusterRole.Secondary => "This cluster is a secondary.",
-            { Superseded.RefusesWrites: true } or { Mirror.Witness.HasLost: true } => "Another cluster was promoted in place of this one.",
-            { Mirror.ReadOnlyCopyOf: not null } => "This cluster is read-only.",
+            { Superseded.RefusesWrites: true } or { Role.Witness.HasLost: true } => "Another cluster was promoted in place of this one.",
+            { Role: PairRole.ReadOnlyCopy } => "This cluster is read-only.",
             _ => null,
         };
         return refusal is not null

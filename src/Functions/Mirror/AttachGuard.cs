@@ -43,24 +43,23 @@ internal sealed class AttachGuard(
             return update.Discard || isSwitchover ? null : await CheckSourceAsync(PeerOf(source), topics, ct);
         }
 
-        var added = ReplicateRoles.TargetsOf(wanted, cluster.Id).Where(t => stored.Mirror?.Peer(t) is null).Select(PeerOf).ToList();
+        var added = ReplicateRoles.TargetsOf(wanted, cluster.Id).Where(t => stored.Role?.Peer(t) is null).Select(PeerOf).ToList();
         return ReplicateAdmission.CheckConfiguration(wanted, cluster.Id, stored.Superseded)
             ?? (update.Discard || added.Count == 0 ? null : await CheckTargetsAsync(added, topics, ct));
 
         MirrorPeer PeerOf(string id) => new(id, wanted.Find(id)!.Uri!, wanted.Find(id)!.Token, null);
     }
 
-    /// <summary>Stores the operator's consent for this cluster's nodes: see <see cref="MirrorStanding.DiscardVersion"/>.</summary>
+    /// <summary>Stores the operator's consent for this cluster's nodes: see <see cref="RoleBasis.DiscardVersion"/>.</summary>
     public Task<StoredConfiguration> AllowDiscardAsync(CancellationToken cancellationToken) => conditional.RunAsync(
         "the replicate configuration",
         async ct =>
         {
             // A repeated request keeps the version, and so joins the operation of the first.
             var stored = await configurations.ReadAsync(ct);
-            return stored.Mirror is not { } mirror || mirror is { Source: null, DiscardVersion: > 0 }
+            return stored.Role is null or (not PairRole.Secondary and { Basis.DiscardVersion: > 0 })
                 ? stored
-                : await configurations.RaiseAsync(
-                    stored.ChangeId, stored, stored with { Mirror = mirror with { DiscardVersion = stored.Meta.Version + 1 } }, ct);
+                : await configurations.ApplyAsync(stored, new PairEvent.DiscardAllowed(), ct);
         },
         cancellationToken);
 
@@ -76,7 +75,7 @@ internal sealed class AttachGuard(
         var own = (await ReadAsync(null, findsMessages: false, ct)).WithRole(await configurations.ReadStandingAsync(ct));
 
         // The update ends a supersession.
-        return targets.Where(t => own.Problem is null || t.Standing?.Source is null)
+        return targets.Where(t => own.Problem is null || t.Role is not PairRole.Secondary)
             .Select(t => AttachRules.Check(t, own with { SupersededBy = null }, topics))
             .FirstOrDefault(e => e is not null);
     }
@@ -89,7 +88,7 @@ internal sealed class AttachGuard(
             return ApiError.Conflict($"Cluster {successor} was promoted in place of this one, which cannot make it read-only.");
         }
 
-        List<MirrorPeer?> removed = [.. (stored.Mirror?.Secondaries ?? []).Where(p => update.Configuration!.Find(p.ClusterId) is null)];
+        List<MirrorPeer?> removed = [.. (stored.Role?.Secondaries ?? []).Where(p => update.Configuration!.Find(p.ClusterId) is null)];
         if (removed.Count == 0)
         {
             return ApiError.InvalidArgument("'readOnly' applies to secondaries that mirror topics, and this update detaches none.");

@@ -17,7 +17,7 @@ internal sealed class MirrorNodes(ClusterStateStore states, ReplicateConfigurati
     public async Task<MirrorStatus> StatusAsync(bool withPartitions, CancellationToken cancellationToken)
     {
         var standing = await configurations.ReadStandingAsync(cancellationToken);
-        if (standing.Mirror is not { Topics: { } topics } mirror)
+        if (standing.Role is not { Topics: { } topics } mirror)
         {
             return new MirrorStatus(null, 0, TakesWrites: true, 0, 0, 0, [], []);
         }

@@ -40,7 +40,7 @@ internal sealed class RpoWithdrawal(
         {
             // A witness has unlisted the secondary by now, unless it was overridden.
             var stored = await configurations.ReadAsync(ct);
-            if (stored is not { ReplacedBy: null, Meta.Configuration.MaxLagMs: 0, Mirror: { Secondaries.Count: > 0 } role }
+            if (stored is not { Meta.Configuration.MaxLagMs: 0, Role: (PairRole.Primary or PairRole.HandingOver) and var role }
                 || stored.OwnBroadcastId >= broadcastId || (role.Witness is not null && !ignoresWitness))
             {
                 return false;
@@ -48,7 +48,7 @@ internal sealed class RpoWithdrawal(
 
             if (role.MaxLagMs is not null)
             {
-                await configurations.RaiseAsync(stored.ChangeId, stored, stored with { Mirror = role with { MaxLagMs = null } }, ct);
+                await configurations.ApplyAsync(stored, new PairEvent.RpoWithdrawn(), ct);
             }
 
             return true;

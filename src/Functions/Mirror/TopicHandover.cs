@@ -13,7 +13,7 @@ namespace Baton.Functions.Mirror;
 /// <code>
 /// step      who changes what                               a crash leaves
 /// approach  nobody: waits until the successor is close     nothing
-/// pause     the configuration's row: HandingOverTo         paused writes; the next attempt goes on with drain
+/// pause     the configuration's row: WritesPaused          paused writes; the next attempt goes on with drain
 /// drain     nobody: waits until the link is equal          the same
 /// decide    the caller: the note, a broadcast or a refusal  the first note stays, so no attempt resumes writes that another hands over
 /// resume    after a refusal, the configuration's row       paused writes; the next attempt finds the refusal and resumes
@@ -37,7 +37,7 @@ internal sealed class TopicHandover(
     public async Task<ApiError?> DrainAsync(string operationId, string successor, CancellationToken cancellationToken)
     {
         var stored = await configurations.ReadAsync(cancellationToken);
-        if (stored.Mirror?.HandoverId != operationId)
+        if (stored.Role?.Handover?.OperationId != operationId)
         {
             var status =
                 await WaitAsync(s => PlannedSwitchover.CheckTopics(s, successor).Passed, successor, ApproachWithin, cancellationToken);
@@ -72,7 +72,7 @@ internal sealed class TopicHandover(
     /// <summary>Ends a pause whose operation was ended or given up before it had decided.</summary>
     public async Task ResumeIfAbandonedAsync(CancellationToken cancellationToken)
     {
-        if ((await configurations.ReadStandingAsync(cancellationToken)).Mirror?.HandoverId is { } id
+        if ((await configurations.ReadStandingAsync(cancellationToken)).Role?.Handover?.OperationId is { } id
             && await operations.ReadHeadAsync(id, cancellationToken) is not { Running: true })
         {
             var refusal = new AlterNote(null, ApiError.Conflict("The switchover was aborted, because its operation had ended."));
@@ -97,12 +97,14 @@ internal sealed class TopicHandover(
             // The row before the note: an attempt that slept until another had decided loses its write, or sees the note.
             var stored = await configurations.ReadAsync(ct);
             var isDue = successor is null
-                ? stored.Mirror?.HandoverId == operationId
+                ? stored.Role?.Handover?.OperationId == operationId
                 : await operations.ReadNoteAsync<AlterNote>(operationId, BeginAlter.NoteName, ct) is null;
             if (isDue)
             {
-                var mirror = stored.Mirror! with { HandingOverTo = successor, HandoverId = successor is null ? null : operationId };
-                await configurations.RaiseAsync(stored.ChangeId, stored, stored with { Mirror = mirror }, ct);
+                PairEvent happened = successor is null
+                    ? new PairEvent.WritesResumed(operationId)
+                    : new PairEvent.WritesPaused(successor, operationId);
+                await configurations.ApplyAsync(stored, happened, ct);
                 logger.LogInformation(
                     "Switchover {OperationId}: writes to topics {Change}", operationId, successor is null ? "resume" : "pause");
             }

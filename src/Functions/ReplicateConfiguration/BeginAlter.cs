@@ -101,7 +101,7 @@ internal sealed class BeginAlter(
         var before = input.RotateTokens ? ReplicateTokens.Rotated(meta, wanted) : meta;
         if (ReplicateConfigurationValidator.ValidateUpdate(wanted, before, stored.Superseded, cluster.Id, state) is { } error)
         {
-            return await DecideAsync(input, error, stored.Mirror?.HandoverId == input.OperationId, cancellationToken);
+            return await DecideAsync(input, error, stored.Role?.Handover?.OperationId == input.OperationId, cancellationToken);
         }
 
         if (secondary)
@@ -111,11 +111,12 @@ internal sealed class BeginAlter(
         }
 
         var refusal = MirrorConfiguration.SuccessorIn(meta.Configuration, wanted, cluster.Id) is { } successor
-            && stored.ReplacedBy?.ClusterId != successor
+            && (stored.Role as PairRole.Replaced)?.Successor.ClusterId != successor
             ? await HandOverAsync(input.OperationId, successor, wanted.Topics == meta.Configuration!.Topics, cancellationToken)
             : null;
         refusal ??= await witness.PrepareAsync(input, wanted, cancellationToken);
-        var hasPaused = refusal is not null && (await configurations.ReadAsync(cancellationToken)).Mirror?.HandoverId == input.OperationId;
+        var hasPaused = refusal is not null
+            && (await configurations.ReadAsync(cancellationToken)).Role?.Handover?.OperationId == input.OperationId;
         return await DecideAsync(input, refusal, hasPaused, cancellationToken);
     }
 
@@ -153,7 +154,9 @@ internal sealed class BeginAlter(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var wanted = await WantedConfiguration.ReadAsync(operations, input.OperationId, cancellationToken);
         await withdrawal.RunAsync(wanted, broadcastId, input.IgnoreWitness, cancellationToken);
-        var message = ConfigurationMessage.Normal(state, wanted, cluster.Id, input.ReadOnly);
+        var isFailback = (await configurations.ReadAsync(cancellationToken)).Role is PairRole.Replaced replaced
+            && replaced.Successor.ClusterId == ReplicateRoles.SourceOf(wanted, cluster.Id);
+        var message = ConfigurationMessage.Normal(state, wanted, cluster.Id, input.ReadOnly, isFailback);
         await broadcasts.AddAsync(BroadcastRules.Create(broadcastId, message, time.GetUtcNow()), cancellationToken);
         return new AlterBegun(BroadcastId: broadcastId);
     }

@@ -1,6 +1,7 @@
 using Baton.Core.Broadcasts;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
+using Baton.Core.Witness;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Cdc;
 using Baton.Functions.Settings;
@@ -89,10 +90,10 @@ internal sealed class ConfigurationCallback(
         }
 
         // The operation has unlisted the secondary. It may be listed again if that operation ended before its broadcast did.
-        if (WitnessGuard.MustRelease(stored, change.Configuration))
+        if (WitnessChange.MustRelease(stored.Role, change.Configuration))
         {
             var id = ChangeId(broadcast.Task.BroadcastId);
-            return await witness.ReleaseAsync(id, change.Configuration, ignoresWitness: false, cancellationToken) is { } failure
+            return await witness.ReleaseAsync(id, change.Configuration, cancellationToken) is { } failure
                 ? throw failure.ToException()
                 : await PutInForceAsync(broadcast, change, cancellationToken);
         }
@@ -107,8 +108,9 @@ internal sealed class ConfigurationCallback(
             broadcast.Task.Acks.ToDictionary(a => VChannels.ChannelOf(a.Key), a => a.Value.Lsn, StringComparer.Ordinal),
             time.GetUtcNow());
         await tasks.WriteAsync(rows, CdcTaskRules.Apply([.. rows.Select(r => r.Task)], cdc), cancellationToken);
-        next = next with { Meta = next.Meta with { Left = CdcTaskRules.LeftAfter(cdc) } };
-        await configurations.RaiseAsync(ChangeId(broadcast.Task.BroadcastId), stored, next, cancellationToken);
+        next = next with { ChangeId = ChangeId(broadcast.Task.BroadcastId), Meta = next.Meta with { Left = CdcTaskRules.LeftAfter(cdc) } };
+        var happened = PairEvent.Of(change.Configuration, cluster.Id, broadcast.Task.BroadcastId, change.ReadOnly, change.IsFailback);
+        await configurations.PutInForceAsync(stored, next, happened, cancellationToken);
         return (null, true);
     }
 
@@ -138,29 +140,14 @@ internal sealed class ConfigurationCallback(
     }
 
     // What is known of an earlier force is kept: what is older than it stays refused.
-    private StoredConfiguration Accept(
+    private static StoredConfiguration Accept(
         StoredConfiguration stored, StoredBroadcast broadcast, AlterReplicateConfig change, bool arrived) => stored with
         {
             Meta = stored.Meta with { Configuration = change.Configuration, ForceUpdated = false, ForceUpdateTimestamp = null },
             ArrivedFrom = arrived ? broadcast.SourceClusterId : stored.ArrivedFrom,
             ArrivedBroadcastId = arrived ? broadcast.Task.BroadcastId : stored.ArrivedBroadcastId,
             OwnBroadcastId = arrived ? stored.OwnBroadcastId : broadcast.Task.BroadcastId,
-            Superseded = null,
-            Mirror = RoleBefore(stored, broadcast.Task.BroadcastId, change),
         };
-
-    private MirrorStanding? RoleBefore(StoredConfiguration stored, long broadcastId, AlterReplicateConfig change)
-    {
-        if (stored.ReplacedBy is { ClusterId: var successor } && change.Configuration.Find(successor) is null
-            && ReplicateRoles.SourceOf(change.Configuration, cluster.Id) is null)
-        {
-            // With a witness it gets here only by the override, which has taken the witness from the successor.
-            var role = stored.Mirror!.InNewEpoch(stored.Meta.Version + 1, stored.Mirror.Witness is null ? null : successor);
-            return role with { PromotionBroadcastId = role.PromotedFrom is null ? null : broadcastId };
-        }
-
-        return change.ReadOnly ? stored.Mirror?.ReadOnlyIfDetached() : stored.Mirror;
-    }
 
     private Task AddEntryAsync(string kind, BroadcastTask task, string summary, CancellationToken cancellationToken) =>
         timeline.AddAsync(new TimelineEntry($"{kind}-{task.BroadcastId}", kind, time.GetUtcNow(), summary, BroadcastViews.OperationId(task.BroadcastId)), cancellationToken);

@@ -14,10 +14,11 @@ internal static class ConfigurationMessage
     /// <summary>
     /// A normal change: to the channels that it names for this cluster. One that was created after the check, and that it does not name, must not get a copy: over there it would correspond to nothing.
     /// </summary>
-    public static BroadcastMessage Normal(ClusterState state, Configuration configuration, string clusterId, bool readOnly = false)
+    public static BroadcastMessage Normal(
+        ClusterState state, Configuration configuration, string clusterId, bool readOnly = false, bool isFailback = false)
     {
         var named = configuration.Find(clusterId)?.PChannels;
-        var change = new AlterReplicateConfig(configuration) { ReadOnly = readOnly };
+        var change = new AlterReplicateConfig(configuration) { ReadOnly = readOnly, IsFailback = isFailback };
         return Of(state, c => named is null || named.Contains(c, StringComparer.Ordinal), change);
     }
 

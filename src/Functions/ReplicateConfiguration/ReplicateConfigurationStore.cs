@@ -1,7 +1,5 @@
-using System.Text.Json;
 using Azure;
 using Azure.Data.Tables;
-using Baton.Core.Api;
 using Baton.Core.Hooks;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
@@ -18,22 +16,21 @@ namespace Baton.Functions.ReplicateConfiguration;
 /// <param name="ArrivedFrom">Source cluster of the newest configuration that came by replication.</param>
 /// <param name="ArrivedBroadcastId">Its broadcast.</param>
 /// <param name="OwnBroadcastId">Broadcast of the newest change that this cluster itself made. Its ids ascend under the cluster lock, so one at or below it is a repeat, however late.</param>
-/// <param name="Superseded">Which cluster was promoted in this one's place.</param>
+/// <param name="Standing">The role, which only <see cref="ReplicateConfigurationStore"/> changes.</param>
 /// <param name="ETag">The row's version.</param>
 internal sealed record StoredConfiguration(
     ReplicateConfigurationMeta Meta, string? ChangeId, string? ArrivedFrom, long? ArrivedBroadcastId, long? OwnBroadcastId,
-    Supersession? Superseded, ETag ETag)
+    ReplicateStanding Standing, ETag ETag)
 {
-    /// <summary>The role of the cluster's topics. It follows from each change of the configuration.</summary>
-    public MirrorStanding? Mirror { get; init; }
+    /// <summary>See <see cref="ReplicateStanding.Role"/>.</summary>
+    public PairRole? Role => Standing.Role;
 
-    /// <summary>See <see cref="MirrorStanding.ReplacedBy"/>.</summary>
-    public MirrorPeer? ReplacedBy => Mirror?.ReplacedBy(Superseded);
+    /// <summary>See <see cref="ReplicateStanding.Superseded"/>.</summary>
+    public Supersession? Superseded => Standing.Superseded;
 }
 
 /// <summary>Table <c>ReplicateConfig</c>: one row, one conditional write a change.</summary>
-internal sealed class ReplicateConfigurationStore(
-    ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster, ConditionalWrite conditional)
+internal sealed class ReplicateConfigurationStore(ControlPlaneTables tables, HookOutbox hooks, ClusterOptions cluster)
 {
     private const string Partition = StandingRow.Partition;
 
@@ -48,79 +45,39 @@ internal sealed class ReplicateConfigurationStore(
                 row.Value!.GetString("ArrivedFrom"),
                 row.Value!.GetInt64("ArrivedBroadcastId"),
                 row.Value!.GetInt64("OwnBroadcastId"),
-                StandingRow.SupersededOf(row.Value!),
+                StandingRow.Of(row.Value!),
                 row.Value!.ETag)
-            {
-                Mirror = StandingRow.MirrorOf(row.Value!),
-            }
-            : new StoredConfiguration(ReplicateConfigurationMeta.Empty, null, null, null, null, null, default);
+            : new StoredConfiguration(ReplicateConfigurationMeta.Empty, null, null, null, null, new(0, Replicates: false), default);
     }
 
     /// <summary>What nodes are told with every heartbeat: a few columns of the row, without the configuration or any token.</summary>
     public async Task<ReplicateStanding> ReadStandingAsync(CancellationToken cancellationToken)
     {
         var standing = await StandingRow.ReadAsync(tables.ReplicateConfig, cluster.Id, cancellationToken);
-        return standing with { Mirror = standing.Mirror?.Redacted() };
+        return standing.Redacted();
     }
 
-    /// <summary>
-    /// Applies a change once: a repeat finds its own <paramref name="changeId"/> and writes nothing. A repeat that comes after somebody else's
-    /// change finds another id: no lock keeps out a process that slept, so the rule must refuse it, by the broadcast ids in the row.
-    /// </summary>
-    /// <param name="changeId">The operation.</param>
-    /// <param name="rule">The row after the change, its version raised by one; null to leave it as it is.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>What is in force afterwards.</returns>
-    public Task<StoredConfiguration> ApplyAsync(string changeId, Func<StoredConfiguration, StoredConfiguration?> rule, CancellationToken cancellationToken) =>
-        conditional.RunAsync(
-            "the replicate configuration",
-            async ct =>
-            {
-                var read = await ReadAsync(ct);
-                if (read.ChangeId == changeId || rule(read) is not { } next)
-                {
-                    return read;
-                }
-
-                return await RaiseAsync(changeId, read, next, ct);
-            },
-            cancellationToken);
-
-    /// <summary>Writes <paramref name="next"/> at the next version, if the row still is what was <paramref name="read"/>.</summary>
+    /// <summary>Applies an event that keeps the configuration, if the row still is what was <paramref name="read"/>.</summary>
     /// <exception cref="RequestFailedException">Somebody else wrote in between: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
-    public async Task<StoredConfiguration> RaiseAsync(string? changeId, StoredConfiguration read, StoredConfiguration next, CancellationToken cancellationToken)
-    {
-        next = next with { ChangeId = changeId, Meta = next.Meta with { Version = read.Meta.Version + 1 } };
-        var wasSuperseded = read.Superseded is not null;
-        next = next with { Mirror = MirrorStanding.After(next.Mirror, read.Meta.Configuration, next.Meta, cluster.Id, wasSuperseded) };
-        await WriteAsync(read, next, cancellationToken);
-        return next;
-    }
+    public Task<StoredConfiguration> ApplyAsync(StoredConfiguration read, PairEvent happened, CancellationToken ct) =>
+        WriteAsync(read, read with { Standing = read.Standing.After(happened) }, ct);
 
-    /// <summary>
-    /// Keeps who superseded this cluster, if the row still is what was <paramref name="read"/>. The version stays: it counts configurations, and requests for the same one are told by it. Nodes compare all that
-    /// they are told, so they notice all the same.
-    /// </summary>
-    /// <exception cref="RequestFailedException">Somebody else wrote in between: <see cref="ConditionalWrite.IsLostRace"/>.</exception>
-    public Task SupersedeAsync(StoredConfiguration read, Supersession superseded, CancellationToken cancellationToken) =>
-        WriteAsync(read, read with { Superseded = superseded }, cancellationToken);
+    /// <summary>Stores the configuration of <paramref name="next"/>, and applies its event, under the same condition.</summary>
+    public Task<StoredConfiguration> PutInForceAsync(
+        StoredConfiguration read, StoredConfiguration next, PairEvent.Configured happened, CancellationToken ct) =>
+        WriteAsync(read, next with { Standing = read.Standing.After(happened) }, ct);
 
-    private async Task WriteAsync(StoredConfiguration read, StoredConfiguration next, CancellationToken cancellationToken)
+    /// <summary>Raises only the version, under the same condition, so that nodes read their CDC tasks again.</summary>
+    public Task RaiseVersionAsync(StoredConfiguration read, CancellationToken ct) =>
+        WriteAsync(read, read with { Standing = read.Standing with { Version = read.Standing.Version + 1 } }, ct);
+
+    private async Task<StoredConfiguration> WriteAsync(StoredConfiguration read, StoredConfiguration next, CancellationToken ct)
     {
-        var row = new TableEntity(Partition, cluster.Id) { ["Version"] = next.Meta.Version, ["Replicates"] = ReplicateAdmission.Replicates(next.Meta.Configuration, cluster.Id) };
+        next = next with { Meta = next.Meta with { Version = next.Standing.Version } };
+        var row = StandingRow.ToEntity(cluster.Id, next.Standing);
         if (next.ChangeId is { } changeId)
         {
             row["ChangeId"] = changeId;
-        }
-
-        if (next.Superseded is { } superseded)
-        {
-            row["Superseded"] = JsonSerializer.Serialize(superseded, BatonJson.Options);
-        }
-
-        if (next.Mirror is { } mirror)
-        {
-            row[StandingRow.MirrorColumn] = JsonSerializer.Serialize(mirror, BatonJson.Options);
         }
 
         if (next.ArrivedFrom is { } from && next.ArrivedBroadcastId is { } broadcastId)
@@ -136,8 +93,9 @@ internal sealed class ReplicateConfigurationStore(
 
         row.SetValue(next.Meta);
         var told = RoleChange.Between(cluster.Id, Known(read), Known(next), next.ChangeId)
-            ?? ProtectionChange.Between(cluster.Id, read.Mirror, next.Mirror, next.Meta.Version);
-        await hooks.WriteAsync(row, read.ETag, told, cancellationToken);
+            ?? ProtectionChange.Between(cluster.Id, read.Role, next.Role, next.Meta.Version);
+        await hooks.WriteAsync(row, read.ETag, told, ct);
+        return next;
     }
 
     private static KnownConfiguration Known(StoredConfiguration stored) => new(stored.Meta, stored.Superseded);

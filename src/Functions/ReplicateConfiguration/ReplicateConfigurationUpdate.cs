@@ -115,7 +115,7 @@ internal sealed class ReplicateConfigurationUpdate(
 
     // A secondary that bypasses the witness cannot know that RPO 0 held, and a successor that bypasses it could never take it over.
     private UpdateReplicateConfigurationRequest WithOverride(UpdateReplicateConfigurationRequest update, StoredConfiguration stored) =>
-        !update.IgnoreWitness || stored.Mirror?.Witness is null ? update with { IgnoreWitness = false }
+        !update.IgnoreWitness || stored.Role?.Witness is null ? update with { IgnoreWitness = false }
         : update.ForceUpdate ? update with { PromoteAs = update.PromoteAs ?? PromotionMode.Cut }
         : update.Configuration is { } wanted && MirrorConfiguration.SuccessorIn(stored.Meta.Configuration, wanted, cluster.Id) is not null
             ? update with { Configuration = wanted with { Witness = null } }
@@ -161,7 +161,7 @@ internal sealed class ReplicateConfigurationUpdate(
         if (configuration is not null && ReplicateEquality.Same(configuration, stored.Meta.Configuration))
         {
             // Only another configuration ends a supersession, and a promoted cluster has no secondary to drop.
-            return stored is { ReplacedBy.ClusterId: var successor, Mirror.Peers: [] }
+            return stored.Role is PairRole.Replaced { Was: PairRole.Promoted, Successor.ClusterId: var successor }
                 ? throw ApiError.Conflict(
                     $"Cluster {successor} was promoted in place of this one. Run `baton attach {cluster.Id} --cluster {successor}`, "
                     + $"or `baton promote` if {successor} is lost.").ToException()
@@ -171,7 +171,7 @@ internal sealed class ReplicateConfigurationUpdate(
         var state = (await states.ReadAsync(cancellationToken)).State;
         var before = update.RotateTokens ? ReplicateTokens.Rotated(stored.Meta, configuration) : stored.Meta;
         var error = ReplicateConfigurationValidator.ValidateUpdate(configuration, before, stored.Superseded, cluster.Id, state)
-            ?? (configuration!.Topics is not null && stored.Mirror is null ? CheckFeatureLevel(state) : null);
+            ?? (configuration!.Topics is not null && stored.Role is null ? CheckFeatureLevel(state) : null);
         return error is null ? false : throw error.ToException();
     }
 

@@ -28,6 +28,11 @@ internal sealed class SupersessionReceive(
             throw ApiError.InvalidArgument("'broadcastId' must be 1 or above, and below 2^53.").ToException();
         }
 
+        if (report.Epoch is < 0 or > MirrorState.MaxEpoch)
+        {
+            throw ApiError.InvalidArgument($"'epoch' must be from 0 to {MirrorState.MaxEpoch}.").ToException();
+        }
+
         await conditional.RunAsync("the replicate configuration", ct => RecordAsync(report, ct), cancellationToken);
         return Results.Json(report, BatonJson.Options);
     }
@@ -35,10 +40,10 @@ internal sealed class SupersessionReceive(
     private async Task<bool> RecordAsync(SupersessionReport report, CancellationToken ct)
     {
         var stored = await configurations.ReadAsync(ct);
-        var isCurrent = stored.Meta.Version == report.Version && stored.Mirror?.Candidate(report.By) is not null;
+        var isCurrent = stored.Meta.Version == report.Version && stored.Role?.Candidate(report.By) is not null;
         if (isCurrent)
         {
-            await supersessions.RecordAsync(stored, report.By, report.BroadcastId, ct);
+            await supersessions.RecordAsync(stored, report.By, report.BroadcastId, report.Epoch, ct);
         }
 
         return isCurrent;

@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Cdc;
 using Baton.Functions.Timeline;
@@ -18,20 +19,24 @@ internal sealed class Supersessions(
         "baton_superseded_total", description: "Times that this cluster learned that another was promoted in its place.");
 
     /// <summary>
-    /// Records it, if the row is still <paramref name="stored"/>. Of several promotions the first stays. A repeat writes only the same
-    /// timeline entry, which a crash may have left out.
+    /// Records it, if the row is still <paramref name="stored"/>. Of several promotions the first stays. A repeat writes only a higher
+    /// <paramref name="epoch"/>, and the same timeline entry, which a crash may have left out.
     /// </summary>
     /// <exception cref="Azure.RequestFailedException">The row has changed: see <see cref="Tables.ConditionalWrite"/>.</exception>
-    public async Task RecordAsync(StoredConfiguration stored, string by, long broadcastId, CancellationToken ct)
+    public async Task RecordAsync(StoredConfiguration stored, string by, long broadcastId, long epoch, CancellationToken ct)
     {
         if (stored.Superseded is not { } superseded)
         {
             superseded = new Supersession(by, broadcastId, time.GetUtcNow(), replication.RefuseWritesWhenSuperseded);
-            await configurations.SupersedeAsync(stored, superseded, ct);
+            await configurations.ApplyAsync(stored, new PairEvent.Superseded(superseded, epoch), ct);
             Count.Add(1);
             logger.LogWarning(
                 "Cluster {By} was promoted in place of this one (broadcast {BroadcastId}); rejecting client writes: {RefusesWrites}",
                 superseded.By, superseded.BroadcastId, superseded.RefusesWrites);
+        }
+        else if (epoch > stored.Role?.Basis.SuccessorEpoch)
+        {
+            await configurations.ApplyAsync(stored, new PairEvent.Superseded(superseded, epoch), ct);
         }
 
         await timeline.AddAsync(

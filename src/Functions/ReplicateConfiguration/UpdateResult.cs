@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
@@ -29,7 +30,7 @@ internal static class ConfigurationViews
         stored.Meta.ForceUpdateTimestamp,
         stored.Superseded)
     {
-        ReadOnlyCopyOf = stored.Mirror?.ReadOnlyCopyOf?.ClusterId,
-        ReplacedBy = stored.ReplacedBy is { } successor ? new ReplicateCluster(successor.ClusterId, successor.Uri, null) : null,
+        ReadOnlyCopyOf = (stored.Role as PairRole.ReadOnlyCopy)?.Of.ClusterId,
+        ReplacedBy = stored.Role is PairRole.Replaced { Successor: var by } ? new ReplicateCluster(by.ClusterId, by.Uri, null) : null,
     };
 }

@@ -33,7 +33,7 @@ internal sealed class ExpiryReader(
             configuration.ChangeId,
 
             // The notes of an abandoned handover decide whether writes resume.
-            configuration.Mirror?.HandoverId,
+            configuration.Role?.Handover?.OperationId,
 
             // A repeated removal is answered with the first one.
             .. state.Nodes.Where(n => n.Value.RemovedAt is not null).Select(n => SwitchoverOperationId.OfRemoval(n.Key)),

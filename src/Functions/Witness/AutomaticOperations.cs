@@ -1,6 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.ForcedPromotion;
 using Baton.Core.Hooks;
+using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
@@ -44,7 +45,7 @@ internal sealed class AutomaticOperations(
     /// <summary>Starts the forced promotion, unless a setting or the veto hook forbids it.</summary>
     public async Task PromoteAsync(DurableTaskClient client, WitnessSnapshot snapshot, PeerReport? report, CancellationToken ct)
     {
-        var (meta, primary) = (snapshot.Stored.Meta, snapshot.Stored.Mirror!.Source!);
+        var (meta, primary) = (snapshot.Stored.Meta, ((PairRole.Secondary)snapshot.Stored.Role!).Source.ClusterId);
         var wanted = new Configuration([meta.Configuration!.Find(cluster.Id)]);
         var id = PromotionOperationId.For(wanted, meta);
         if (await operations.ReadHeadAsync(id, ct) is { Running: true })
@@ -96,10 +97,11 @@ internal sealed class AutomaticOperations(
         await FailbackAsync(stored, ct) is { } wanted ? (await CheckAsync(stored, wanted, ct))?.Detail : null;
 
     /// <summary>The pair's configuration with the promoted cluster as the source; null unless this cluster is to apply it.</summary>
-    private async Task<Configuration?> FailbackAsync(StoredConfiguration stored, CancellationToken ct) => stored switch
+    private async Task<Configuration?> FailbackAsync(StoredConfiguration stored, CancellationToken ct) => stored.Role switch
     {
-        { Superseded: null, Mirror.Witness.PromotionId: { } id } => await operations.ReadNoteAsync<Configuration>(id, PairNote, ct),
-        { Superseded.By: var by, Mirror.Witness.Phase: WitnessPhase.Replaced } => PlannedSwitchover.Turned(stored.Meta.Configuration!, by),
+        PairRole.Promoted { WonWitness.PromotionId: { } id } => await operations.ReadNoteAsync<Configuration>(id, PairNote, ct),
+        PairRole.Replaced { Notice.By: var by, Witness.Phase: WitnessPhase.Replaced } =>
+            PlannedSwitchover.Turned(stored.Meta.Configuration!, by),
         _ => null,
     };
 

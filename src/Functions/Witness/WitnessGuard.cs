@@ -10,7 +10,7 @@ using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Witness;
 
-/// <summary>Takes operators' changes and promotions through the witness. <see cref="WitnessRules"/> has the crash table.</summary>
+/// <summary>Runs the stages of a <see cref="WitnessChange"/>: reads what they ask for, and makes their writes.</summary>
 internal sealed class WitnessGuard(
     WitnessStore store,
     ReplicateConfigurationStore configurations,
@@ -19,149 +19,60 @@ internal sealed class WitnessGuard(
     ConditionalWrite conditional,
     ILogger<WitnessGuard> logger)
 {
-    private const string Flag = "`--ignore-witness` (\"ignoreWitness\": true)";
-
-    /// <summary>Whether <paramref name="wanted"/> cannot be stored yet, because the secondary may be listed.</summary>
-    public static bool MustRelease(StoredConfiguration stored, Configuration wanted) =>
-        stored is { Superseded: null, Mirror.Witness.MayBeListed: true } && WitnessRules.NeedsRelease(stored.Meta.Configuration, wanted);
-
     /// <summary>Null if the witness would let a valid update start. Writes nothing.</summary>
     public Task<ApiError?> CheckAsync(UpdateReplicateConfigurationRequest update, CancellationToken ct) => RunAsync(
         async stored =>
         {
-            var wanted = update.Configuration!;
-            if (IsTakingBack(stored, wanted))
+            var change = new WitnessChange(cluster.Id, update.Configuration!, update.IgnoreWitness, OperationId: null);
+            if (!update.ForceUpdate && stored is { Superseded: null, Role: not (PairRole.Secondary or PairRole.Replaced) })
             {
-                CheckTakingBack(stored, wanted, update.IgnoreWitness);
+                await CheckNewAsync(stored, change.Wanted, ct);
+                await CheckRemovalAsync(stored, change, ct);
             }
-            else if (update.ForceUpdate)
+
+            foreach (var stage in update.ForceUpdate ? change.PromotionStages : change.UpdateStages)
             {
-                await (stored.Mirror?.Witness is null || update.IgnoreWitness ? Task.CompletedTask : ReadClaimAsync(stored, ct));
-            }
-            else if (stored is { Superseded: null, Mirror: not { Source: not null } })
-            {
-                await CheckNewAsync(stored, wanted, ct);
-                await (update.IgnoreWitness ? Task.CompletedTask : CheckRemovalAsync(stored, wanted, ct));
-                if (!update.IgnoreWitness && (MustRelease(stored, wanted) || SuccessorOf(stored, wanted) is not null))
+                // A witness that hangs must not delay the override twice.
+                var step = update.IgnoreWitness ? stage(stored.Standing, null) : (await DecideAsync(stage, stored, ct)).Step;
+                if (step is WitnessStep.Reject(var error))
                 {
-                    await WithOverrideAsync(() => store.ReadAsync(stored, ct));
+                    throw error.ToException();
                 }
             }
         },
         ct);
 
-    /// <summary>
-    /// Whether a force update may take this primary of a pair for replaced. With the override that includes one that has not read the
-    /// witness yet, or cannot: its listed secondary may have promoted itself.
-    /// </summary>
-    public async Task<bool> IsReplacedAsync(StoredConfiguration stored, bool ignoresWitness, CancellationToken ct)
-    {
-        // Further secondaries would go on following it, or its successor.
-        if (stored.ReplacedBy is not null)
-        {
-            return stored.Mirror!.Peers.Count <= 1;
-        }
-
-        if (!ignoresWitness || stored.Mirror is not { Source: null, Witness: { } witness, Peers.Count: 1 })
-        {
-            return false;
-        }
-
-        var isReplaced = witness.MayBeListed;
-        var failure = await RunAsync(
-            async row =>
+    /// <summary>See <see cref="WitnessChange.IsReplaced"/>.</summary>
+    public async Task<bool> IsReplacedAsync(StoredConfiguration stored, bool ignoresWitness, CancellationToken cancellationToken) =>
+        WitnessChange.IsReplaced(cluster.Id, stored.Standing, ignoresWitness, reading: null)
+        ?? await conditional.RunAsync(
+            "the witness",
+            async ct =>
             {
-                isReplaced = row.Mirror is { Source: null, Witness: not null }
-                    && WitnessRules.OwnedBy((await store.ReadAsync(row, ct)).Record, cluster.Id, row.Meta.Version) is null;
+                var row = await configurations.ReadAsync(ct);
+                var reading = row.Role?.Witness is { } witness ? (await ReadAsync(row, new WitnessStep.Read(witness), ct)).Reading : null;
+                return WitnessChange.IsReplaced(cluster.Id, row.Standing, ignoresWitness, reading)!.Value;
             },
-            ct);
-        if (failure is not null)
-        {
-            logger.LogWarning("Failed to read whether this primary was replaced; the override assumes so: {Reason}", failure.Detail);
-        }
-
-        return isReplaced;
-    }
+            cancellationToken);
 
     /// <summary>Writes what a primary owes the witness before it broadcasts <paramref name="wanted"/>. Null if it may.</summary>
     public async Task<ApiError?> PrepareAsync(AlterInput input, Configuration wanted, CancellationToken ct) =>
-        await RunAsync(stored => TakeBackAsync(stored, wanted, input.IgnoreWitness, ct), ct)
-        ?? await RunAsync(stored => CreateAsync(stored, wanted, ct), ct)
-        ?? await ReleaseAsync(input.OperationId, wanted, input.IgnoreWitness, ct)
-        ?? await RunAsync(stored => HandOverAsync(stored, input.OperationId, wanted, ct), ct);
+        (await RunAsync(new WitnessChange(cluster.Id, wanted, input.IgnoreWitness, input.OperationId).UpdateStages, ct)).Refusal;
 
-    /// <summary>Unlists the secondary if <paramref name="wanted"/> requires that, and keeps it so while the operation runs.</summary>
-    public Task<ApiError?> ReleaseAsync(string operationId, Configuration wanted, bool ignoresWitness, CancellationToken ct) => RunAsync(
-        async stored =>
-        {
-            if (stored is not { ReplacedBy: null, Mirror: { Source: null, Witness: { } witness, Peers: [var peer] } standing })
-            {
-                return;
-            }
+    /// <summary>See <see cref="WitnessChange.Release"/>.</summary>
+    public async Task<ApiError?> ReleaseAsync(string operationId, Configuration wanted, CancellationToken ct) =>
+        (await RunAsync([new WitnessChange(cluster.Id, wanted, IgnoresWitness: false, operationId).Release], ct)).Refusal;
 
-            var keepsSecondary = CdcTaskRules.HasEdge(wanted, cluster.Id, peer.ClusterId);
-            if (!WitnessRules.NeedsRelease(stored.Meta.Configuration, wanted) || (witness.HeldBy == operationId && !witness.MayBeListed))
-            {
-                return;
-            }
-
-            var keepsWitness = witness.Uri == wanted.Witness?.Uri;
-            if (!keepsWitness && !ignoresWitness && witness.Phase == WitnessPhase.Alone && keepsSecondary)
-            {
-                throw WentOnAlone(peer.ClusterId);
-            }
-
-            if (witness.MayBeListed)
-            {
-                await UnlistAsync(stored, ignoresWitness, ct);
-                standing = standing.InPhase(WitnessPhase.Unlisted);
-            }
-
-            // The secondary may drop the witness before this cluster does, and can then be promoted without a claim.
-            var held = standing.Witness! with { HeldBy = operationId, IsShared = witness.IsShared && keepsWitness };
-            await configurations.RaiseAsync(stored.ChangeId, stored, stored with { Mirror = standing with { Witness = held } }, ct);
-        },
-        ct);
-
-    /// <summary>Wins the witness for this cluster. Null if it may be promoted; with the override, always.</summary>
-    public async Task<ApiError?> ClaimAsync(bool ignoresWitness, CancellationToken ct)
-    {
-        var refusal = await RunAsync(
-            async stored =>
-            {
-                if (stored.Mirror is not { Witness: not null } standing || (standing.Source is null && !ignoresWitness))
-                {
-                    throw ApiError.Conflict("The configuration changed as the promotion began: see `baton status`.").ToException();
-                }
-
-                if (standing.Source is null && stored.ReplacedBy is null)
-                {
-                    // Once the witness names it again, a primary that has not noted its loss would go on alone in its old epoch.
-                    var diverged = stored with { Mirror = standing.InPhase(WitnessPhase.Diverged) };
-                    await configurations.RaiseAsync(stored.ChangeId, stored, diverged, ct);
-                    stored = await configurations.ReadAsync(ct);
-                }
-
-                var snapshot = ignoresWitness ? await store.ReadAsync(stored, ct) : await ReadClaimAsync(stored, ct);
-                var claimed = ignoresWitness
-                    ? snapshot.Record.TakenBy(cluster.Id, snapshot.Version)
-                    : snapshot.Record.ClaimedBy(cluster.Id, standing.Source!, snapshot.Version)!;
-                await snapshot.WriteAsync(claimed, ct);
-            },
-            ct);
-        if (ignoresWitness && refusal is not null)
-        {
-            logger.LogWarning("Promoting without the witness, as the operator asked: {Reason}", refusal.Detail);
-        }
-
-        return ignoresWitness ? null : refusal;
-    }
+    /// <summary>Wins the witness for this cluster. The override is never refused, but may skip a witness that fails.</summary>
+    public Task<(ApiError? Refusal, bool HasSkipped)> ClaimAsync(
+        string operationId, Configuration wanted, bool ignoresWitness, CancellationToken ct) =>
+        RunAsync(new WitnessChange(cluster.Id, wanted, ignoresWitness, operationId).PromotionStages, ct);
 
     /// <summary>Copies a primary's pause to the witness. Null if that is done, or not needed.</summary>
     public Task<ApiError?> CopyPauseAsync(CancellationToken ct) => RunAsync(
         async stored =>
         {
-            if (stored.Mirror is { Source: null, Witness.HasLost: false }
+            if (stored.Role is not PairRole.Secondary and { Witness.HasLost: false }
                 && await store.ReadAsync(stored, ct) is var snapshot
                 && WitnessRules.OwnedBy(snapshot.Record, cluster.Id, snapshot.Version) is { } owned)
             {
@@ -170,25 +81,18 @@ internal sealed class WitnessGuard(
         },
         ct);
 
-    private static ApiException Replaced(string primary) => ApiError.Conflict(
-        $"Cluster {primary} was promoted in place of this one: send the request there. If {primary} is lost too, "
-        + $"`baton promote --ignore-witness` makes this cluster the primary, without what {primary} has acknowledged.").ToException();
-
-    private static ApiException WentOnAlone(string secondary) => ApiError.Conflict(
-        $"This cluster has gone on without {secondary}, which may know that only from the witness. Wait until it is back, or "
-        + $"`baton detach` it. After {Flag}, promote it only with `--rpo-was-off`.").ToException();
-
-    private static async Task<WitnessSnapshot> WithOverrideAsync(Func<Task<WitnessSnapshot>> read)
+    private async Task<(ApiError? Refusal, bool HasSkipped)> RunAsync(IReadOnlyList<WitnessStage> stages, CancellationToken ct)
     {
-        try
+        var hasSkipped = false;
+        foreach (var stage in stages)
         {
-            return await read();
+            if (await RunAsync(async stored => hasSkipped |= !await TakeAsync(stage, stored, ct), ct) is { } refusal)
+            {
+                return (refusal, hasSkipped);
+            }
         }
-        catch (ApiException e)
-        {
-            throw new ApiException(
-                e.Error.Code, $"{e.Message} If it is gone, and the other cluster cannot go on by itself, {Flag} skips it.");
-        }
+
+        return (null, hasSkipped);
     }
 
     private async Task<ApiError?> RunAsync(Func<StoredConfiguration, Task> round, CancellationToken cancellationToken)
@@ -210,46 +114,73 @@ internal sealed class WitnessGuard(
         }
     }
 
-    /// <summary>Whether a replaced primary with a witness is asked for anything but to become a secondary.</summary>
-    private bool IsTakingBack(StoredConfiguration stored, Configuration wanted) =>
-        stored is { ReplacedBy: not null, Mirror.Witness: not null } && ReplicateRoles.SourceOf(wanted, cluster.Id) is null;
-
-    // A configuration that keeps the successor as the secondary would end the witness or RPO 0, and with them what stops this cluster.
-    private void CheckTakingBack(StoredConfiguration stored, Configuration wanted, bool ignoresWitness)
+    /// <summary>Returns false if the stage has gone on although the witness failed.</summary>
+    private async Task<bool> TakeAsync(WitnessStage stage, StoredConfiguration stored, CancellationToken ct)
     {
-        var successor = stored.ReplacedBy!.ClusterId;
-        if (!ignoresWitness || CdcTaskRules.HasEdge(wanted, cluster.Id, successor))
+        var (step, reading, snapshot) = await DecideAsync(stage, stored, ct);
+        if (step is WitnessStep.Write write)
         {
-            throw Replaced(successor);
+            try
+            {
+                await snapshot!.WriteAsync(write.Record, ct);
+                step = write.Then is null ? null : new WitnessStep.Apply(write.Then);
+            }
+            catch (ApiException e)
+            {
+                reading = Failed(e);
+                step = stage(stored.Standing, reading);
+            }
+        }
+
+        switch (step)
+        {
+            case WitnessStep.Reject(var error):
+                throw error.ToException();
+            case WitnessStep.Apply(var happened):
+                await configurations.ApplyAsync(stored, happened, ct);
+                break;
+        }
+
+        return reading?.Failure is null;
+    }
+
+    private async Task<(WitnessStep? Step, WitnessReading? Reading, WitnessSnapshot? Snapshot)> DecideAsync(
+        WitnessStage stage, StoredConfiguration stored, CancellationToken ct)
+    {
+        var step = stage(stored.Standing, null);
+        if (step is not WitnessStep.Read read)
+        {
+            return (step, null, null);
+        }
+
+        var (reading, snapshot) = await ReadAsync(stored, read, ct);
+        return (stage(stored.Standing, reading), reading, snapshot);
+    }
+
+    private async Task<(WitnessReading Reading, WitnessSnapshot? Snapshot)> ReadAsync(
+        StoredConfiguration stored, WitnessStep.Read read, CancellationToken ct)
+    {
+        try
+        {
+            var snapshot = await store.ReadAsync(stored, read.Witness, read.MayBeMissing, ct);
+            return (new WitnessReading(snapshot.Record), snapshot);
+        }
+        catch (ApiException e)
+        {
+            return (Failed(e), null);
         }
     }
 
-    private async Task TakeBackAsync(StoredConfiguration stored, Configuration wanted, bool ignoresWitness, CancellationToken ct)
+    private WitnessReading Failed(ApiException failure)
     {
-        if (IsTakingBack(stored, wanted))
-        {
-            CheckTakingBack(stored, wanted, ignoresWitness);
-            await ClaimAsync(ignoresWitness, ct);
-        }
-    }
-
-    private string? SuccessorOf(StoredConfiguration stored, Configuration wanted) =>
-        stored.Mirror?.Witness is { } witness && witness.Uri == wanted.Witness?.Uri
-            ? MirrorConfiguration.SuccessorIn(stored.Meta.Configuration, wanted, cluster.Id)
-            : null;
-
-    private async Task<WitnessSnapshot> ReadClaimAsync(StoredConfiguration stored, CancellationToken ct)
-    {
-        var (snapshot, primary) = (await WithOverrideAsync(() => store.ReadAsync(stored, ct)), stored.Mirror!.Source!);
-        return snapshot.Record.ClaimedBy(cluster.Id, primary, snapshot.Version) is not null ? snapshot : throw ApiError.Conflict(
-            $"The witness does not list {cluster.Id} as in sync, so {primary} may have acknowledged writes alone, and may still do so. "
-            + $"If {primary} is gone for good, {Flag} promotes {cluster.Id} at its consistent cut and loses those writes.").ToException();
+        logger.LogWarning("Failed to use the witness; only an operator's override goes on without it: {Reason}", failure.Message);
+        return new WitnessReading(null, failure.Error);
     }
 
     // A connected secondary with a cut also proves that this cluster is the real primary, and that all nodes know the witness.
     private async Task CheckNewAsync(StoredConfiguration stored, Configuration wanted, CancellationToken ct)
     {
-        var present = stored.Mirror?.Witness;
+        var present = stored.Role?.Witness;
         if (WitnessStanding.Of(wanted) is not { } witness || (present?.Uri, present?.Token) == (witness.Uri, witness.Token))
         {
             return;
@@ -259,7 +190,7 @@ internal sealed class WitnessGuard(
         if (isNew && ReplicateRoles.SourceOf(wanted, cluster.Id) is not null)
         {
             // A cluster that is being attached takes the witness of its primary.
-            if (stored.Mirror is { Peers.Count: > 0 })
+            if (stored.Role is { Peers.Count: > 0 })
             {
                 throw ApiError.InvalidArgument("A switchover cannot set a witness: send two separate updates.").ToException();
             }
@@ -275,55 +206,21 @@ internal sealed class WitnessGuard(
         }
 
         var snapshot = await store.ReadAsync(stored, witness, mayBeMissing: isNew, ct);
-        await (snapshot.ETag == default ? Task.CompletedTask : snapshot.Blob.CheckWriteAsync(snapshot.Record, ct));
+        if (snapshot.ETag != default)
+        {
+            await snapshot.Blob.CheckWriteAsync(snapshot.Record, ct);
+        }
 
         static bool IsReady(MirrorStatus s) => s is { Sync: SyncPhase.On, Links: [{ IsConnected: true, CutAgeMs: not null }] };
     }
 
     // Only the witness keeps a secondary that has missed writes, and does not know it yet, from being promoted as lossless.
-    private async Task CheckRemovalAsync(StoredConfiguration stored, Configuration wanted, CancellationToken ct)
+    private async Task CheckRemovalAsync(StoredConfiguration stored, WitnessChange change, CancellationToken ct)
     {
-        if (stored.Mirror is { Witness: { MayBeListed: false } witness, Peers: [{ ClusterId: var secondary }] }
-            && witness.Uri != wanted.Witness?.Uri && CdcTaskRules.HasEdge(wanted, cluster.Id, secondary)
-            && (witness.Phase == WitnessPhase.Alone || (await mirror.StatusAsync(withPartitions: false, ct)).Sync == SyncPhase.Unlisted))
+        if (change.UnlistedSecondary(stored.Role) is { } secondary
+            && (await mirror.StatusAsync(withPartitions: false, ct)).Sync == SyncPhase.Unlisted)
         {
-            throw WentOnAlone(secondary);
-        }
-    }
-
-    private async Task CreateAsync(StoredConfiguration stored, Configuration wanted, CancellationToken ct)
-    {
-        if (WitnessStanding.Of(wanted) is { } witness && witness.Uri != stored.Mirror?.Witness?.Uri
-            && ReplicateRoles.SourceOf(wanted, cluster.Id) is null && stored is { Superseded: null, Mirror.Source: null })
-        {
-            var snapshot = await store.ReadAsync(stored, witness, mayBeMissing: true, ct);
-            await snapshot.WriteAsync(snapshot.Record.TakenBy(cluster.Id, snapshot.Version), ct);
-        }
-    }
-
-    private async Task UnlistAsync(StoredConfiguration stored, bool ignoresWitness, CancellationToken ct)
-    {
-        WitnessSnapshot? snapshot = null;
-        try
-        {
-            snapshot = await WithOverrideAsync(() => store.ReadAsync(stored, ct));
-            await (snapshot.Record.Primary != cluster.Id
-                ? throw Replaced(snapshot.Record.Primary)
-                : snapshot.WriteAsync(snapshot.Record.Unlisted(snapshot.Version), ct));
-        }
-        catch (ApiException e) when (ignoresWitness && (snapshot is null || snapshot.Record.Primary == cluster.Id))
-        {
-            logger.LogWarning("Going on without the witness, as the operator asked: {Reason}", e.Message);
-        }
-    }
-
-    private async Task HandOverAsync(StoredConfiguration stored, string operationId, Configuration wanted, CancellationToken ct)
-    {
-        if (stored.Superseded is null && stored.Mirror?.HandoverId == operationId && SuccessorOf(stored, wanted) is { } successor)
-        {
-            var snapshot = await WithOverrideAsync(() => store.ReadAsync(stored, ct));
-            var owned = WitnessRules.OwnedBy(snapshot.Record, cluster.Id, snapshot.Version) ?? throw Replaced(snapshot.Record.Primary);
-            await snapshot.WriteAsync(owned.HandedOver(successor, snapshot.Version), ct);
+            throw WitnessChange.WentOnAlone(secondary).ToException();
         }
     }
 }

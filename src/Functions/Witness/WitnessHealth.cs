@@ -25,14 +25,14 @@ internal sealed class WitnessHealth(
         async ct =>
         {
             var stored = await configurations.ReadAsync(ct);
-            if (stored.Mirror is not { Witness: not null } mirror)
+            if (stored.Role is not { Witness: not null } role)
             {
                 return null;
             }
 
             var (record, failure) = await ReadAsync(stored, ct);
             var evidence = await store.ReadPauseAsync(ct);
-            if (mirror.Source is null)
+            if (role is not PairRole.Secondary)
             {
                 evidence = evidence with { PausedUntil = null };
             }
@@ -45,7 +45,7 @@ internal sealed class WitnessHealth(
                     : null;
             }
 
-            var status = WitnessStatus.Of(cluster.Id, WitnessStore.StandingOf(stored), record, failure, evidence);
+            var status = WitnessStatus.Of(cluster.Id, stored.Standing, record, failure, evidence);
             return (WitnessStatus?)(await automatic.FailbackObstacleAsync(stored, ct) is { } obstacle ? status.Stuck(obstacle) : status);
         },
         cancellationToken);

@@ -1,5 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 using Baton.Core.Witness;
 using Baton.Functions.Nodes;
 using Baton.Functions.Operations;
@@ -77,27 +78,32 @@ internal sealed class WitnessReconciler(
     private async Task<bool> StepAsync(DurableTaskClient client, string? reportedBy, CancellationToken ct)
     {
         var stored = await configurations.ReadAsync(ct);
-        if (stored.Mirror is not { Witness: { } witness } mirror)
+        if (stored.Role is not { WatchedWitness: { } witness } role)
         {
             return false;
         }
 
-        if (witness.PromotionId is not null)
+        if (witness.PromotionId is not null && role.Witness is not null)
         {
             await automatic.RestorePairAsync(client, stored, ct);
             return false;
         }
 
-        var snapshot = await store.ReadAsync(stored, ct);
+        var snapshot = await store.ReadAsync(stored, witness, mayBeMissing: false, ct);
         var evidence = await CollectAsync(stored, reportedBy, ct);
-        switch (WitnessRules.Next(cluster.Id, WitnessStore.StandingOf(stored), snapshot.Record, evidence))
+        switch (WitnessRules.Next(cluster.Id, stored.Standing, snapshot.Record, evidence))
         {
-            case WitnessStep.Write(var record):
+            case WitnessStep.Write(var record, var then):
                 await snapshot.WriteAsync(record, ct);
+                if (then is not null)
+                {
+                    await configurations.ApplyAsync(stored, then, ct);
+                }
+
                 return true;
-            case WitnessStep.Enter(var phase):
-                await configurations.RaiseAsync(stored.ChangeId, stored, stored with { Mirror = mirror.InPhase(phase) }, ct);
-                if (Summary(phase, mirror.Peers[0].ClusterId, snapshot.Record, evidence) is { } summary)
+            case WitnessStep.Apply { Event: PairEvent.PhaseEntered entered }:
+                await configurations.ApplyAsync(stored, entered, ct);
+                if (Summary(entered.Phase, role.Peers[0].ClusterId, snapshot.Record, evidence) is { } summary)
                 {
                     logger.LogWarning("{Summary}", summary);
                     var entry = new TimelineEntry($"witness-{snapshot.Version}", TimelineKinds.Witness, time.GetUtcNow(), summary);
@@ -122,7 +128,7 @@ internal sealed class WitnessReconciler(
     private async Task<WitnessEvidence> CollectAsync(StoredConfiguration stored, string? reportedBy, CancellationToken ct)
     {
         var (evidence, state) = (await store.ReadPauseAsync(ct), (await states.ReadAsync(ct)).State);
-        var (witness, version) = (stored.Mirror!.Witness!, stored.Meta.Version);
+        var (witness, version) = (stored.Role!.WatchedWitness!, stored.Meta.Version);
         if (reportedBy is not null)
         {
             return state.Nodes.TryGetValue(reportedBy, out var node)
@@ -130,8 +136,7 @@ internal sealed class WitnessReconciler(
                 : evidence;
         }
 
-        var isUnlisted = stored is { Superseded: null, Mirror: { Source: null, WantsRpoZero: true } }
-            && witness is { HasLost: false, Phase: not WitnessPhase.Protected };
+        var isUnlisted = stored.Role is PairRole.Primary { WantsRpoZero: true } && witness.Phase != WitnessPhase.Protected;
         return !isUnlisted || MetadataChannel.LeaderIn(state) is not { } leader ? evidence : evidence with
         {
             IsHeld = witness.HeldBy is { } id && await operations.ReadHeadAsync(id, ct) is { Running: true },

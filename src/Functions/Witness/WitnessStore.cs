@@ -1,6 +1,5 @@
 using Azure;
 using Baton.Core.Api;
-using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Edge.Hosting;
 using Baton.Functions.ReplicateConfiguration;
@@ -33,7 +32,7 @@ internal sealed class WitnessStore(
     /// <summary>The snapshot of a row that has a witness.</summary>
     /// <exception cref="ApiException">The witness cannot be read, is missing, or belongs to another pair.</exception>
     public Task<WitnessSnapshot> ReadAsync(StoredConfiguration stored, CancellationToken ct) =>
-        ReadAsync(stored, stored.Mirror!.Witness!, mayBeMissing: false, ct);
+        ReadAsync(stored, stored.Role!.Witness!, mayBeMissing: false, ct);
 
     /// <summary>The snapshot with any witness. One that may be missing reads as epoch 0 of this cluster.</summary>
     /// <exception cref="ApiException">The witness cannot be read, is missing, or belongs to another pair.</exception>
@@ -60,8 +59,4 @@ internal sealed class WitnessStore(
         var (state, now) = ((await states.ReadAsync(ct)).State, time.GetUtcNow());
         return new WitnessEvidence { Now = now, PausedUntil = state.IsPausedAt(now) ? state.Pause!.Until : null };
     }
-
-    /// <summary>The row as the rules take it.</summary>
-    public static ReplicateStanding StandingOf(StoredConfiguration stored) =>
-        new(stored.Meta.Version, Replicates: true, stored.Superseded) { Mirror = stored.Mirror };
 }

@@ -43,7 +43,7 @@ internal sealed class MirrorRole(
     public Task Changed => heard.Changed;
 
     /// <summary>The role of the topics; null where none are mirrored.</summary>
-    public MirrorStanding? Mirror => RoleSnapshot.MirrorOf(heard.Now);
+    public PairRole? Mirror => RoleSnapshot.MirrorOf(heard.Now);
 
     /// <summary>Whether the topics and groups here are copies, or were until a moment ago.</summary>
     public bool IsCopy => Snapshot().IsCopy;
@@ -118,15 +118,21 @@ internal sealed class MirrorRole(
     /// <summary>See <see cref="TransactionCompletion.OutcomeOfOrphan"/>.</summary>
     public bool? OutcomeOfOrphan(string channel, long txnId) => Snapshot().OutcomeOfOrphan(channel, txnId);
 
-    /// <summary>The secondaries have been asked whether one was promoted: see <c>PromotionWatch</c>.</summary>
-    /// <param name="version">The configuration version under which they were asked.</param>
-    /// <param name="promoted">The response of one that names this cluster as its former primary.</param>
-    /// <param name="expiresAt">The uptime from which writes wait for the next check; null if they never do.</param>
-    public void Checked(long version, MirrorRoleView? promoted, TimeSpan? expiresAt = null)
+    /// <summary>The other clusters have been asked for their roles: see <c>PromotionWatch</c>.</summary>
+    public void Checked(PromotionCheck check)
     {
-        _check = new PromotionCheck(version, promoted, expiresAt);
+        _check = check;
         _checked.TrySetResult();
     }
+
+    /// <inheritdoc cref="RoleSnapshot.UnrecordedPromotion"/>
+    public SupersessionReport? UnrecordedPromotion() => Snapshot().UnrecordedPromotion();
+
+    /// <inheritdoc cref="RoleSnapshot.StateAsSecondary"/>
+    public MirrorState? StateAsSecondary(MetadataState metadata) => (Snapshot() with { Metadata = metadata }).StateAsSecondary();
+
+    /// <inheritdoc cref="RoleSnapshot.Rivals"/>
+    public IReadOnlyList<string> Rivals() => Snapshot().Rivals();
 
     /// <inheritdoc cref="RoleSnapshot.PromotedUnder"/>
     public string? PromotedUnder(ReplicateStanding standing) => Snapshot().PromotedUnder(standing);
@@ -147,7 +153,7 @@ internal sealed class MirrorRole(
         {
             var (changed, standing) = (heard.Changed, heard.Now);
             var left = HearWithin - time.GetElapsedTime(began);
-            if ((standing is { Mirror: not { IsRedacted: true } } && standing.Version >= version) || left <= TimeSpan.Zero)
+            if ((standing is { Role: not { Basis.IsRedacted: true } } && standing.Version >= version) || left <= TimeSpan.Zero)
             {
                 return standing ?? throw MirrorAccess.Changing.ToException();
             }

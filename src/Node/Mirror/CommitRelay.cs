@@ -1,4 +1,5 @@
 using Baton.Core.Api;
+using Baton.Core.Mirror;
 using Baton.Node.Cluster;
 
 namespace Baton.Node.Mirror;
@@ -17,7 +18,7 @@ internal sealed class CommitRelay(MirrorRole role, PeerClusters peers, ILogger<C
     /// <summary>The primary's response to <paramref name="request"/>; null where there is none, and the client is sent there.</summary>
     public async Task<byte[]?> SendAsync(byte[] request, CancellationToken ct)
     {
-        if (role.Mirror is not { } mirror || mirror.Peer(mirror.Source) is not { } primary)
+        if (role.Mirror is not PairRole.Secondary { Source: var primary })
         {
             return null;
         }

@@ -28,7 +28,7 @@ internal sealed class LagWatch(
         await role.CheckedViewAsync(ct),
         channels.Held().Count > 0,
         channels.Find(MetadataChannel.Name) is not null,
-        role.Mirror?.Source is null ? null : _lag)
+        role.Mirror is PairRole.Secondary ? _lag : null)
     {
         MayBeReplaced = witness.MayBeReplaced,
     };
@@ -44,7 +44,7 @@ internal sealed class LagWatch(
 
     private async Task SampleAsync(JobRun run)
     {
-        var primary = role.Mirror is { IsRedacted: false } mirror ? mirror.Peer(mirror.Source) : null;
+        var primary = role.Mirror is PairRole.Secondary { Basis.IsRedacted: false } secondary ? secondary.Source : null;
         _lag = _detector.Sample(primary is null ? [] : Marks()) ? _detector.Judge(await ServesAsync(primary!, run.Token)) : null;
         run.NextAfter = primary is null ? Timeout.InfiniteTimeSpan : Every;
     }

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Mirror;
 
 /// <summary>
-/// Runs on the metadata leader, and is the only writer of the <see cref="MirrorState"/>. On a secondary it copies the primary's metadata.
+/// Runs on the metadata leader, and makes the <see cref="MirrorState"/> follow the role. On a secondary it copies the primary's metadata.
 /// On any other cluster it begins the epoch. It keeps nothing that the next leader needs: that one begins with the complete metadata.
 /// </summary>
 internal sealed class MetadataMirror(
@@ -56,7 +56,7 @@ internal sealed class MetadataMirror(
     private async Task RunAsync(Coordinator coordinator, JobRun run)
     {
         var changed = role.Changed;
-        if (role.Standing is not { Mirror: { Topics: not null, IsRedacted: false } mirror } standing)
+        if (role.Standing is not { Role: { Topics: not null, Basis.IsRedacted: false } mirror } standing)
         {
             return;
         }
@@ -64,7 +64,7 @@ internal sealed class MetadataMirror(
         try
         {
             await DropOldAsync(coordinator);
-            if (mirror.Source is null)
+            if (mirror is not PairRole.Secondary)
             {
                 await LeadAsync(coordinator, standing);
                 run.NextAfter = await syncKeeper.StepAsync(coordinator, mirror, run.Token);
@@ -92,14 +92,14 @@ internal sealed class MetadataMirror(
     {
         var head = await coordinator.Store.ReadQueuedAsync();
         var state = head.Mirror;
-        if (MirrorState.Leading(state, standing.Mirror!, role.ClusterId, Guid.NewGuid()) is { } next && next != state)
+        if (standing.Role!.StateToLead(state, role.ClusterId, Guid.NewGuid()) is { } next && next != state)
         {
             if (next.Epoch > state?.Epoch)
             {
                 coordinator.ClassicGroups.Promoting();
             }
 
-            var commands = EpochChange.Commands(head, next, standing.Mirror!, coordinator.Log.Mirror.Copy.CompleteAt);
+            var commands = EpochChange.Commands(head, next, standing.Role.Basis.Origin, coordinator.Log.Mirror.Copy.CompleteAt);
             await coordinator.Mirrored.WriteAsync(commands, standing.Version);
             log.LogInformation("This cluster writes the mirrored topics ({Topics}) in epoch {Epoch}", next.Topics, next.Epoch);
         }
@@ -110,6 +110,13 @@ internal sealed class MetadataMirror(
     {
         coordinator.ClassicGroups.EndAll();
         coordinator.Log.Mirror.Secondaries.Forget();
+        var own = await coordinator.Store.ReadQueuedAsync();
+        if (role.StateAsSecondary(own) is { } disowned && disowned != own.Mirror)
+        {
+            await coordinator.Mirrored.WriteAsync([new SetMirrorState(disowned)], standing.Version);
+            log.LogWarning("Cluster {Primary} accepts writes without this secondary, which no longer promotes itself", disowned.Source);
+        }
+
         using var following = CancellationTokenSource.CreateLinkedTokenSource(run.Token);
         var copying = CopyAsync(coordinator, standing, run.Progress, following.Token);
         await Task.WhenAny(copying, changed);
@@ -122,12 +129,14 @@ internal sealed class MetadataMirror(
 
     private async Task CopyAsync(Coordinator coordinator, ReplicateStanding standing, Action succeeded, CancellationToken ct)
     {
-        var primary = standing.Mirror!.Peer(standing.Mirror.Source)!;
+        var secondary = (PairRole.Secondary)standing.Role!;
+        var primary = secondary.Source;
         var leader = await peers.MetadataLeaderAsync(primary, ct);
-        var request = new MirrorMetadataRequest(role.ClusterId, standing.Mirror.Topics!, 0, WaitMs)
+        var request = new MirrorMetadataRequest(role.ClusterId, secondary.Topics!, 0, WaitMs)
         {
             ReadsLargeGroups = true,
-            WitnessUri = standing.Mirror.Witness?.Uri,
+            WitnessUri = secondary.Witness?.Uri,
+            HighestEpoch = copy.State.Mirror?.HighestEpoch ?? 0,
         };
         var (retired, deferred) = (copy.State.Retired, (IReadOnlyList<string>)[]);
         Task<bool>? upgraded = null;
@@ -172,7 +181,7 @@ internal sealed class MetadataMirror(
             var isLarge = request.SinceLsn == 0 || (request.CutLsn == 0 && own.Mirror?.Sync is not null);
             var timeout = isLarge ? PeerClusters.LongTimeout : ChangesTimeout;
             var news = await peers.CallAsync<PortableMetadata>(primary, leader, "mirror/metadata", request, timeout, ct);
-            await guard.CheckAsync(coordinator.Log.Mirror.Copy, standing.Mirror, news.State, ct);
+            await guard.CheckAsync(coordinator.Log.Mirror.Copy, secondary, news.State, ct);
             news = news with { DeletedTopics = [.. deferred, .. news.DeletedTopics] };
 
             // After one is left out all are, until the complete metadata brings them.
@@ -209,7 +218,8 @@ internal sealed class MetadataMirror(
         (DateTimeOffset At, int Retired) asked,
         CancellationToken ct)
     {
-        var (own, primary, version) = (await coordinator.Store.ReadQueuedAsync(), standing.Mirror!.Source!, standing.Version);
+        var secondary = (PairRole.Secondary)standing.Role!;
+        var (own, primary, version) = (await coordinator.Store.ReadQueuedAsync(), secondary.Source.ClusterId, standing.Version);
         if (own.Retired.Count != asked.Retired)
         {
             news = news with { Cut = null };
@@ -228,7 +238,7 @@ internal sealed class MetadataMirror(
         var sync = new MetadataSync(own, await ReadableAsync(coordinator, news, ct), role.ClusterId)
         {
             AskedAt = asked.At,
-            IsOnlySecondary = standing.Mirror.Peers.Count == 1,
+            IsOnlySecondary = secondary.Peers.Count == 1,
         };
         var commands = sync.Commands(primary, version, await EmptyAsync([.. sync.Namesakes], version, ct));
         await coordinator.Mirrored.CopyAsync(own, commands, version, primary, ct);

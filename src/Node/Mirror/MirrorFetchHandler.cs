@@ -101,9 +101,7 @@ internal sealed class MirrorFetchHandler(
     /// <exception cref="ApiException">Unavailable: it is not, or not yet.</exception>
     public static ReplicateStanding CheckPrimary(ReplicateStanding? standing, MetadataState metadata, string secondary)
     {
-        if (standing?.Mirror is { Source: null } mirror && mirror.Peer(secondary) is not null
-            && metadata.Mirror is { IsCopy: false } state && (state.Version, state.Topics) == (mirror.PrimarySince, mirror.Topics)
-            && state.BrokerIdOf(secondary) is not null)
+        if (standing is not null && MirrorAccess.Serves(standing.Role, metadata.Mirror, secondary))
         {
             return standing;
         }

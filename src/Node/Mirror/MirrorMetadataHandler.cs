@@ -45,6 +45,14 @@ internal sealed class MirrorMetadataHandler(
             trips.Continued(request.ClusterId);
         }
 
+        // A take-back must skip the epoch that this secondary would begin.
+        if (request.HighestEpoch > copy.State.Mirror?.HighestEpoch)
+        {
+            MirrorFetchHandler.CheckPrimary(role.Standing, copy.State, request.ClusterId);
+            var raise = MetadataWrite.Decided(head => [new SetMirrorState(head.Mirror!.Knowing(request.HighestEpoch))]);
+            await coordinator.Store.WriteAsync(raise with { Level = WriteLevel.Durable }, ct);
+        }
+
         var news = await WaitForNewsAsync(coordinator, request, ct);
         trips.Responding(request.ClusterId, time.GetElapsedTime(0));
         return request.ReadsConvertedGroups ? news : news.WithoutConvertedGroups();

@@ -17,7 +17,9 @@ internal static class MirrorMetrics
         metrics.Gauge("baton_mirror_stopped_channels", "Mirrored channels led here that are not being mirrored to or from a peer.",
             ["peer"], Stopped);
         metrics.Gauge("baton_witness_listed", "On a primary with a witness: 1 while its secondary is listed as in sync, else 0.", [],
-            () => role.Mirror is { Source: null, Witness.Phase: var phase } ? [new Sample(phase == WitnessPhase.Protected ? 1 : 0)] : []);
+            () => role.Mirror is not PairRole.Secondary and { Witness.Phase: var phase }
+                ? [new Sample(phase == WitnessPhase.Protected ? 1 : 0)]
+                : []);
 
         IEnumerable<LedChannel> Mirrored() =>
             channels.Held().Where(c => MetadataChannel.Is(c.Name) || role.PlaceOf(c.Name).Kind == ChannelKind.Mirrored);
@@ -33,7 +35,7 @@ internal static class MirrorMetrics
                 yield return new Sample(Mirrored().Count(c => c.Mirror.Secondaries.ProblemOf(secondary) is not null), secondary);
             }
 
-            if (mirror?.Source is { } primary)
+            if (mirror is PairRole.Secondary { Source.ClusterId: var primary })
             {
                 yield return new Sample(Mirrored().Count(c => c.Mirror.Copy.LinkTo(primary).Problem is not null), primary);
             }

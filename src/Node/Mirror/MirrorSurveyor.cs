@@ -43,9 +43,9 @@ internal sealed class MirrorSurveyor(
             throw MirrorAccess.Changing.ToException();
         }
 
-        if (standing.Mirror is { Source: null, ReadOnlyCopyOf: null, Topics: not null } mirror)
+        if (standing.Role is not (PairRole.Secondary or PairRole.ReadOnlyCopy) and { Topics: not null, Basis: var basis })
         {
-            await copy.WaitAsync(s => s.Mirror is { IsCopy: false } state && state.Version == mirror.PrimarySince, StateWait, ct);
+            await copy.WaitAsync(s => s.Mirror is { IsCopy: false } state && state.Version == basis.PrimarySince, StateWait, ct);
         }
 
         var state = await ReadStateAsync(ct);
@@ -54,7 +54,8 @@ internal sealed class MirrorSurveyor(
         var status = new MirrorSurvey(standing, state, copy.State, said.ToDictionary(StringComparer.Ordinal))
             .Status(withPartitions, time.GetUtcNow());
         status = await tokens.CheckAsync(status, role.ClusterId, standing, ct);
-        return withPartitions || status.Problems.Count > 0 || standing.Mirror?.Peer(standing.Mirror.Source) is not { } primary
+        status = status with { Problems = [.. status.Problems, .. PromotionProblems.Of(role, peers)] };
+        return withPartitions || status.Problems.Count > 0 || standing.Role is not PairRole.Secondary { Source: var primary }
             ? status
             : await WithPrimaryAsync(status, primary, ct);
     }
@@ -62,7 +63,7 @@ internal sealed class MirrorSurveyor(
     /// <summary>The status for the status page; null where no topics are mirrored. It names what keeps it from being checked.</summary>
     public async Task<MirrorStatus?> ForPageAsync(CancellationToken ct)
     {
-        if (role.Mirror is not { Peers.Count: > 0 } mirror)
+        if (role.Mirror is not { } mirror || (mirror.Peers.Count == 0 && !PromotionProblems.Of(role, peers).Any()))
         {
             return null;
         }
@@ -85,7 +86,7 @@ internal sealed class MirrorSurveyor(
     {
         var standing = await role.HeardAsync(version, ct);
         var said = new List<ChannelMirrorStatus>();
-        foreach (var led in standing.Mirror is null ? [] : channels.Held())
+        foreach (var led in standing.Role is null ? [] : channels.Held())
         {
             try
             {

@@ -47,12 +47,12 @@ internal sealed class PartitionMirrors(
     private JobScope AsSecondary()
     {
         var changed = role.Changed;
-        return new(role.Standing?.Mirror is { Source: not null, IsRedacted: false }, changed);
+        return new(role.Standing?.Role is PairRole.Secondary { Basis.IsRedacted: false }, changed);
     }
 
     private async Task RunAsync(JobRun run)
     {
-        if (role.Standing is not { Mirror: { Source: not null, IsRedacted: false } } standing)
+        if (role.Standing is not { Role: PairRole.Secondary { Basis.IsRedacted: false } } standing)
         {
             return;
         }
@@ -70,7 +70,7 @@ internal sealed class PartitionMirrors(
 
     private async Task FollowAsync(ReplicateStanding standing, Dictionary<Uri, Fetcher> fetchers, JobRun run)
     {
-        var primary = standing.Mirror!.Peer(standing.Mirror.Source)!;
+        var primary = ((PairRole.Secondary)standing.Role!).Source;
         var (route, routeAt, isWrong) = ((MirrorRoute?)null, 0L, false);
         while (true)
         {

@@ -1,3 +1,4 @@
+using Baton.Core.Cluster;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Time;
@@ -6,14 +7,21 @@ using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.PChannels.Cdc;
+using Baton.Node.Runtime;
 
 namespace Baton.Node.Mirror;
 
 /// <summary>
-/// On a primary, asks a secondary that has stopped fetching whether it was promoted. A promotion does not contact the old primary, so one
-/// that lives on, or comes back, would otherwise acknowledge writes that no other cluster gets. A node that has just started or resumed
-/// takes no write to a mirrored topic before it has asked once. A promoted cluster asks its former primary in the same way: that may have
-/// been promoted in turn, while this one was away.
+/// Exchanges roles with a cluster that does not mirror as it should. A promotion does not contact the old primary, so one that lives on, or
+/// comes back, would otherwise acknowledge writes that no other cluster gets. A node that has just started or resumed takes no write to a
+/// mirrored topic before it has asked once.
+/// <code>
+/// node                           asks                                      and learns
+/// of a primary                   a secondary that has stopped fetching     that this cluster was replaced
+/// of a promoted cluster          its former primary                        the same; or that it must tell that one
+/// of a replaced primary          its successor                             the epoch that a take-back must skip
+/// a secondary's metadata leader  a primary that does not serve it          that it was disowned
+/// </code>
 /// </summary>
 internal sealed class PromotionWatch(
     MirrorRole role,
@@ -33,50 +41,77 @@ internal sealed class PromotionWatch(
     /// <summary>More than two checks and the time between them. So only a process that was suspended has no valid check.</summary>
     private static readonly TimeSpan ValidFor = TimeSpan.FromSeconds(12);
 
+    /// <summary>An idle secondary fetches the metadata once a second.</summary>
+    private static readonly TimeSpan ServedWithin = TimeSpan.FromSeconds(2.5);
+
+    private readonly Signal _wasTold = new();
+    private MirrorRoleView? _told;
     private (long Version, string? Successor) _reconnected;
+
+    /// <summary>Another cluster has sent its role. The next check uses it if that cluster cannot be asked.</summary>
+    public void Told(MirrorRoleView view)
+    {
+        Volatile.Write(ref _told, view);
+        _wasTold.Pulse();
+    }
 
     public IEnumerable<Job> Jobs() =>
     [
         new("promotion-check", "Run `baton doctor`: the control plane must record that another cluster was promoted.", RunAsync)
         {
             Interval = Every,
-            Signals = () => [role.Changed],
+            Signals = () => [role.Changed, _wasTold.Moved],
         },
     ];
 
     private async Task RunAsync(JobRun run)
     {
-        if (role.Standing is { Mirror: not { IsRedacted: true } } standing)
+        if (role.Standing is { Role: not { Basis.IsRedacted: true } } standing)
         {
             await CheckAsync(standing, run.Token);
             await ReconnectSendersAsync(standing);
-            await ReportAsync(standing, run.Token);
+            if (role.UnrecordedPromotion() is { } report)
+            {
+                await controlPlane.ReportSupersessionAsync(report, run.Token);
+            }
         }
 
-        run.NextAfter = role.Mirror is { Candidates.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan;
+        run.NextAfter = role.Mirror is PairRole.Secondary or { Candidates.Count: > 0 } ? Every : Timeout.InfiniteTimeSpan;
     }
 
     private async Task CheckAsync(ReplicateStanding standing, CancellationToken stopping)
     {
-        var watched = (standing.Superseded is null ? standing.Mirror?.Candidates : null) ?? [];
-        var silent = watched.Where(peer => !(fetches.SilenceOf(peer.ClusterId) < Every));
-
         // Writes that wait for a secondary need no check: a promoted one confirms nothing.
-        TimeSpan? expiresAt = watched.Count > 0 && standing.Mirror!.MaxLagMs is null ? time.GetElapsedTime(0) + ValidFor : null;
-        var asking = Task.WhenAll(silent.Select(peer => AskAsync(peer, standing, stopping)));
-        var hasLostWitness = expiresAt is not null && !role.IsChecked && await HasLostWitnessAsync(standing, stopping);
-        var promoted = (await asking).Where(view => view?.PromotedFrom == role.ClusterId).MaxBy(view => view!.Epoch);
+        var needsCheck = standing.Role is { Candidates.Count: > 0, MaxLagMs: null } and not PairRole.Replaced { Notice: not null };
+        TimeSpan? expiresAt = needsCheck ? time.GetElapsedTime(0) + ValidFor : null;
+        var asking = Task.WhenAll(PeersToAsk(standing.Role).Select(peer => AskAsync(peer, standing, stopping)));
+        var hasLostWitness = needsCheck && !role.IsChecked && await HasLostWitnessAsync(standing, stopping);
+        List<MirrorRoleView> views = [.. (await asking).OfType<MirrorRoleView>()];
 
         // Writes then wait until the control plane has noted the loss.
-        role.Checked(standing.Version, promoted, hasLostWitness ? TimeSpan.Zero : expiresAt);
+        role.Checked(new PromotionCheck(standing.Version, views, hasLostWitness ? TimeSpan.Zero : expiresAt));
+        var own = role.View();
+        await Task.WhenAll(views.Where(own.MustTell).Select(view => TellAsync(standing.Role!.Candidate(view.ClusterId), own, stopping)));
     }
+
+    // A cluster that accepts no writes does not hold up its first check, for which gateways wait.
+    private IEnumerable<MirrorPeer> PeersToAsk(PairRole? pair) => pair switch
+    {
+        null => [],
+        PairRole.Secondary or PairRole.Replaced { Notice: not null } when !role.IsChecked => [],
+        PairRole.Secondary secondary => IsUnserved(secondary.Source) ? [secondary.Source] : [],
+        _ => pair.Candidates.Where(peer => !(fetches.SilenceOf(peer.ClusterId) < Every)),
+    };
+
+    private bool IsUnserved(MirrorPeer primary) => channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
+        && !(copy.Follows(primary.ClusterId) && time.GetElapsedTime(copy.HeardAt) < ServedWithin);
 
     // The other cluster may have been promoted by the override, and be unreachable from here.
     private async Task<bool> HasLostWitnessAsync(ReplicateStanding standing, CancellationToken stopping)
     {
         try
         {
-            return standing.Mirror!.Witness is { HasLost: false } && await controlPlane.WitnessAsync(AskWithin, stopping) is { } record
+            return standing.Role!.Witness is { HasLost: false } && await controlPlane.WitnessAsync(AskWithin, stopping) is { } record
                 && WitnessRules.OwnedBy(record, role.ClusterId, standing.Version) is null;
         }
         catch (ControlPlaneException e)
@@ -88,25 +123,48 @@ internal sealed class PromotionWatch(
 
     private async Task<MirrorRoleView?> AskAsync(MirrorPeer peer, ReplicateStanding standing, CancellationToken stopping)
     {
+        var (began, wasTold) = (time.GetTimestamp(), _wasTold.Moved);
         using var limit = new Deadline(AskWithin, time, stopping);
         try
         {
-            return await peers.AskAnyNodeAsync<MirrorRoleView>(peer, "mirror/role", limit.Token);
+            var view = await peers.AskAnyNodeAsync<MirrorRoleView>(peer, "mirror/role", limit.Token);
+            TakeTold(peer);
+            return view;
         }
         catch (Exception e) when (e is PeerException or OperationCanceledException && !stopping.IsCancellationRequested)
         {
-            // The status names a secondary that does not fetch.
+            // The status names a secondary that does not fetch, and a cluster that rejects its token.
             log.LogDebug("Failed to ask cluster {Peer} for its role, retrying: {Reason}", peer.ClusterId, e.Message);
-            return role.PromotionUnder(standing) is { } known && known.ClusterId == peer.ClusterId ? known : null;
         }
+
+        // A cluster that rejects the token is running, and says so within this time if it was promoted.
+        if (!role.IsChecked && peers.RejectsToken(peer) && Volatile.Read(ref _told) is null
+            && AskWithin - time.GetElapsedTime(began) is { Ticks: > 0 } left)
+        {
+            await Waits.ForAnyAsync([wasTold], left, time, stopping);
+        }
+
+        return TakeTold(peer) ?? (role.PromotionUnder(standing) is { } known && known.ClusterId == peer.ClusterId ? known : null);
     }
 
-    // Without a broadcast id the cluster is older than 0.5.0, and only the senders' reports record its promotion.
-    private async Task ReportAsync(ReplicateStanding standing, CancellationToken stopping)
+    private MirrorRoleView? TakeTold(MirrorPeer peer) =>
+        Volatile.Read(ref _told)?.ClusterId == peer.ClusterId ? Interlocked.Exchange(ref _told, null) : null;
+
+    // Any node reports a promotion. Only a secondary's metadata leader can record that it was disowned.
+    private async Task TellAsync(MirrorPeer? peer, MirrorRoleView own, CancellationToken stopping)
     {
-        if (role.PromotionUnder(standing) is { PromotionBroadcastId: { } broadcastId, ClusterId: var successor })
+        using var limit = new Deadline(AskWithin, time, stopping);
+        try
         {
-            await controlPlane.ReportSupersessionAsync(new SupersessionReport(standing.Version, successor, broadcastId), stopping);
+            if (peer is not null && await peers.RouteAsync(peer, look: false, limit.Token) is var route
+                && (route.NodeAt(route.MetadataLeader) ?? route.NodeAt(0)) is { } node)
+            {
+                await peers.CallAsync<MirrorRoleView>(peer, node, "mirror/role", own, PeerClusters.ShortTimeout, limit.Token);
+            }
+        }
+        catch (Exception e) when (e is PeerException or OperationCanceledException && !stopping.IsCancellationRequested)
+        {
+            log.LogWarning("Failed to tell cluster {Peer} that it was replaced, retrying: {Reason}", peer!.ClusterId, e.Message);
         }
     }
 

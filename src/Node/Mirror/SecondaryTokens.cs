@@ -21,7 +21,7 @@ internal sealed class SecondaryTokens(PeerClusters peers, TimeProvider time, ILo
     public async Task<MirrorStatus> CheckAsync(MirrorStatus status, string clusterId, ReplicateStanding standing, CancellationToken ct)
     {
         // A switchover has checked before it paused the writes, and now polls the status.
-        if (standing is not { Superseded: null, Mirror: { HandingOverTo: null, IsRedacted: false } mirror })
+        if (standing.Role is not PairRole.Primary { Basis.IsRedacted: false } mirror)
         {
             return status;
         }

@@ -16,17 +16,17 @@ internal sealed class SourceGuard(HistoryReader histories, MirrorRole role, Time
 
     /// <summary>Returns if this secondary may copy a source that is in state <paramref name="source"/>.</summary>
     /// <exception cref="ApiException">It may not, or that could not be checked.</exception>
-    public async Task CheckAsync(CopyProgress progress, MirrorStanding standing, MirrorState source, CancellationToken ct)
+    public async Task CheckAsync(CopyProgress progress, PairRole.Secondary secondary, MirrorState source, CancellationToken ct)
     {
         var own = role.Metadata.Mirror;
-        if (!AttachRules.NeedsCheck(standing, own, source))
+        if (!AttachRules.NeedsCheck(secondary, own, source))
         {
             return;
         }
 
         var target = await histories.OfClusterAsync(new ClusterHistoryRequest(Peer: null, FindsMessages: true), ct);
-        var primary = new ClusterHistory(standing.Source!) { State = source };
-        if (AttachRules.Check(target with { Standing = standing, State = own }, primary, standing.Topics!) is { } refusal)
+        var primary = new ClusterHistory(secondary.Source.ClusterId) { State = source };
+        if (AttachRules.Check(target.WithRole(secondary) with { State = own }, primary, secondary.Topics!) is { } refusal)
         {
             progress.Failed(refusal.Detail);
             await Task.Delay(refusal.Code == ApiErrorCode.Conflict ? Backoff : TimeSpan.Zero, time, ct);

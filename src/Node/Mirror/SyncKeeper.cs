@@ -22,7 +22,7 @@ internal sealed class SyncKeeper(
 
     /// <summary>Takes the next step, if one is due. Returns when to call again; null if only a new configuration changes it.</summary>
     /// <exception cref="Core.Api.ApiException">As a metadata write.</exception>
-    public async Task<TimeSpan?> StepAsync(Coordinator coordinator, MirrorStanding standing, CancellationToken ct)
+    public async Task<TimeSpan?> StepAsync(Coordinator coordinator, PairRole standing, CancellationToken ct)
     {
         if (copy.State.Mirror is not { IsCopy: false } mirror || (mirror.Sync is null && standing.Peers.Count == 0))
         {

@@ -31,7 +31,7 @@ internal sealed class SyncProver(
         var (standing, state) = (role.Standing!, role.Metadata);
 
         // While it is alone, a primary waits until the secondary has heard that, so that no cut from before counts as synchronous.
-        if (standing.Version != version || standing.Mirror?.Witness is not { } witness
+        if (standing.Version != version || standing.Role?.Witness is not { } witness
             || !_backoff.Allows(witness.Phase, status.Links.Min(l => l.TimeoutAgeMs), time.GetElapsedTime(0))
             || status.Links is not [{ IsConnected: true, LagMs: < CloseWithinMs } link]
             || state.Mirror?.Sync?.Phase != (witness.Phase == WitnessPhase.Alone ? SyncPhase.Off : SyncPhase.On)

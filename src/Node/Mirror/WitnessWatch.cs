@@ -21,7 +21,8 @@ namespace Baton.Node.Mirror;
 /// any of the primary             a record that the secondary has not confirmed for the timeout    urgent
 ///                                writes that have kept timing out on it for as long               urgent
 /// the primary's metadata leader  a secondary that has not fetched for the timeout                 urgent
-///                                that the pair is unprotected                                     routine
+///                                that the pair is unprotected, or an override has yet to write    routine
+///                                the witness
 /// the secondary's metadata       a primary of which no node has responded for the delay, or       urgent
 /// leader                         that has not served it for much longer
 /// </code>
@@ -57,7 +58,8 @@ internal sealed class WitnessWatch(
 
     /// <summary>See <see cref="MirrorHealth.MayBeReplaced"/>. Only the metadata leader says so.</summary>
     public bool MayBeReplaced =>
-        role.Standing is { Superseded: null, Mirror: { Source: null, MaxLagMs: 0, Witness: { MayBeListed: true } witness } } standing
+        role.Standing is { Role: (PairRole.Primary or PairRole.HandingOver) and { MaxLagMs: 0 } } standing
+        && standing.Role.Witness is { MayBeListed: true } witness
         && _seen is var seen && seen.Role == RoleOf(standing) && seen.Silence.TotalMilliseconds >= witness.DelayMs / 3.0;
 
     /// <summary>What this node observes, once it has heard configuration <paramref name="version"/>.</summary>
@@ -78,7 +80,9 @@ internal sealed class WitnessWatch(
 
     // Silence that was observed in one role says nothing in the next.
     private static string? RoleOf(ReplicateStanding? standing) =>
-        standing?.Mirror is { Witness: not null, IsRedacted: false } mirror ? $"{mirror.Source}/{mirror.PrimarySince}" : null;
+        standing?.Role is { WatchedWitness: not null, Basis: { IsRedacted: false } basis } watched
+            ? $"{(watched as PairRole.Secondary)?.Source.ClusterId}/{basis.PrimarySince}"
+            : null;
 
     private Task SampleAsync(JobRun run)
     {
@@ -91,9 +95,12 @@ internal sealed class WitnessWatch(
         var watch = _watch = _watch?.Role == watched ? _watch : new Watch(watched, time.GetTimestamp());
         var elapsed = time.GetElapsedTime(watch.SampledAt);
         (watch.SampledAt, run.NextAfter) = (time.GetTimestamp(), PeerSilence.Interval);
-        var (need, loss) = standing.Mirror!.Source is { } primary
-            ? SamplePrimary(standing.Mirror, primary, watch.Silence, watch.Stall, elapsed)
-            : SampleSecondary(standing, watch.Silence, watch.Stall, watch.Timeouts, elapsed);
+        var (need, loss) = standing.Role switch
+        {
+            PairRole.Secondary secondary => SamplePrimary(secondary, watch.Silence, watch.Stall, elapsed),
+            { Witness: null } => (channels.Find(MetadataChannel.Name) is null ? Need.Nothing : Need.Routine, null),
+            _ => SampleSecondary(standing, watch.Silence, watch.Stall, watch.Timeouts, elapsed),
+        };
         _seen = new(watched, loss, _seen.Loss is null ? time.GetUtcNow() : _seen.Since, watch.Silence.Observed);
         if (watch.Reported != (need, standing.Version))
         {
@@ -114,8 +121,9 @@ internal sealed class WitnessWatch(
         return Task.CompletedTask;
     }
 
-    private (Need, string?) SamplePrimary(MirrorStanding mirror, string primary, PeerSilence silence, PeerSilence stall, TimeSpan elapsed)
+    private (Need, string?) SamplePrimary(PairRole.Secondary mirror, PeerSilence silence, PeerSilence stall, TimeSpan elapsed)
     {
+        var primary = mirror.Source.ClusterId;
         var (responded, served) = channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
             ? (peers.SilenceOf(primary), copy.Follows(primary) ? time.GetElapsedTime(copy.HeardAt) : (TimeSpan?)null)
             : (TimeSpan.Zero, TimeSpan.Zero);
@@ -131,7 +139,8 @@ internal sealed class WitnessWatch(
             return (Need.Urgent, $"no node of cluster {primary} has responded for {silent.TotalSeconds:0} s");
         }
 
-        if (unserved >= delay + PeerSilence.DegradedGrace)
+        // A primary that rejects the token is not degraded, and cannot say whether it has gone on without this cluster.
+        if (unserved >= delay + PeerSilence.DegradedGrace && !peers.RejectsToken(mirror.Source))
         {
             return (Need.Urgent, $"cluster {primary} has not served its metadata for {unserved.TotalSeconds:0} s");
         }
@@ -142,7 +151,7 @@ internal sealed class WitnessWatch(
     private (Need, string?) SampleSecondary(
         ReplicateStanding standing, PeerSilence silence, PeerSilence stall, TimeoutStreak timeouts, TimeSpan elapsed)
     {
-        var (mirror, witness) = (standing.Mirror!, standing.Mirror!.Witness!);
+        var (mirror, witness) = (standing.Role!, standing.Role!.Witness!);
         var secondary = mirror.Peers.ElementAtOrDefault(0)?.ClusterId;
         var silent = secondary is null ? TimeSpan.Zero : SilenceOf(secondary);
         var stalled = stall.Sample(secondary is null || silent is null ? silent : new[] { silent, StallOf(secondary) }.Max(), elapsed);
@@ -152,7 +161,7 @@ internal sealed class WitnessWatch(
         var loss = stalled >= delay ? $"cluster {secondary} has not kept up with node {self.Value.Id} for {stalled.TotalSeconds:0} s"
             : slow >= delay ? $"cluster {secondary} has been too slow for the writes of node {self.Value.Id} for {slow.TotalSeconds:0} s"
             : null;
-        if (loss is not null && mirror.MaxLagMs == 0 && !witness.HasLost && standing.Superseded is null)
+        if (loss is not null && mirror.MaxLagMs == 0 && mirror is not PairRole.Replaced)
         {
             return (Need.Urgent, loss);
         }

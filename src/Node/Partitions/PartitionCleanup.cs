@@ -73,7 +73,9 @@ internal sealed partial class PartitionCleanup(
     /// <summary>Null where nothing may be deleted now.</summary>
     public Task<CleanupBounds?> BoundsAsync() => log.LockedAsync(() =>
     {
-        var primary = shared.Role.PlaceOf(log.Name).Kind == ChannelKind.Mirrored ? shared.Role.Mirror?.Source : null;
+        var primary = shared.Role.PlaceOf(log.Name).Kind == ChannelKind.Mirrored
+            ? (shared.Role.Mirror as PairRole.Secondary)?.Source.ClusterId
+            : null;
         if (log.NeededFromLsn() is not { } needed)
         {
             return null;

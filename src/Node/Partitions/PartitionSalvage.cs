@@ -27,12 +27,12 @@ internal sealed class PartitionSalvage(
     /// <summary>Another cluster has begun an epoch whose gap this log lacks, so its end may be a lost tail.</summary>
     public bool AwaitsGap => role.PlaceOf(log.Name) is { Topic: not null } place && role.Standing switch
     {
-        { Mirror.Source: not null } => place.State is not { IsCopy: true } || mirror.MayHaveTail(place),
+        { Role: PairRole.Secondary } => place.State is not { IsCopy: true } || mirror.MayHaveTail(place),
         var standing => standing?.Superseded is not null,
     };
 
     private IEnumerable<long> Unmarked =>
-        UnmarkedCommits.In(role.Metadata, role.Standing is { Superseded: not null } or { Mirror.Source: not null });
+        UnmarkedCommits.In(role.Metadata, role.Standing is { Superseded: not null } or { Role: PairRole.Secondary });
 
     /// <summary>Nothing is deleted while the log's end may be a lost tail.</summary>
     public long? NeededFromLsn() => AwaitsGap ? null : long.MaxValue;

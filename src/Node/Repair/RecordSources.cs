@@ -18,7 +18,8 @@ internal sealed class RecordSources(ICluster cluster, OwnNodes nodes, PeerCluste
     private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>Whether the channel gets its records from a primary, which decides its LSNs.</summary>
-    public bool IsMirrorOfPrimary(string channel) => role.Mirror?.Source is not null && role.PlaceOf(channel).Kind == ChannelKind.Mirrored;
+    public bool IsMirrorOfPrimary(string channel) =>
+        role.Mirror is PairRole.Secondary && role.PlaceOf(channel).Kind == ChannelKind.Mirrored;
 
     /// <summary>Every node, since the leader and former replicas keep their files too; then the other clusters.</summary>
     public async Task<List<RecordSource>> OfAsync(string channel, CancellationToken ct)

@@ -25,7 +25,7 @@ internal sealed class ReplicaVoids(MirrorRole role, ChannelTable channels, IClus
             throw PartitionRefusals.Retired(replica.Channel).ToException();
         }
 
-        var wasSecondary = mirror is { Source: not null } or { PrimarySince: > 0 };
+        var wasSecondary = mirror is PairRole.Secondary or { Basis.PrimarySince: > 0 };
         if ((place.Kind == ChannelKind.Unknown && wasSecondary) || MirrorAccess.AwaitedSuccessor(mirror, place.State) is not null)
         {
             throw NotKnown(replica.Channel, "this node lacks the current metadata");

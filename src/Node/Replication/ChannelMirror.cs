@@ -66,7 +66,7 @@ internal sealed class ChannelMirror : IChannelObserver
     public long? NeededFromLsn() => (_role.PlaceOf(_log.Name).Kind, _role.Mirror) switch
     {
         (ChannelKind.Unknown or ChannelKind.Retired, _) => null,
-        (ChannelKind.Mirrored, { Source: null, Peers: var peers }) =>
+        (ChannelKind.Mirrored, not PairRole.Secondary and { Peers: var peers }) =>
             peers.Select(p => Secondaries.Of(p.ClusterId) is { } ack ? Math.Min(ack.Lsn, ack.Cut?.StableLsn ?? ack.Lsn) + 1 : 1)
                 .Append(NeededByCut).Min(),
         _ => NeededByCut,
@@ -78,11 +78,11 @@ internal sealed class ChannelMirror : IChannelObserver
     /// </summary>
     public Task<ChannelMirrorStatus> StatusAsync(ReplicateStanding standing, ChannelPlace place) => _log.LockedAsync(() =>
     {
-        var (machine, mirror) = (_log.Machine, standing.Mirror!);
-        ChannelLink[] links = mirror.Source is { } primary
-            ? [Copy.LinkTo(primary)]
+        var (machine, mirror) = (_log.Machine, standing.Role!);
+        ChannelLink[] links = mirror is PairRole.Secondary secondary
+            ? [Copy.LinkTo(secondary.Source.ClusterId)]
             : [.. mirror.Peers.Select(p => LinkTo(p.ClusterId, standing.Version))];
-        var hasGap = mirror.Source is null && place.Epoch > 0 && machine.Epoch == place.Epoch;
+        var hasGap = mirror is not PairRole.Secondary && place.Epoch > 0 && machine.Epoch == place.Epoch;
         return new ChannelMirrorStatus(
             _log.Name,
             _log.Term,
@@ -149,8 +149,8 @@ internal sealed class ChannelMirror : IChannelObserver
     public bool MayHaveTail(ChannelPlace place)
     {
         // The metadata leader may have heard of the role before this node.
-        if (_role.Standing is not { Mirror: { Topics: not null } mirror } standing || _log.LastDurableLsn == 0
-            || (mirror.Source is null && !(place.State?.Version > standing.Version && place.State.IsCopy)))
+        if (_role.Standing is not { Role: { Topics: not null } mirror } standing || _log.LastDurableLsn == 0
+            || (mirror is not PairRole.Secondary && !(place.State?.Version > standing.Version && place.State.IsCopy)))
         {
             return false;
         }
@@ -163,7 +163,7 @@ internal sealed class ChannelMirror : IChannelObserver
     /// <summary>Throws unless this cluster is a secondary under configuration <paramref name="version"/>.</summary>
     public void ThrowUnlessSecondary(long version)
     {
-        if (_role.Standing is not { Mirror.Source: not null } standing || standing.Version != version)
+        if (_role.Standing is not { Role: PairRole.Secondary } standing || standing.Version != version)
         {
             throw MirrorAccess.Changing.ToException();
         }

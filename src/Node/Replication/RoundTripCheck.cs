@@ -31,7 +31,7 @@ internal sealed class RoundTripCheck(SecondaryProgress secondaries, MirrorRole r
         Wanted.Pulse();
         return secondaries.WaitAsync(FindSilent, "has not confirmed that this cluster is still the primary");
 
-        MirrorPeer? FindSilent(MirrorStanding mirror) =>
+        MirrorPeer? FindSilent(PairRole mirror) =>
             role.IsSynchronous ? mirror.Secondaries.FirstOrDefault(s => !Trips.HasFollowed(s.ClusterId, since)) : null;
     }
 }

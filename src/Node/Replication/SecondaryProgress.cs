@@ -130,7 +130,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// <param name="lsn">The write's last LSN.</param>
     /// <param name="before">The standing before the write. A cluster that has stopped being primary since still owes the wait.</param>
     /// <exception cref="ApiException">Unavailable: one does not have it yet.</exception>
-    public Task ConfirmAsync(long lsn, MirrorStanding before) => WaitAsync(
+    public Task ConfirmAsync(long lsn, PairRole before) => WaitAsync(
         now => Synchronous(now, before).FirstOrDefault(s => !(Of(s.ClusterId)?.Lsn >= lsn)),
         "has not confirmed the write, which may still take effect");
 
@@ -140,7 +140,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     /// </summary>
     /// <param name="before">As for <see cref="ConfirmAsync"/>.</param>
     /// <exception cref="ApiException">Unavailable: one does not follow, or does not respond.</exception>
-    public async Task ConfirmPrimaryAsync(MirrorStanding before)
+    public async Task ConfirmPrimaryAsync(PairRole before)
     {
         if (!IsFetched || role.Mirror is not { } now)
         {
@@ -176,7 +176,7 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
 
     /// <summary>Waits until <paramref name="findLate"/> finds no secondary. It is asked again whenever one is heard.</summary>
     /// <exception cref="ApiException">Unavailable: it still finds one, of which the error says <paramref name="what"/>.</exception>
-    public async Task WaitAsync(Func<MirrorStanding, MirrorPeer?> findLate, string what)
+    public async Task WaitAsync(Func<PairRole, MirrorPeer?> findLate, string what)
     {
         var began = time.GetTimestamp();
         while (true)
@@ -205,8 +205,9 @@ internal sealed class SecondaryProgress(ChannelLog log, MirrorRole role, IPeerRo
     }
 
     /// <summary>The secondaries that a write waits for.</summary>
-    private IEnumerable<MirrorPeer> Synchronous(MirrorStanding now, MirrorStanding before) =>
-        (now.Source is null ? now : before) is var mirror && (mirror.MaxLagMs == 0 || (role.Sync is { Waits: true } && IsFetched))
+    private IEnumerable<MirrorPeer> Synchronous(PairRole now, PairRole before) =>
+        (now is PairRole.Secondary ? before : now) is var mirror
+        && (mirror.MaxLagMs == 0 || (role.Sync is { Waits: true } && IsFetched))
             ? mirror.Secondaries
             : [];
 

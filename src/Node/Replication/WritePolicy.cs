@@ -117,7 +117,7 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
     /// <summary>Returns if neither another leader nor, under RPO 0, a promoted secondary has records that this log lacks.</summary>
     /// <param name="before">The role when the request began.</param>
     /// <exception cref="ApiException">NotLeader; Unavailable.</exception>
-    public async Task ConfirmCurrentAsync(MirrorStanding? before)
+    public async Task ConfirmCurrentAsync(PairRole? before)
     {
         await log.SettledAsync(log.ConfirmTermAsync(CancellationToken.None));
         if (before is not null && !IsExcluded)
@@ -137,7 +137,7 @@ internal sealed partial class WritePolicy(ChannelLog log, ChannelMirror mirror, 
     }
 
     private async Task<(Prepared<TAnswer> Prepared, Task Durable)> QueueAsync<TAnswer>(
-        WriteKind kind, MirrorStanding? before, Func<Moment, Prepared<TAnswer>> prepare)
+        WriteKind kind, PairRole? before, Func<Moment, Prepared<TAnswer>> prepare)
         where TAnswer : class
     {
         if (kind != WriteKind.Configuration)

@@ -15,23 +15,19 @@ public static class StandingRow
     /// <summary>The partition.</summary>
     public const string Partition = "meta";
 
-    /// <summary>The column with the <see cref="MirrorStanding"/>. It holds the other clusters' tokens.</summary>
+    /// <summary>The column with the <see cref="StoredRole"/>. It holds the other clusters' tokens.</summary>
     public const string MirrorColumn = "Mirror";
 
-    private static readonly string[] Columns = ["Version", "Replicates", "Superseded", MirrorColumn];
+    private const string SupersededColumn = "Superseded";
+
+    private static readonly string[] Columns = ["Version", "Replicates", SupersededColumn, MirrorColumn];
 
     /// <summary>How the cluster replicates.</summary>
     public static async Task<ReplicateStanding> ReadAsync(TableClient table, string clusterId, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(table);
         var row = await table.GetEntityIfExistsAsync<TableEntity>(Partition, clusterId, Columns, cancellationToken).ConfigureAwait(false);
-        return row.HasValue
-            ? new ReplicateStanding(
-                row.Value!.GetInt64("Version")!.Value, row.Value!.GetBoolean("Replicates") ?? false, SupersededOf(row.Value!))
-            {
-                Mirror = MirrorOf(row.Value!),
-            }
-            : new ReplicateStanding(0, Replicates: false);
+        return row.HasValue ? Of(row.Value!) : new ReplicateStanding(0, Replicates: false);
     }
 
     /// <summary>The configuration itself, with its tokens; null before the first. Too large to read with every heartbeat.</summary>
@@ -43,17 +39,35 @@ public static class StandingRow
         return row.HasValue ? LargeValue.Read<ReplicateConfigurationMeta>(row.Value!)?.Configuration : null;
     }
 
-    /// <summary>The role of the cluster's topics; null where they were never mirrored.</summary>
-    public static MirrorStanding? MirrorOf(TableEntity row)
+    /// <summary>What <paramref name="row"/> says.</summary>
+    public static ReplicateStanding Of(TableEntity row)
     {
         ArgumentNullException.ThrowIfNull(row);
-        return row.GetString(MirrorColumn) is { } text ? JsonSerializer.Deserialize<MirrorStanding>(text, BatonJson.Options) : null;
+        var superseded = Parse<Supersession>(row, SupersededColumn);
+        return new ReplicateStanding(row.GetInt64("Version")!.Value, row.GetBoolean("Replicates") ?? false, superseded)
+        {
+            Mirror = Parse<StoredRole>(row, MirrorColumn),
+        };
     }
 
-    /// <summary>Which cluster was promoted in this one's place; null where none was.</summary>
-    public static Supersession? SupersededOf(TableEntity row)
+    /// <summary>A row with these columns.</summary>
+    public static TableEntity ToEntity(string clusterId, ReplicateStanding standing)
     {
-        ArgumentNullException.ThrowIfNull(row);
-        return row.GetString("Superseded") is { } text ? JsonSerializer.Deserialize<Supersession>(text, BatonJson.Options) : null;
+        ArgumentNullException.ThrowIfNull(standing);
+        var row = new TableEntity(Partition, clusterId) { ["Version"] = standing.Version, ["Replicates"] = standing.Replicates };
+        if (standing.Superseded is { } superseded)
+        {
+            row[SupersededColumn] = JsonSerializer.Serialize(superseded, BatonJson.Options);
+        }
+
+        if (standing.Mirror is { } role)
+        {
+            row[MirrorColumn] = JsonSerializer.Serialize(role, BatonJson.Options);
+        }
+
+        return row;
     }
+
+    private static T? Parse<T>(TableEntity row, string column)
+        where T : class => row.GetString(column) is { } text ? JsonSerializer.Deserialize<T>(text, BatonJson.Options) : null;
 }

@@ -78,7 +78,7 @@ public sealed class StatusReader
             await state.ConfigureAwait(false),
             await beats.ConfigureAwait(false),
             row.HasValue ? LargeValue.Read<ReplicateConfigurationMeta>(row.Value!)?.Configuration : null,
-            row.HasValue ? StandingRow.SupersededOf(row.Value!) : null,
+            row.HasValue ? StandingRow.Of(row.Value!).Superseded : null,
             await operations.ConfigureAwait(false),
             await timeline.ConfigureAwait(false)));
     }

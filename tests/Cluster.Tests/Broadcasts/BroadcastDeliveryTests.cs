@@ -136,8 +136,7 @@ public sealed class BroadcastDeliveryTests
             await a.UntilStepSaysAsync("broadcast-21", "is missing on ch2_v2");
 
             // A configuration that arrives by replication waits for no lock.
-            await a.ControlPlane.Service<ReplicateConfigurationStore>().ApplyAsync(
-                "arrived", row => row with { Meta = row.Meta with { Configuration = TwoChannels.FromB } }, default);
+            await a.PutInForceAsync(TwoChannels.FromB);
             await a.UntilStepSaysAsync("broadcast-21", "waiting for this cluster to be a primary again, or to be promoted");
             failure.Remove();
 

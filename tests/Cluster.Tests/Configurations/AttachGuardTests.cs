@@ -28,7 +28,7 @@ public sealed class AttachGuardTests
         Assert.Equal(version, (await b.StoredAsync()).Meta.Version);
 
         await b.ApplyAsync(follow with { Discard = true });
-        var role = (await b.StoredAsync()).Mirror!;
+        var role = (await b.StoredAsync()).Standing.Mirror!;
         Assert.Equal(("a", version + 1), (role.Source, role.DiscardVersion));
     });
 

@@ -3,6 +3,7 @@ using Baton.Cluster.Tests.Nodes;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
+using Baton.Core.Mirror;
 using Baton.Core.Operations;
 using Baton.Core.Replication;
 using Baton.Functions.Broadcasts;
@@ -44,6 +45,15 @@ internal static class RegionUpdates
 
     public static Task<StoredConfiguration> StoredAsync(this Region region) =>
         region.ControlPlane.Service<ReplicateConfigurationStore>().ReadAsync(CancellationToken.None);
+
+    /// <summary>Puts a configuration in force without a broadcast, as if it had arrived.</summary>
+    public static async Task PutInForceAsync(this Region region, ReplicateConfiguration configuration)
+    {
+        var read = await region.StoredAsync();
+        var next = read with { ChangeId = "arrived", Meta = read.Meta with { Configuration = configuration } };
+        await region.ControlPlane.Service<ReplicateConfigurationStore>()
+            .PutInForceAsync(read, next, PairEvent.Of(configuration, region.Id), CancellationToken.None);
+    }
 
     /// <summary>With its tokens.</summary>
     public static async Task<ReplicateConfiguration> ConfigurationAsync(this Region region) =>

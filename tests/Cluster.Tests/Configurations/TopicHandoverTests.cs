@@ -117,7 +117,7 @@ public sealed class TopicHandoverTests
 
     private static async Task<(string? Source, string? HandingOverTo)> RoleAsync(Region region)
     {
-        var mirror = (await region.StoredAsync()).Mirror!;
+        var mirror = (await region.StoredAsync()).Standing.Mirror!;
         return (mirror.Source, mirror.HandingOverTo);
     }
 }

@@ -150,13 +150,13 @@ public sealed class ForcedPromotionTests
                 var dryRun = await region.ApplyAsync(request with { DryRun = true });
                 var done = await region.ApplyAsync(request);
 
-                Assert.Equal((mode, mode), (dryRun.Promotion!.Topics!.Cut!.Mode, (await region.StoredAsync()).Mirror!.PromoteAs));
+                Assert.Equal((mode, mode), (dryRun.Promotion!.Topics!.Cut!.Mode, (await region.StoredAsync()).Standing.Mirror!.PromoteAs));
 
                 // A later attempt starts from the stored input.
                 var input = await region.ControlPlane.Service<OperationStore>().ReadInputAsync(done.OperationId!, default);
                 Assert.Equal(mode, input.Deserialize<PromotionInput>(JsonSerializerOptions.Web)!.PromoteAs);
                 await cluster.Operator.InsistAsync($"attach {former} --yes -c {region}");
-                Assert.Null((await former.StoredAsync()).Mirror!.PromoteAs);
+                Assert.Null((await former.StoredAsync()).Standing.Mirror!.PromoteAs);
             }
         });
 

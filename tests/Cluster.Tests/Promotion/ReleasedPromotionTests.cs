@@ -94,14 +94,11 @@ public sealed class ReleasedPromotionTests
             broadcastId,
             task => acks.Aggregate(task, (t, a) => BroadcastRules.Ack(t, t.BroadcastId, a.VChannel, a.Ack, t.Message, requestedAt)),
             default);
-        await plane.Service<ReplicateConfigurationStore>().ApplyAsync(
-            id,
-            row => row with
-            {
-                Meta = new ReplicateConfigurationMeta(Wanted, row.Meta.Version, ForceUpdated: true, requestedAt),
-                OwnBroadcastId = broadcastId,
-            },
-            default);
+        var store = plane.Service<ReplicateConfigurationStore>();
+        var row = await store.ReadAsync(default);
+        var meta = new ReplicateConfigurationMeta(Wanted, row.Meta.Version, ForceUpdated: true, requestedAt);
+        var forced = new Core.Mirror.PairEvent.Forced(null, broadcastId, Mode: null, WonBy: null, SkippedWitness: false);
+        await store.PutInForceAsync(row, row with { ChangeId = id, Meta = meta, OwnBroadcastId = broadcastId }, forced, default);
         await operations.RecordStepAsync(id, 4, "Supplement", null, default);
         var step = new { broadcastId = half, kind = "drop", vChannels = 2, markIgnored = false };
         await operations.KeepNoteAsync(id, "supplement", new { steps = new[] { step }, leftIncomplete = Array.Empty<object>() }, default);

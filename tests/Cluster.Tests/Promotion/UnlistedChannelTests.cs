@@ -1,4 +1,5 @@
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Nodes;
 using Baton.Core.Api;
@@ -20,8 +21,7 @@ public sealed class UnlistedChannelTests
             var own = new ReplicateCluster("a", $"{cluster.A.ControlPlaneUrl}", ["ch1", "ch2"]);
             var fromLostPrimary = new ReplicateConfiguration(
                 [new("lost", "http://lost-functions", ["x1", "x2"]), own], new ReplicateTopology([new ReplicateEdge("lost", "a")]));
-            await cluster.A.ControlPlane.Service<ReplicateConfigurationStore>().ApplyAsync(
-                "attach", stored => stored with { Meta = stored.Meta with { Configuration = fromLostPrimary } }, default);
+            await cluster.A.PutInForceAsync(fromLostPrimary);
             var controls = Tap.Watch(cluster.A.Nodes[0], "POST /control");
 
             var created = await a.ControlAsync<ChannelView>(HttpMethod.Put, "api/channels/ch3", new CreateChannelRequest());

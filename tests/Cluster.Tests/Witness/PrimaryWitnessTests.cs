@@ -31,7 +31,7 @@ public sealed class PrimaryWitnessTests
             await UntilInPhaseAsync(a, WitnessPhase.Alone);
 
             Assert.Empty((await pair.RecordAsync()).InSync);
-            Assert.Null((await a.StoredAsync()).Mirror!.MaxLagMs);
+            Assert.Null((await a.StoredAsync()).Standing.Mirror!.MaxLagMs);
             Assert.Contains("acknowledges writes without b", (await StatusAsync(a)).Problem, StringComparison.Ordinal);
 
             await pair.B.StartAsync();
@@ -40,7 +40,7 @@ public sealed class PrimaryWitnessTests
             await ReportAsync(a);
 
             var stored = await a.StoredAsync();
-            Assert.Equal((version, 0, "b"), (stored.Meta.Version, stored.Mirror!.MaxLagMs, (await pair.RecordAsync()).InSync.Single()));
+            Assert.Equal((version, 0, "b"), (stored.Meta.Version, stored.Role!.MaxLagMs, (await pair.RecordAsync()).InSync.Single()));
             await pair.Cluster.UntilAsync("the hook has every event", () => EventsOfA().Count >= 4);
             Assert.Equal(["cluster.primary", "pair.protected", "pair.unprotected", "pair.protected"], EventsOfA());
             Assert.Equal(3, (await a.TimelineRowsAsync()).Count(entry => entry.Kind == TimelineKinds.Witness));
@@ -197,8 +197,8 @@ public sealed class PrimaryWitnessTests
         bool crashed;
         using (var crash = new CrashPoint(pair.A, write, OperationCalls.IsWrite))
         {
-            crashed = await crash.RunUntilAsync($"is in phase {phase}", stored => stored.Mirror!.Witness!.Phase == phase);
-            Assert.False((await pair.RecordAsync()).InSync.Count > 0 && (await pair.A.StoredAsync()).Mirror!.MaxLagMs != 0);
+            crashed = await crash.RunUntilAsync($"is in phase {phase}", stored => stored.Standing.Mirror!.Witness!.Phase == phase);
+            Assert.False((await pair.RecordAsync()).InSync.Count > 0 && (await pair.A.StoredAsync()).Standing.Mirror!.MaxLagMs != 0);
         }
 
         await UntilInPhaseAsync(pair.A, phase);

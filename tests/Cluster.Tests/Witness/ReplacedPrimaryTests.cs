@@ -20,11 +20,11 @@ public sealed class ReplacedPrimaryTests
     {
         var a = pair.A;
         a.KillForNow();
-        await pair.B.UntilStoredAsync("is promoted", stored => stored.Mirror!.Source is null);
+        await pair.B.UntilStoredAsync("is promoted", stored => stored.Standing.Mirror!.Source is null);
         pair.B.KillForNow();
         await a.StartAsync();
         await UntilInPhaseAsync(a, WitnessPhase.Replaced);
-        Assert.Equal((0, 503), ((await a.StoredAsync()).Mirror!.MaxLagMs, await ProbeAsync()));
+        Assert.Equal((0, 503), ((await a.StoredAsync()).Standing.Mirror!.MaxLagMs, await ProbeAsync()));
 
         await a.ApplyAsync(await OverrideAsync(a));
 
@@ -57,7 +57,7 @@ public sealed class ReplacedPrimaryTests
             var crashed = false;
             await ProtectedAsync(async pair =>
             {
-                var (a, request, since) = (pair.A, await OverrideAsync(pair.A), (await pair.A.StoredAsync()).Mirror!.PrimarySince);
+                var (a, request, since) = (pair.A, await OverrideAsync(pair.A), (await pair.A.StoredAsync()).Standing.Mirror!.PrimarySince);
                 pair.B.KillForNow();
                 await pair.WriteAsync((await pair.RecordAsync()).ClaimedBy("b", "a", 3)!);
                 using (var crash = new CrashPoint(a, call))
@@ -65,8 +65,8 @@ public sealed class ReplacedPrimaryTests
                     crashed = await crash.RunUpdateAsync(request);
                 }
 
-                await a.UntilStoredAsync("knows of its loss", stored => stored.Mirror!.Witness?.Phase != WitnessPhase.Protected);
-                var standing = (await a.StoredAsync()).Mirror!;
+                await a.UntilStoredAsync("knows of its loss", stored => stored.Standing.Mirror!.Witness?.Phase != WitnessPhase.Protected);
+                var standing = (await a.StoredAsync()).Standing.Mirror!;
                 Assert.True(standing.Witness is { HasLost: true } || standing.PrimarySince > since);
 
                 await CrashPoint.StartNextAttemptsAsync(a);
@@ -86,7 +86,7 @@ public sealed class ReplacedPrimaryTests
 
             await b.ApplyAsync(await OverrideAsync(b));
 
-            var promoted = (await b.StoredAsync()).Mirror!;
+            var promoted = (await b.StoredAsync()).Standing.Mirror!;
             Assert.Equal((PromotionMode.Cut, null), (promoted.PromoteAs, promoted.Witness));
             Assert.True(await pair.RecordAsync() is { Primary: "b", FormerPrimary: null });
 
@@ -95,7 +95,7 @@ public sealed class ReplacedPrimaryTests
             await pair.Cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
             await ReportAsync(a);
             await a.UntilIdleAsync();
-            Assert.Equal((ClusterRole.Primary, 0), (await a.RoleAsync(), (await a.StoredAsync()).Mirror!.MaxLagMs));
+            Assert.Equal((ClusterRole.Primary, 0), (await a.RoleAsync(), (await a.StoredAsync()).Standing.Mirror!.MaxLagMs));
             Assert.Equal(409, (await a.UpdateAsync(new(await a.ConfigurationAsync() with { MaxLagMs = null }))).Status);
         });
 
@@ -110,7 +110,7 @@ public sealed class ReplacedPrimaryTests
         await a.PromoteAsync();
 
         var stored = await a.StoredAsync();
-        Assert.Equal((stored.Meta.Version, "b", null), (stored.Mirror!.PrimarySince, stored.Mirror.PromotedFrom, stored.Superseded));
+        Assert.Equal((stored.Meta.Version, "b", null), (stored.Role!.Basis.PrimarySince, stored.Role.Promotion?.From, stored.Superseded));
     });
 
     [Fact]
@@ -120,7 +120,7 @@ public sealed class ReplacedPrimaryTests
             var (b, promotion) = (pair.B, await pair.B.PromotionAsync());
             pair.A.KillForNow();
             await b.ApplyAsync(promotion with { IgnoreWitness = true });
-            var first = (await b.StoredAsync()).Mirror!;
+            var first = (await b.StoredAsync()).Standing.Mirror!;
 
             await SupersedeAsync(new(first.PrimarySince - 1, "a", 9));
             await SupersedeAsync(new(first.PrimarySince, "c", 9));
@@ -130,7 +130,7 @@ public sealed class ReplacedPrimaryTests
             Assert.Equal(409, (await b.UpdateAsync(promotion with { ForceUpdate = false })).Status);
             await b.ApplyAsync(promotion);
             await AssertTakenBackAsync(b, "a");
-            var second = (await b.StoredAsync()).Mirror!;
+            var second = (await b.StoredAsync()).Standing.Mirror!;
             Assert.Equal((first.PrimarySince + 1, first.FormerPrimary), (second.PrimarySince, second.FormerPrimary));
             Assert.Equal((pair.A.ReplicationSecret, null), (second.FormerPrimary!.Token, second.Redacted().FormerPrimary!.Token));
 
@@ -144,10 +144,10 @@ public sealed class ReplacedPrimaryTests
     private static async Task AssertTakenBackAsync(Region region, string from)
     {
         var stored = await region.StoredAsync();
-        Assert.True(stored is { ReplacedBy: null, Mirror: { Witness: null, MaxLagMs: null, Peers: [] } });
-        Assert.Equal(from, stored.Mirror.PromotedFrom);
+        Assert.True(stored.Role is PairRole.Promoted { WonWitness: null });
+        Assert.Equal(from, stored.Role.Promotion?.From);
 
         var before = new MirrorState(Guid.Empty, region.Id, [region.Id, from], TopicFilter.All);
-        Assert.Equal(MirrorState.MaxClusters, MirrorState.Leading(before, stored.Mirror, region.Id, Guid.Empty)!.Epoch);
+        Assert.Equal(MirrorState.MaxClusters, stored.Role.StateToLead(before, region.Id, Guid.Empty)!.Epoch);
     }
 }

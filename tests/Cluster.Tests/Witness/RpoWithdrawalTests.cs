@@ -33,7 +33,7 @@ public sealed class RpoWithdrawalTests
                 {
                     if (activity == nameof(DeliverBroadcast))
                     {
-                        endedFirst ??= (await a.StoredAsync()).Mirror is { MaxLagMs: null, Peers.Count: 1 }
+                        endedFirst ??= (await a.StoredAsync()).Standing.Mirror is { MaxLagMs: null, Peers.Count: 1 }
                             && heard is not (SyncPhase.On or SyncPhase.Ending);
                     }
                 };
@@ -41,8 +41,8 @@ public sealed class RpoWithdrawalTests
                 await a.ApplyAsync(new(alone) { IgnoreWitness = expected.IgnoresWitness });
 
                 Assert.Equal(expected, expected with { EndsFirst = endedFirst!.Value });
-                Assert.Empty((await a.StoredAsync()).Mirror!.Peers);
-                await pair.B.UntilStoredAsync("is detached", stored => stored.Mirror!.Source is null);
+                Assert.Empty((await a.StoredAsync()).Standing.Mirror!.Peers);
+                await pair.B.UntilStoredAsync("is detached", stored => stored.Standing.Mirror!.Source is null);
             }
         });
 }

@@ -35,7 +35,7 @@ public sealed class SecondaryWitnessTests
         var (record, stored) = (await pair.RecordAsync(), await b.StoredAsync());
         Assert.Equal((2, "b", "a"), (record.Epoch, record.Primary, record.FormerPrimary));
         Assert.True(ReplicateEquality.Same(PlannedSwitchover.Turned(configuration, "b"), stored.Meta.Configuration));
-        Assert.Equal((WitnessPhase.Alone, null, null), (stored.Mirror!.Witness!.Phase, stored.Mirror.MaxLagMs, stored.Mirror.PromoteAs));
+        Assert.Equal((WitnessPhase.Alone, null, null), (stored.Role!.Witness!.Phase, stored.Role.MaxLagMs, stored.Role.Promotion!.Mode));
         var started = Assert.Single(await b.TimelineRowsAsync(), entry => entry.Kind == TimelineKinds.PromotionStarted);
         Assert.Equal("witness", started.By);
         Assert.StartsWith("no node of cluster a has responded", started.Reason, StringComparison.Ordinal);
@@ -53,10 +53,11 @@ public sealed class SecondaryWitnessTests
                     // Only the promotion is to unlist it, and no later report.
                     b.Queues.Triggers[QueueNames.Urgent] = _ => Task.FromResult(true);
                     var row = await b.StoredAsync();
-                    var primary = (row.Mirror! with { Source = null }).InPhase(WitnessPhase.Protected);
-                    await pair.WriteAsync((await pair.RecordAsync()).Listed("a", row.Meta.Version + 1));
                     var store = b.ControlPlane.Service<ReplicateConfigurationStore>();
-                    await store.RaiseAsync(row.ChangeId, row, row with { Mirror = primary }, default);
+                    var turned = PairEvent.Of(PlannedSwitchover.Turned(row.Meta.Configuration!, "b"), "b");
+                    await store.PutInForceAsync(row, row, turned, default);
+                    await store.ApplyAsync(await b.StoredAsync(), new PairEvent.PhaseEntered(WitnessPhase.Joining), default);
+                    await pair.WriteAsync((await pair.RecordAsync()).Listed("a", row.Meta.Version + 2));
                 }
             };
 

@@ -82,9 +82,9 @@ internal sealed class WitnessedPair
     }
 
     public static Task UntilInPhaseAsync(Region region, WitnessPhase phase) =>
-        region.UntilStoredAsync($"is in phase {phase}", stored => stored.Mirror?.Witness?.Phase == phase);
+        region.UntilStoredAsync($"is in phase {phase}", stored => stored.Standing.Mirror?.Witness?.Phase == phase);
 
-    public static async Task<WitnessPhase?> PhaseAsync(Region region) => (await region.StoredAsync()).Mirror!.Witness?.Phase;
+    public static async Task<WitnessPhase?> PhaseAsync(Region region) => (await region.StoredAsync()).Standing.Mirror!.Witness?.Phase;
 
     public static async Task<WitnessStatus> StatusAsync(Region region) => (await region.Client.MirrorAsync()).Witness!;
 

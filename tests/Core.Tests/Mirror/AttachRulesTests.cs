@@ -7,9 +7,9 @@ namespace Baton.Core.Tests.Mirror;
 /// <summary>Cluster a was the first primary and has 10 records. Cluster b got 5 of them, and c got 7.</summary>
 public sealed class AttachRulesTests
 {
-    private static readonly MirrorStanding Alone = new(TopicFilter.All, null, []);
-    private static readonly MirrorStanding Promoted = Alone with { PromotedFrom = "a" };
-    private static readonly MirrorStanding Detached = Alone with { DetachedFrom = "a" };
+    private static readonly StoredRole Alone = new(TopicFilter.All, null, []);
+    private static readonly StoredRole Promoted = Alone with { PromotedFrom = "a" };
+    private static readonly StoredRole Detached = Alone with { DetachedFrom = "a" };
     private static readonly ClusterHistory A = Of("a", Alone with { Peers = [new("b", "", null, null), new("c", "", null, null)] }, 0, 10);
     private static readonly ClusterHistory Superseded = A with { SupersededBy = "b" };
     private static readonly ClusterHistory Kept = A with { Standing = Alone };
@@ -86,12 +86,12 @@ public sealed class AttachRulesTests
 
     private static ClusterHistory New(string id, params string[] topicsWithRecords) => new(id) { Contents = new(topicsWithRecords, 2, 2) };
 
-    private static ClusterHistory B(MirrorStanding role, bool wrote = false) => Of("b", role, 1, 5, wrote);
+    private static ClusterHistory B(StoredRole role, bool wrote = false) => Of("b", role, 1, 5, wrote);
 
-    private static ClusterHistory C(MirrorStanding role) => Of("c", role, 2, 7);
+    private static ClusterHistory C(StoredRole role) => Of("c", role, 2, 7);
 
     // The record after the gap is a message if the cluster wrote, and else a transaction marker.
-    private static ClusterHistory Of(string id, MirrorStanding role, long epoch, long copied, bool wrote = false)
+    private static ClusterHistory Of(string id, StoredRole role, long epoch, long copied, bool wrote = false)
     {
         var gap = copied + (epoch * LogGap.LsnsPerEpoch);
         var end = epoch == 0 ? new LogEnd(copied, 0, []) : new LogEnd(gap + 1, 0, [new(epoch, copied, gap)]);

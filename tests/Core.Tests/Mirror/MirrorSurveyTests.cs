@@ -22,7 +22,7 @@ public sealed class MirrorSurveyTests
         ["n3"] = new(Version, []),
     };
 
-    private MirrorStanding _mirror = new(TopicFilter.All, null, [new MirrorPeer("b", "http://b", null, null)]);
+    private StoredRole _mirror = new(TopicFilter.All, null, [new MirrorPeer("b", "http://b", null, null)]);
 
     [Fact]
     public void A_link_is_equal_and_healthy_where_every_leader_says_so()

@@ -85,12 +85,12 @@ public sealed class MirroredMetadataTests
     [Fact]
     public void A_new_topic_begins_with_a_gap_until_the_promoted_cluster_has_a_secondary()
     {
-        var alone = new MirrorStanding(State.Topics, null, []) { PrimarySince = 2 };
+        var alone = new StoredRole(State.Topics, null, []) { PrimarySince = 2 };
         var attached = alone with { Peers = [new MirrorPeer("a", "http://a", null, null)] };
         var state = Synced(MetadataState.Empty, Primary);
 
-        state = state.With(new SetMirrorState(MirrorState.Leading(state.Mirror, alone, "b", Guid.Empty)!), new CreateTopic("early"));
-        state = state.With(new SetMirrorState(MirrorState.Leading(state.Mirror, attached, "b", Guid.Empty)!), new CreateTopic("late"));
+        state = state.With(new SetMirrorState(alone.ToRole().StateToLead(state.Mirror, "b", Guid.Empty)!), new CreateTopic("early"));
+        state = state.With(new SetMirrorState(attached.ToRole().StateToLead(state.Mirror, "b", Guid.Empty)!), new CreateTopic("late"));
 
         Assert.Equal(
             [("early", 1L), ("late", 0), ("orders", 1)], state.Topics.Values.Select(t => (t.Name, MirrorAccess.EpochOf(t, state.Mirror))));

@@ -8,7 +8,7 @@ namespace Baton.Core.Tests.Mirror;
 public sealed class ReplacedPrimaryTests
 {
     private static readonly MirrorState AsPrimary = new(Guid.Empty, "a", ["a", "b"], TopicFilter.All);
-    private static readonly MirrorStanding Alone = new(TopicFilter.All, null, []);
+    private static readonly StoredRole Alone = new(TopicFilter.All, null, []);
 
     [Fact]
     public void It_returns_to_its_own_state_with_a_large_gap_and_its_groups_lose_their_members()
@@ -17,9 +17,9 @@ public sealed class ReplacedPrimaryTests
         var membership = new GroupMembership(4, "consumer", "range", "m", [new("m", null, "client", "host", 10_000, 10_000, [], [])]);
         MetadataCommand[] history = [new SetMirrorState(AsPrimary), new SetGroupMembership("billing", "billing", membership)];
         state = history.Aggregate(state, (s, command) => s.Apply(s.LastLsn + 1, DateTimeOffset.UnixEpoch, command));
-        var standing = Alone.InNewEpoch(version: 5, successor: "b");
+        var role = (Alone with { PrimarySince = 5, PromotedFrom = "b" }).ToRole();
 
-        var commands = EpochChange.Commands(state, MirrorState.Leading(AsPrimary, standing, "a", Guid.Empty)!, standing);
+        var commands = EpochChange.Commands(state, role.StateToLead(AsPrimary, "a", Guid.Empty)!, role.Basis.Origin);
 
         var begun = Assert.IsType<SetMirrorState>(commands[^1]).State;
         Assert.Equal((8, new EpochPromotion(PromotionMode.Cut)), (begun.Epoch, begun.Promotion));
@@ -36,6 +36,6 @@ public sealed class ReplacedPrimaryTests
     {
         var standing = Alone with { PrimarySince = 5, PromotedFrom = promotedFrom, TookOver = tookOver };
 
-        Assert.Equal(id, MirrorState.Leading(AsPrimary with { Source = source }, standing, "a", Guid.Empty)!.KafkaClusterId);
+        Assert.Equal(id, standing.ToRole().StateToLead(AsPrimary with { Source = source }, "a", Guid.Empty)!.KafkaClusterId);
     }
 }

@@ -17,9 +17,9 @@ internal static class RoleSituations
     private static readonly TopicFilter Filter = new(["*"], ["local"]);
     private static readonly TopicFilter Narrower = new(["*"], ["local", "orders"]);
     private static readonly MirrorPeer B = new("b", "https://b.example", null, "b.example:9092");
-    private static readonly MirrorStanding Leading = new(Filter, null, [B]);
-    private static readonly MirrorStanding Following = Leading with { Source = "b" };
-    private static readonly MirrorStanding Detached = new(Filter, null, []);
+    private static readonly StoredRole Leading = new(Filter, null, [B]);
+    private static readonly StoredRole Following = Leading with { Source = "b" };
+    private static readonly StoredRole Detached = new(Filter, null, []);
     private static readonly MirrorState Own = new(Guid.Empty, "a", ["a", "b"], Filter);
     private static readonly MirrorState Copied = Own.FollowedBy(Own, "b", Version);
     private static readonly MetadataState Topics = Catalogue.Of(new CreateTopic("orders", 1), new CreateTopic("local", 1));
@@ -52,14 +52,14 @@ internal static class RoleSituations
         "cutting" => Of(Leading, Own with { Epoch = 8, Promotion = new EpochPromotion(PromotionMode.Cut) }),
         "superseded" => Primary with { Standing = Primary.Standing! with { Superseded = new("b", 1, default, RefusesWrites: true) } },
         "awaiting its successor" => Of(Following, Own),
-        "promoted but not yet recorded" => Primary with { Check = new PromotionCheck(Version, Claim) },
+        "promoted but not yet recorded" => Primary with { Check = new PromotionCheck(Version, [Claim]) },
         "witness lost" => Of(Witnessed(WitnessPhase.Replaced), Own),
         "promoted" => Of(Detached with { PromotedFrom = "b", FormerPrimary = B }, Own),
         "promoted one replaced in turn" =>
-            Of(Detached with { PromotedFrom = "b", FormerPrimary = B }, Own) with { Check = new PromotionCheck(Version, Claim) },
-        "claim under an old configuration" => Primary with { Check = new PromotionCheck(Version - 1, Claim) },
-        "claim of an old epoch" => Of(Leading, Own with { Epoch = 8 }) with { Check = new PromotionCheck(Version, Claim) },
-        "claim with metadata behind" => Named("metadata behind") with { Check = new PromotionCheck(Version, Claim) },
+            Of(Detached with { PromotedFrom = "b", FormerPrimary = B }, Own) with { Check = new PromotionCheck(Version, [Claim]) },
+        "claim under an old configuration" => Primary with { Check = new PromotionCheck(Version - 1, [Claim]) },
+        "claim of an old epoch" => Of(Leading, Own with { Epoch = 8 }) with { Check = new PromotionCheck(Version, [Claim]) },
+        "claim with metadata behind" => Named("metadata behind") with { Check = new PromotionCheck(Version, [Claim]) },
         "not checked" => Primary with { Check = null },
         "check about to expire" => Primary with { Check = new PromotionCheck(Version, null, Uptime + TimeSpan.FromTicks(1)) },
         "check expired" => Primary with { Check = new PromotionCheck(Version, null, Uptime) },
@@ -67,7 +67,7 @@ internal static class RoleSituations
         _ => throw new ArgumentOutOfRangeException(nameof(situation), situation, "No situation has this name."),
     };
 
-    private static RoleSnapshot Of(MirrorStanding? mirror, MirrorState? state) => new(
+    private static RoleSnapshot Of(StoredRole? mirror, MirrorState? state) => new(
         "a",
         HasJoined: true,
         new ReplicateStanding(Version, Replicates: mirror is not null) { Mirror = mirror },
@@ -75,7 +75,7 @@ internal static class RoleSituations
         state is null ? Topics : Topics.With(new SetMirrorState(state)),
         Cluster: null);
 
-    private static MirrorStanding Witnessed(WitnessPhase phase) =>
+    private static StoredRole Witnessed(WitnessPhase phase) =>
         Leading with { Witness = new WitnessStanding("https://witness.example", null, 0, "pair") { Phase = phase } };
 
     private static ClusterState WithPChannel(string name) => ClusterState.Empty("a") with

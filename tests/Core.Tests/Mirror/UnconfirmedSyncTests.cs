@@ -20,7 +20,7 @@ public sealed class UnconfirmedSyncTests
         string situation, SyncPhase phase, bool isAttached, int createdAfterSeconds, bool isRestored, bool hasJumped, bool isOutOfReach)
     {
         var sync = new SyncState(phase, TransactionIds.Next(0, Fence));
-        var mirror = new MirrorStanding(TopicFilter.All, Source: null, isAttached ? [new("b", "http://b", null, null)] : []);
+        var mirror = new StoredRole(TopicFilter.All, Source: null, isAttached ? [new("b", "http://b", null, null)] : []);
         var topic = new TopicState(
             "t", 1, Fence.AddSeconds(createdAfterSeconds), 1, 1, 1,
             ImmutableSortedDictionary<string, string>.Empty, ImmutableSortedDictionary<int, PartitionState>.Empty)
@@ -28,6 +28,6 @@ public sealed class UnconfirmedSyncTests
             Restored = isRestored ? new(Fence, new("t", 1), From: null, []) : null,
         };
 
-        Assert.True(isOutOfReach == UnconfirmedSync.IsOutOfReach(sync, mirror, topic, hasJumped), situation);
+        Assert.True(isOutOfReach == UnconfirmedSync.IsOutOfReach(sync, mirror.ToRole(), topic, hasJumped), situation);
     }
 }

@@ -30,8 +30,9 @@ internal sealed class TestCoordinator
 
     public static MetadataState Promoted(MetadataState b, PromotionMode? mode = null)
     {
-        var standing = new MirrorStanding(b.Mirror!.Topics, null, []) { PrimarySince = 2, PromotedFrom = "a", PromoteAs = mode };
-        return b.With(EpochChange.Commands(b, MirrorState.Leading(b.Mirror, standing, "b", Guid.Empty)!, standing));
+        var standing = new StoredRole(b.Mirror!.Topics, null, []) { PrimarySince = 2, PromotedFrom = "a", PromoteAs = mode };
+        var role = standing.ToRole();
+        return b.With(EpochChange.Commands(b, role.StateToLead(b.Mirror, "b", Guid.Empty)!, role.Basis.Origin));
     }
 
     public TransactionError Write(TransactionDecision decision)

@@ -22,12 +22,24 @@ internal static class WitnessPair
 
     public static WitnessRecord Claimed { get; } = Listing.ClaimedBy("c2", "c1", 4)!;
 
-    public static MirrorStanding Secondary => After(null, null, Witnessed, "c2");
+    public static StoredRole Secondary => After(null, Witnessed, "c2");
 
-    /// <summary>A primary that has been joining before.</summary>
-    public static MirrorStanding Primary(WitnessPhase phase) => After(null, null, Witnessed).InPhase(WitnessPhase.Joining).InPhase(phase);
+    /// <summary>The row of a primary that has been joining before.</summary>
+    public static StoredRole Primary(WitnessPhase phase)
+    {
+        var first = After(null, Witnessed);
+        return first with
+        {
+            Witness = first.Witness! with { Phase = phase, IsShared = true },
+            MaxLagMs = phase == WitnessPhase.Alone ? null : 0,
+        };
+    }
 
-    public static MirrorStanding After(
-        MirrorStanding? standing, ReplicateConfiguration? before, ReplicateConfiguration after, string clusterId = "c1") =>
-        MirrorStanding.After(standing, before, new(after, Now, ForceUpdated: after.Clusters!.Count == 1, null), clusterId)!;
+    public static StoredRole After(StoredRole? row, ReplicateConfiguration next, string clusterId = "c1") =>
+        After(row, PairEvent.Of(next, clusterId));
+
+    public static StoredRole After(StoredRole? row, PairEvent happened) =>
+        StoredRole.Of(PairTransitions.Apply(row?.ToRole(), happened, Now)!);
+
+    public static WitnessStep Enter(WitnessPhase phase) => new WitnessStep.Apply(new PairEvent.PhaseEntered(phase));
 }

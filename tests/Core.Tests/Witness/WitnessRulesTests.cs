@@ -25,12 +25,12 @@ public sealed class WitnessRulesTests
         var written = Written(Next(Primary(phase), isListed ? Listing : Empty, Lost));
 
         Assert.Equal((0, Now, "c1"), (written.InSync.Count, written.Version, written.Primary));
-        Assert.Equal(new WitnessStep.Enter(Alone), Next(Primary(phase), written, Lost));
+        Assert.Equal(Enter(Alone), Next(Primary(phase), written, Lost));
     }
 
     [Fact]
     public void A_primary_does_not_go_on_alone_before_its_secondary_knows_the_witness() =>
-        Assert.Null(Next(After(null, null, Witnessed), Empty.Unlisted(Now), Lost));
+        Assert.Null(Next(After(null, Witnessed), Empty.Unlisted(Now), Lost));
 
     [Fact]
     public void A_loss_changes_nothing_on_a_primary_that_does_not_wait()
@@ -43,13 +43,13 @@ public sealed class WitnessRulesTests
     public void A_secondary_is_listed_after_the_primary_waits_again_and_has_a_proof()
     {
         Assert.Null(Next(Primary(Alone), Empty, Nothing));
-        Assert.Equal(new WitnessStep.Enter(Joining), Next(Primary(Alone), Empty, InSync));
+        Assert.Equal(Enter(Joining), Next(Primary(Alone), Empty, InSync));
         Assert.Null(Next(Primary(Joining), Empty, Close));
 
         var written = Written(Next(Primary(Joining), Empty, InSync));
 
         Assert.Equal(["c2"], written.InSync);
-        Assert.Equal(new WitnessStep.Enter(Protected), Next(Primary(Joining), written, Nothing));
+        Assert.Equal(Enter(Protected), Next(Primary(Joining), written, Nothing));
         Assert.Null(Next(Primary(Protected), written, InSync));
     }
 
@@ -57,7 +57,7 @@ public sealed class WitnessRulesTests
     [InlineData(Joining)]
     [InlineData(Protected)]
     public void After_an_interrupted_unlisting_the_version_rises_before_the_secondary_is_listed_again(WitnessPhase phase) =>
-        Assert.Equal(new WitnessStep.Enter(Joining), Next(Primary(phase), Listing.Unlisted(Now), InSync));
+        Assert.Equal(Enter(Joining), Next(Primary(phase), Listing.Unlisted(Now), InSync));
 
     [Theory]
     [InlineData(Now - 1)]
@@ -74,7 +74,7 @@ public sealed class WitnessRulesTests
     [Fact]
     public void A_secondary_stays_unlisted_while_an_operation_holds_it_or_RPO_0_is_off()
     {
-        Assert.Equal(new WitnessStep.Enter(Joining), Next(Primary(Unlisted), Empty, Close));
+        Assert.Equal(Enter(Joining), Next(Primary(Unlisted), Empty, Close));
         Assert.Null(Next(Primary(Unlisted), Empty, Close with { IsHeld = true }));
         Assert.Null(Next(Primary(Unlisted) with { MaxLagMs = 5_000 }, Empty, Close));
     }
@@ -129,8 +129,8 @@ public sealed class WitnessRulesTests
     public void A_former_primary_serves_while_the_claimant_still_confirms()
     {
         Assert.Null(Next(Primary(Protected), Claimed, Nothing));
-        Assert.Equal(new WitnessStep.Enter(Replaced), Next(Primary(Protected), Claimed, Lost));
-        Assert.Equal(new WitnessStep.Enter(Replaced), Next(Primary(Joining), Claimed, Nothing, ByC2));
+        Assert.Equal(Enter(Replaced), Next(Primary(Protected), Claimed, Lost));
+        Assert.Equal(Enter(Replaced), Next(Primary(Joining), Claimed, Nothing, ByC2));
     }
 
     [Fact]
@@ -143,8 +143,8 @@ public sealed class WitnessRulesTests
     [Fact]
     public void A_primary_that_may_have_writes_of_its_own_diverges_and_never_follows()
     {
-        Assert.Equal(new WitnessStep.Enter(Diverged), Next(Primary(Protected), Listing.TakenBy("c2", 4), Nothing));
-        Assert.Equal(new WitnessStep.Enter(Diverged), Next(Primary(Alone), Claimed, Nothing));
+        Assert.Equal(Enter(Diverged), Next(Primary(Protected), Listing.TakenBy("c2", 4), Nothing));
+        Assert.Equal(Enter(Diverged), Next(Primary(Alone), Claimed, Nothing));
         Assert.Null(Next(Primary(Diverged), Claimed, Lost, ByC2));
     }
 
@@ -165,7 +165,7 @@ public sealed class WitnessRulesTests
     public void A_successor_takes_the_witness_once_it_is_the_primary()
     {
         var handedOver = Listing.HandedOver("c2", Now);
-        var successor = After(Secondary, Witnessed, PlannedSwitchover.Turned(Witnessed, "c2"), "c2");
+        var successor = After(Secondary, PlannedSwitchover.Turned(Witnessed, "c2"), "c2");
 
         var taken = Written(WitnessRules.Next("c2", new(Now, Replicates: true) { Mirror = successor }, handedOver, Nothing));
 
@@ -186,13 +186,15 @@ public sealed class WitnessRulesTests
             Witnessed with { Witness = new(Address + "2") },
         ];
 
-        Assert.All(releasing, wanted => Assert.True(WitnessRules.NeedsRelease(Witnessed, wanted)));
-        Assert.False(WitnessRules.NeedsRelease(Witnessed, Witnessed with { Witness = new(Address) { DelayMs = 60_000 } }));
-        Assert.False(WitnessRules.NeedsRelease(Witnessed, PlannedSwitchover.Turned(Witnessed, "c2")));
-        Assert.False(WitnessRules.NeedsRelease(Unwitnessed, Witnessed));
+        var listing = Primary(Protected).ToRole();
+
+        Assert.All(releasing, wanted => Assert.True(WitnessChange.MustRelease(listing, wanted)));
+        Assert.False(WitnessChange.MustRelease(listing, Witnessed with { Witness = new(Address) { DelayMs = 60_000 } }));
+        Assert.False(WitnessChange.MustRelease(listing, PlannedSwitchover.Turned(Witnessed, "c2")));
+        Assert.False(WitnessChange.MustRelease(After(null, Unwitnessed).ToRole(), Witnessed));
     }
 
-    private static WitnessStep? Next(MirrorStanding mirror, WitnessRecord record, WitnessEvidence evidence, Supersession? by = null) =>
+    private static WitnessStep? Next(StoredRole mirror, WitnessRecord record, WitnessEvidence evidence, Supersession? by = null) =>
         WitnessRules.Next(mirror.Source is null ? "c1" : "c2", new(Now, Replicates: true, by) { Mirror = mirror }, record, evidence);
 
     private static WitnessRecord Written(WitnessStep? step) => Assert.IsType<WitnessStep.Write>(step).Record;

@@ -10,13 +10,13 @@ public sealed class WitnessStandingTests
 {
     private static readonly ReplicateConfiguration Slower = Witnessed with { Witness = Witnessed.Witness! with { DelayMs = 60_000 } };
     private static readonly ReplicateConfiguration Reversed = PlannedSwitchover.Turned(Witnessed, "c2");
-    private static readonly ReplicateConfiguration Forced = new([Witnessed.Find("c2")]);
+    private static readonly PairEvent.Forced Forced = new(null, BroadcastId: 1, Mode: null, WonBy: null, SkippedWitness: false);
 
     [Fact]
     public void A_new_witness_begins_unlisted_with_the_default_delay()
     {
-        var first = After(After(null, null, Unwitnessed), Unwitnessed, Witnessed);
-        var replaced = After(Primary(Protected), Witnessed, Witnessed with { Witness = new(Address + "2") });
+        var first = After(After(null, Unwitnessed), Witnessed);
+        var replaced = After(Primary(Protected), Witnessed with { Witness = new(Address + "2") });
 
         Assert.Equal((Unlisted, 30_000, 0), (first.Witness!.Phase, first.Witness.DelayMs, first.MaxLagMs));
         Assert.Equal(Unlisted, replaced.Witness!.Phase);
@@ -31,35 +31,35 @@ public sealed class WitnessStandingTests
     [InlineData(Diverged, 0L)]
     public void Writes_wait_in_every_phase_but_alone_and_another_delay_keeps_the_phase(WitnessPhase phase, long? maxLagMs)
     {
-        var standing = Primary(Alone).InPhase(phase);
-        var slower = After(standing, Witnessed, Slower);
+        var standing = Primary(phase);
+        var slower = After(standing, Slower);
 
-        Assert.Equal((maxLagMs, true), (standing.MaxLagMs, standing.WantsRpoZero));
+        Assert.Equal((maxLagMs, true), (standing.MaxLagMs, standing.ToRole().WantsRpoZero));
         Assert.Equal((phase, maxLagMs, 60_000), (slower.Witness!.Phase, slower.MaxLagMs, slower.Witness.DelayMs));
     }
 
     [Fact]
     public void A_witness_is_shared_from_the_first_joining_until_it_is_replaced_and_always_on_a_secondary()
     {
-        Assert.False(After(null, null, Witnessed).Witness!.IsShared);
-        Assert.True(After(Primary(Alone), Witnessed, Witnessed with { MaxLagMs = null }).Witness!.IsShared);
-        Assert.False(After(Primary(Protected), Witnessed, Witnessed with { Witness = new(Address + "2") }).Witness!.IsShared);
-        Assert.True(After(Secondary, Witnessed, Reversed, "c2").Witness!.IsShared);
+        Assert.False(After(null, Witnessed).Witness!.IsShared);
+        Assert.True(After(Primary(Alone), Witnessed with { MaxLagMs = null }).Witness!.IsShared);
+        Assert.False(After(Primary(Protected), Witnessed with { Witness = new(Address + "2") }).Witness!.IsShared);
+        Assert.True(After(Secondary, Reversed, "c2").Witness!.IsShared);
     }
 
     [Fact]
     public void A_lag_limit_ends_the_phase_alone_and_no_phase_turns_it_into_RPO_0()
     {
-        var limited = After(Primary(Alone), Witnessed, Witnessed with { MaxLagMs = 5_000 });
+        var limited = After(Primary(Alone), Witnessed with { MaxLagMs = 5_000 });
 
-        Assert.Equal((Unlisted, 5_000, false), (limited.Witness!.Phase, limited.MaxLagMs, limited.WantsRpoZero));
-        Assert.Equal(5_000, limited.InPhase(Diverged).MaxLagMs);
+        Assert.Equal((Unlisted, 5_000, false), (limited.Witness!.Phase, limited.MaxLagMs, limited.ToRole().WantsRpoZero));
+        Assert.Equal(5_000, After(limited, new PairEvent.PhaseEntered(Diverged)).MaxLagMs);
     }
 
     [Fact]
     public void A_primary_that_was_alone_waits_again_without_its_witness()
     {
-        var standing = After(Primary(Alone), Witnessed, Unwitnessed);
+        var standing = After(Primary(Alone), Unwitnessed);
 
         Assert.Equal((null, 0), (standing.Witness, standing.MaxLagMs));
     }
@@ -70,7 +70,7 @@ public sealed class WitnessStandingTests
     [InlineData(Replaced)]
     public void A_primary_that_becomes_the_secondary_forgets_its_phase(WitnessPhase phase)
     {
-        var standing = After(Primary(phase), Witnessed, Reversed);
+        var standing = After(Primary(phase), Reversed);
 
         Assert.Equal(("c2", Unlisted, 0), (standing.Source, standing.Witness!.Phase, standing.MaxLagMs));
     }
@@ -80,24 +80,24 @@ public sealed class WitnessStandingTests
     {
         var held = Primary(Unlisted) with { Witness = Primary(Unlisted).Witness! with { HeldBy = "operation" } };
 
-        Assert.Equal("operation", held.InPhase(Alone).Witness!.HeldBy);
-        Assert.Null(After(held, Witnessed, Slower).Witness!.HeldBy);
+        Assert.Equal("operation", After(held, new PairEvent.PhaseEntered(Alone)).Witness!.HeldBy);
+        Assert.Null(After(held, Slower).Witness!.HeldBy);
     }
 
     [Fact]
     public void A_promotion_that_has_won_the_witness_keeps_it_and_goes_on_alone_with_the_former_primary_as_secondary()
     {
-        var won = Secondary with { Witness = Secondary.Witness! with { Phase = Alone, PromotionId = "promotion" } };
+        var won = Secondary.Witness! with { Phase = Alone, PromotionId = "promotion" };
 
-        var promoted = After(won, Witnessed, Forced, "c2");
-        var paired = After(promoted, Forced, Reversed, "c2");
+        var promoted = After(Secondary, Forced with { WonBy = "promotion" });
+        var paired = After(promoted, Reversed, "c2");
 
-        Assert.Equal((won.Witness, null), (promoted.Witness, promoted.Redacted().MaxLagMs));
+        Assert.Equal((won, null), (promoted.Witness, promoted.Redacted().MaxLagMs));
         Assert.Equal((Alone, null, null), (paired.Witness!.Phase, paired.Witness.PromotionId, paired.MaxLagMs));
     }
 
     [Fact]
-    public void A_promotion_that_has_not_won_the_witness_ends_it() => Assert.Null(After(Secondary, Witnessed, Forced, "c2").Witness);
+    public void A_promotion_that_has_not_won_the_witness_ends_it() => Assert.Null(After(Secondary, Forced).Witness);
 
     [Fact]
     public void A_redacted_standing_has_no_signature_and_lets_no_node_go_on_alone()

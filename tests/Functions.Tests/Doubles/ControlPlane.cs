@@ -6,6 +6,7 @@ using Azure.Core.Pipeline;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Cluster;
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Edge.Connections;
 using Baton.Edge.Queues;
@@ -15,6 +16,7 @@ using Baton.Functions.Hosting;
 using Baton.Functions.Nodes;
 using Baton.Functions.Operations;
 using Baton.Functions.ReplicateConfiguration;
+using Baton.Functions.Settings;
 using Baton.Functions.Tables;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
@@ -195,8 +197,16 @@ internal sealed class ControlPlane : IAsyncDisposable
     }
 
     /// <summary>Puts a configuration in force as if it had been for long.</summary>
-    public Task PutInForceAsync(Configuration configuration) => Configurations.ApplyAsync(
-        Guid.NewGuid().ToString("N"), s => s with { Meta = s.Meta with { Configuration = configuration, ForceUpdated = false } }, CancellationToken.None);
+    public async Task PutInForceAsync(Configuration configuration)
+    {
+        var read = await Configurations.ReadAsync(default);
+        var meta = read.Meta with { Configuration = configuration, ForceUpdated = false };
+        var happened = PairEvent.Of(configuration, Get<ClusterOptions>().Id);
+        await Configurations.PutInForceAsync(read, read with { ChangeId = Guid.NewGuid().ToString("N"), Meta = meta }, happened, default);
+    }
+
+    public async Task ApplyAsync(PairEvent happened) =>
+        await Configurations.ApplyAsync(await Configurations.ReadAsync(default), happened, default);
 
     /// <summary>Calls an HTTP function, as the host's adapter would.</summary>
     public Task<Answer> CallAsync<TFunction>(Func<TFunction, HttpRequest, Task<IResult>> call, object? body = null, params (string Name, string Value)[] route)

@@ -20,7 +20,7 @@ public sealed class AttachGuardTests(ModelAccounts storage) : IClassFixture<Mode
         await plane.WithTwoChannelsAsync();
         await plane.PutInForceAsync(FromB);
         var superseded = new Supersession("a", 1, DateTimeOffset.UnixEpoch, RefusesWrites: true);
-        await plane.Configurations.SupersedeAsync(await plane.Configurations.ReadAsync(default), superseded, default);
+        await plane.ApplyAsync(new PairEvent.Superseded(superseded));
         var detach = new UpdateReplicateConfigurationRequest(Clusters.BAlone) { ReadOnly = true };
 
         var unchanged = await plane.UpdateAsync(FromB, dryRun: true);

@@ -29,9 +29,7 @@ public sealed class TopicHandoverTests(ModelAccounts storage) : IClassFixture<Mo
     public async Task A_pause_whose_operation_is_gone_is_ended_by_the_backstop()
     {
         await using var plane = await StartAsync();
-        var stored = await plane.Configurations.ReadAsync(default);
-        var paused = stored with { Mirror = stored.Mirror! with { HandingOverTo = "a", HandoverId = "alter-gone" } };
-        await plane.Configurations.RaiseAsync(stored.ChangeId, stored, paused, default);
+        await plane.ApplyAsync(new PairEvent.WritesPaused("a", "alter-gone"));
         Assert.Equal((null, "a"), await RoleAsync(plane));
 
         await plane.Get<TopicHandover>().ResumeIfAbandonedAsync(default);
@@ -40,7 +38,9 @@ public sealed class TopicHandoverTests(ModelAccounts storage) : IClassFixture<Mo
     }
 
     private static async Task<(string? Source, string? HandingOverTo)> RoleAsync(ControlPlane plane) =>
-        (await plane.Configurations.ReadAsync(default)).Mirror is { } mirror ? (mirror.Source, mirror.HandingOverTo) : ("none", "none");
+        (await plane.Configurations.ReadAsync(default)).Standing.Mirror is { } mirror
+            ? (mirror.Source, mirror.HandingOverTo)
+            : ("none", "none");
 
     private async Task<ControlPlane> StartAsync()
     {

@@ -357,8 +357,9 @@ public sealed class RetentionTests(ModelAccounts storage) : IClassFixture<ModelA
     {
         var (id, now) = (Core.ForcedPromotion.PromotionOperationId.For(Clusters.BAlone, await plane.MetaAsync()), plane.Time.GetUtcNow());
         await plane.Operations.RequestAsync(id, ForcedPromotionOrchestration.Name, "input", OperationStarter.Always, default);
-        await plane.Configurations.ApplyAsync(
-            id, s => s with { Meta = s.Meta with { Configuration = Clusters.BAlone, ForceUpdated = true } }, default);
+        var read = await plane.Configurations.ReadAsync(default);
+        var next = read with { ChangeId = id, Meta = read.Meta with { Configuration = Clusters.BAlone, ForceUpdated = true } };
+        await plane.Configurations.PutInForceAsync(read, next, new Core.Mirror.PairEvent.Forced(null, 1, null, null, false), default);
         await plane.Operations.RecordStepAsync(id, 1, "Report", "Promoted.", default);
         await plane.Operations.KeepResultAsync(id, new UpdateResult(UpdateOutcome.Applied), default);
         await plane.Get<TimelineStore>().AddAsync(new TimelineEntry(id, TimelineKinds.PromotionFinished, now, "Promoted.", id), default);

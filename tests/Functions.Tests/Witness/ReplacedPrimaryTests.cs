@@ -22,9 +22,9 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
         Assert.Equal(200, (await scene.Plane.UpdateAckedAsync(Override)).Status);
 
         var stored = await scene.Plane.Configurations.ReadAsync(default);
-        Assert.True(stored is { ReplacedBy: null, Mirror: { PromotedFrom: "a", Witness: null, MaxLagMs: null, Peers: [] } });
+        Assert.True(stored.Role is PairRole.Promoted { FormerPrimary.ClusterId: "a", WonWitness: null });
         var before = new MirrorState(Guid.Empty, "b", ["b", "a"], TopicFilter.All);
-        Assert.Equal(MirrorState.MaxClusters, MirrorState.Leading(before, stored.Mirror, "b", Guid.Empty)!.Epoch);
+        Assert.Equal(MirrorState.MaxClusters, stored.Role.StateToLead(before, "b", Guid.Empty)!.Epoch);
         Assert.True(await scene.RecordAsync() is { Primary: "b", FormerPrimary: null, Epoch: 3 });
     }
 
@@ -58,12 +58,12 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
     {
         await using var scene = await WitnessScene.PairAsync(storage.NewAccount());
         var superseded = new Supersession("a", 1, DateTimeOffset.UtcNow, RefusesWrites: true);
-        await scene.Plane.Configurations.SupersedeAsync(await scene.Plane.Configurations.ReadAsync(default), superseded, default);
+        await scene.Plane.ApplyAsync(new PairEvent.Superseded(superseded));
 
         Assert.Equal(200, (await scene.Plane.UpdateAckedAsync(Detach)).Status);
 
         var stored = await scene.Plane.Configurations.ReadAsync(default);
-        Assert.Equal((stored.Meta.Version, null, null), (stored.Mirror!.PrimarySince, stored.Mirror.PromotedFrom, stored.Superseded));
+        Assert.Equal((stored.Meta.Version, null, null), (stored.Role!.Basis.PrimarySince, stored.Role.Promotion, stored.Superseded));
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
         Assert.Equal(200, await ProbeAsync());
 
         var superseded = new Supersession("a", 1, DateTimeOffset.UtcNow, RefusesWrites: true);
-        await scene.Plane.Configurations.SupersedeAsync(await scene.Plane.Configurations.ReadAsync(default), superseded, default);
+        await scene.Plane.ApplyAsync(new PairEvent.Superseded(superseded));
         Assert.Equal(503, await ProbeAsync());
 
         async Task<int> ProbeAsync() =>
@@ -91,7 +91,7 @@ public sealed class ReplacedPrimaryTests(ModelAccounts storage) : IClassFixture<
         Assert.False((await scene.StatusAsync()).IsFailbackStuck);
 
         var superseded = new Supersession("a", 1, DateTimeOffset.UtcNow, RefusesWrites: true);
-        await scene.Plane.Configurations.SupersedeAsync(await scene.Plane.Configurations.ReadAsync(default), superseded, default);
+        await scene.Plane.ApplyAsync(new PairEvent.Superseded(superseded));
 
         var status = await scene.StatusAsync();
         Assert.True(status.IsFailbackStuck);

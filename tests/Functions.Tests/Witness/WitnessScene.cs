@@ -85,7 +85,7 @@ internal sealed class WitnessScene : IAsyncDisposable
 
     public Task LoseWitnessAsync() => _container.DeleteAsync();
 
-    public async Task<MirrorStanding> StandingAsync() => (await Plane.Configurations.ReadAsync(default)).Mirror!;
+    public async Task<StoredRole> StandingAsync() => (await Plane.Configurations.ReadAsync(default)).Standing.Mirror!;
 
     public async Task<WitnessStatus> StatusAsync() =>
         (await Plane.CallAsync<MirrorRead>((f, r) => f.RunAsync(r, default))).Read<MirrorStatus>().Witness!;
@@ -104,6 +104,5 @@ internal sealed class WitnessScene : IAsyncDisposable
         return scene;
     }
 
-    private Task<StoredConfiguration> EnterAsync(WitnessPhase phase) =>
-        Plane.Configurations.ApplyAsync($"{phase}", row => row with { Mirror = row.Mirror!.InPhase(phase) }, default);
+    private Task EnterAsync(WitnessPhase phase) => Plane.ApplyAsync(new PairEvent.PhaseEntered(phase));
 }

@@ -94,7 +94,7 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
             new(1, Replicates: false) { Mirror = new(TopicFilter.All, source, [new(peer, $"{at.Plane.Address}", Token, null)]) };
     }
 
-    public void ChangeMirroring(Func<MirrorStanding, MirrorStanding> change)
+    public void ChangeMirroring(Func<StoredRole, StoredRole> change)
     {
         var standing = cluster.Plane.Replication!;
         cluster.Plane.Replication = standing with { Version = standing.Version + 1, Mirror = change(standing.Mirror!) };

@@ -49,7 +49,7 @@ public sealed class MirroredUsersTests(NodeFixture fixture) : IClassFixture<Node
         Assert.Equal(Put("ann").Verifiers, (await ReadAsync(b.Leader)).Users[0].Verifiers);
     }
 
-    private static void Tell(CatalogueScene cluster, long version, MirrorStanding standing) =>
+    private static void Tell(CatalogueScene cluster, long version, StoredRole standing) =>
         cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
 
     // Commands are rejected until the node has heard its new role.

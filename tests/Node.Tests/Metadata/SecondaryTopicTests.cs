@@ -63,7 +63,7 @@ public sealed class SecondaryTopicTests(NodeFixture fixture) : IClassFixture<Nod
         var (node, narrower) = (scene.Leader, new TopicFilter(["*"], ["local"]));
         var copied = new MirrorState(Guid.NewGuid(), "a", ["a", TestNode.ClusterId], TopicFilter.All) { Source = "a", Version = 1 };
         await SetAsync(copied);
-        var mirror = new MirrorStanding(narrower, "a", [new MirrorPeer("a", $"{ClosedPort.Address}", "token", null)]);
+        var mirror = new StoredRole(narrower, "a", [new MirrorPeer("a", $"{ClosedPort.Address}", "token", null)]);
         scene.Plane.Replication = new ReplicateStanding(2, Replicates: true) { Mirror = mirror };
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<MirrorRole>().Mirror is not null, "the node has the filter");
 

@@ -33,7 +33,7 @@ internal sealed class PairScene(CatalogueScene a, CatalogueScene b) : IAsyncDisp
     public static MirrorRole RoleOf(TestNode node) => node.Services.GetRequiredService<MirrorRole>();
 
     /// <summary>Gives a cluster its next configuration, and waits until all its nodes have heard it.</summary>
-    public static Task TellAsync(CatalogueScene cluster, Func<MirrorStanding, MirrorStanding> change)
+    public static Task TellAsync(CatalogueScene cluster, Func<StoredRole, StoredRole> change)
     {
         var (version, before) = (NextVersion(cluster), cluster.Plane.Replication?.Mirror ?? new(TopicFilter.All, null, []));
         cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = change(before) };

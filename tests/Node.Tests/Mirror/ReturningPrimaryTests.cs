@@ -59,7 +59,7 @@ public sealed class ReturningPrimaryTests(NodeFixture fixture) : IClassFixture<N
     public void The_first_primary_names_no_successor_whose_broker_id_it_does_not_know()
     {
         var started = ActivatorUtilities.CreateInstance<MirrorRole>(_pair.A.Leader.Services, _copy);
-        started.Checked(started.Standing!.Version, B.View() with { PromotedFrom = "a" });
+        started.Checked(new(started.Standing!.Version, [B.View() with { PromotedFrom = "a" }]));
         Assert.True(started.View().IsAttaching);
 
         _copy.Publish(RoleOf(_pair.A.Leader).Metadata);
@@ -70,7 +70,7 @@ public sealed class ReturningPrimaryTests(NodeFixture fixture) : IClassFixture<N
     private MirrorRole Start(MirrorRoleView? claim)
     {
         var started = ActivatorUtilities.CreateInstance<MirrorRole>(_pair.B.Leader.Services, _copy);
-        started.Checked(started.Standing!.Version, claim);
+        started.Checked(new(started.Standing!.Version, claim is null ? [] : [claim]));
         return started;
     }
 }

@@ -20,7 +20,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
 {
     private const string Token = TestNode.ReplicationSecret;
 
-    private static readonly MirrorStanding Detached = new(TopicFilter.All, null, []) { PrimarySince = 2, DetachedFrom = "a" };
+    private static readonly StoredRole Detached = new(TopicFilter.All, null, []) { PrimarySince = 2, DetachedFrom = "a" };
 
     private CatalogueScene _a = null!;
     private CatalogueScene _b = null!;
@@ -46,7 +46,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task A_secondary_copies_a_primary_that_was_deployed_anew_only_with_consent()
     {
         await using var anew = await StartAsync("a");
-        var following = new MirrorStanding(TopicFilter.All, "a", [PeerOf(anew)]);
+        var following = new StoredRole(TopicFilter.All, "a", [PeerOf(anew)]);
         await TellAsync(anew, 1, new(TopicFilter.All, null, [PeerOf(_b)]));
         await TellAsync(_b, 2, following);
 
@@ -128,12 +128,12 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Fact]
     public async Task A_promoted_cluster_sends_its_clients_to_its_former_primary_once_that_is_promoted_in_turn()
     {
-        var alone = new MirrorStanding(TopicFilter.All, null, []);
-        await TellAsync(_b, 2, alone.InNewEpoch(2, "a") with { FormerPrimary = PeerOf(_a) });
+        var alone = new StoredRole(TopicFilter.All, null, []);
+        await TellAsync(_b, 2, alone with { PrimarySince = 2, PromotedFrom = "a", FormerPrimary = PeerOf(_a) });
         await AppendAsync(_b);
         Assert.Empty(RoleOf(_b).View().Brokers);
 
-        await TellAsync(_a, 2, alone.InNewEpoch(2, "b") with { FormerPrimary = PeerOf(_b) });
+        await TellAsync(_a, 2, alone with { PrimarySince = 2, PromotedFrom = "b", FormerPrimary = PeerOf(_b) });
         await Eventually.HoldsAsync(() => RoleOf(_b).View().IsSuperseded, "b has asked a");
 
         await RedirectsAsync(SendAppendAsync(_b), "a");
@@ -147,7 +147,7 @@ public sealed class WrongSourceTests(NodeFixture fixture) : IClassFixture<NodeFi
     private static MirrorPeer PeerOf(CatalogueScene cluster) =>
         new(RoleOf(cluster).ClusterId, $"{cluster.Plane.Address}", Token, "127.0.0.1:1");
 
-    private static Task TellAsync(CatalogueScene cluster, long version, MirrorStanding standing, Supersession? superseded = null)
+    private static Task TellAsync(CatalogueScene cluster, long version, StoredRole standing, Supersession? superseded = null)
     {
         cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false, superseded) { Mirror = standing };
         return Eventually.HoldsAsync(() => RoleOf(cluster).Standing?.Version == version, "the node has heard its role");

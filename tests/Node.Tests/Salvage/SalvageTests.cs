@@ -27,7 +27,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     private TestPartition _atB = null!;
     private TestProducer _producer = null!;
 
-    private MirrorStanding AsPrimary => new(TopicFilter.All, null, Only("b", _b));
+    private StoredRole AsPrimary => new(TopicFilter.All, null, Only("b", _b));
 
     public async Task InitializeAsync()
     {
@@ -141,7 +141,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 
     private static MirrorPeer[] Only(string id, CatalogueScene cluster) => [new(id, $"{cluster.Plane.Address}", Token, null)];
 
-    private static Task TellAsync(CatalogueScene cluster, long version, MirrorStanding standing, Supersession? superseded = null)
+    private static Task TellAsync(CatalogueScene cluster, long version, StoredRole standing, Supersession? superseded = null)
     {
         cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false, superseded) { Mirror = standing };
         return Eventually.HoldsAsync(async () => (await Role(cluster).HeardAsync(version, default)).Version == version, "it has heard");

@@ -151,7 +151,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
     public async Task A_primary_shows_the_lag_and_the_stopped_channels_of_a_secondary_that_does_not_fetch()
     {
         await using var plane = await TestControlPlane.StartAsync(fixture, ("Storage:ConnectionString", fixture.NewAccount()));
-        var mirror = new MirrorStanding(TopicFilter.All, Source: null, [new MirrorPeer("c", $"{ClosedPort.Address}", null, null)]);
+        var mirror = new StoredRole(TopicFilter.All, Source: null, [new MirrorPeer("c", $"{ClosedPort.Address}", null, null)]);
         plane.Replication = new ReplicateStanding(1, Replicates: true) { Mirror = mirror };
         await using var node = await TestNode.LeadingAsync(fixture, plane, MetadataChannel.Name);
 

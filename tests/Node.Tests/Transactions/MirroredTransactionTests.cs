@@ -214,7 +214,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
 
     private static MirrorPeer[] Only(string id, CatalogueScene cluster) => [new(id, $"{cluster.Plane.Address}", Token, null)];
 
-    private static void Tell(CatalogueScene cluster, long version, MirrorStanding standing) =>
+    private static void Tell(CatalogueScene cluster, long version, StoredRole standing) =>
         cluster.Plane.Replication = new ReplicateStanding(version, Replicates: false) { Mirror = standing };
 
     private async Task<CatalogueScene> StartAsync(string clusterId)

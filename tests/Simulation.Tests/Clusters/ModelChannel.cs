@@ -121,8 +121,8 @@ internal sealed class ModelChannel(World world, SimNode node, Ledger ledger, lon
     public async Task<bool> SettleAsync(long lsn) => await node.Actor.Until(() => HasEnded || DurableLsn >= lsn) && !HasEnded;
 
     /// <summary>Under RPO 0, waits for the secondary. A cluster that has lost the role <paramref name="before"/> still does.</summary>
-    public async Task<bool> ConfirmAsync(long lsn, MirrorStanding before) =>
-        await node.Actor.Until(() => Ack.Lsn >= lsn || !node.Waits(node.Role.Source is null ? node.Role : before), 40);
+    public async Task<bool> ConfirmAsync(long lsn, PairRole before) =>
+        await node.Actor.Until(() => Ack.Lsn >= lsn || !node.Waits(node.Role is not PairRole.Secondary ? node.Role : before), 40);
 
     /// <summary>Asks storage whether the channel still has this term.</summary>
     public Task<bool> StillLeadsAsync() => Log.IsCurrentAsync();

@@ -90,7 +90,7 @@ internal sealed class Region
 
     public void Deploy(int nodes, bool ownsTopics)
     {
-        Standing = Standing with { Mirror = ownsTopics ? new MirrorStanding(TopicFilter.All, null, []) : null };
+        Standing = Standing with { Mirror = ownsTopics ? new StoredRole(TopicFilter.All, null, []) : null };
         foreach (var id in Enumerable.Range(1, nodes).Select(n => $"{Id}{n}"))
         {
             State = ControlPlane.Join(State, Nodes[id] = new SimNode(_world, this, id, incarnation: 1));

@@ -18,7 +18,7 @@ internal sealed class SimNode
     public const int HeartbeatInterval = 50;
     public const int HeartbeatTimeout = 150;
 
-    private static readonly MirrorStanding NoRole = new(null, null, []);
+    private static readonly PairRole NoRole = new StoredRole(null, null, []).ToRole();
 
     private readonly World _world;
     private readonly Dictionary<string, ModelChannel> _led = new(StringComparer.Ordinal);
@@ -55,7 +55,7 @@ internal sealed class SimNode
     /// <summary>The cluster state that it read last.</summary>
     public ClusterState Known { get; set; }
 
-    public MirrorStanding Role => Standing.Mirror ?? NoRole;
+    public PairRole Role => Standing.Role ?? NoRole;
 
     public bool HasSecondary => Role.Secondaries.Count > 0;
 
@@ -67,10 +67,10 @@ internal sealed class SimNode
     public SyncState? Sync => Metadata.Mirror?.Sync;
 
     /// <summary>Whether acknowledgements and reads wait for the secondary in that role.</summary>
-    public bool Waits(MirrorStanding role) => role.Secondaries.Count > 0 && (role.MaxLagMs == 0 || Sync is { Waits: true });
+    public bool Waits(PairRole role) => role.Secondaries.Count > 0 && (role.MaxLagMs == 0 || Sync is { Waits: true });
 
     public bool ServesSecondary(MetadataState state) => HasSecondary
-        && state.Mirror is { IsCopy: false } mirror && mirror.Version == Role.PrimarySince && mirror.Slots.Contains(Region.Peer.Id);
+        && state.Mirror is { IsCopy: false } mirror && mirror.Version == Role.Basis.PrimarySince && mirror.Slots.Contains(Region.Peer.Id);
 
     public void LearnMetadata(long lsn)
     {
@@ -81,7 +81,7 @@ internal sealed class SimNode
         }
     }
 
-    public bool AcceptsWrites(MetadataState state) => Role.Source is null && MirrorAccess.CheckWrite(Standing, state.Mirror) is null;
+    public bool AcceptsWrites(MetadataState state) => MirrorAccess.CheckWrite(Standing.Role, state.Mirror) is null;
 
     public ModelChannel? Led(Ledger channel) => _led.GetValueOrDefault(channel.Channel) is { IsOpen: true } led ? led : null;
 
@@ -132,7 +132,7 @@ internal sealed class SimNode
         var leads = response.Assignments.Where(a => a.Role == Assignments.Leader && !IsReal(a)).ToList();
         foreach (var led in _led.Values)
         {
-            led.Ack = Role.Source is null ? led.Ack : SecondaryAck.None;
+            led.Ack = Role is not PairRole.Secondary ? led.Ack : SecondaryAck.None;
             if (!leads.Exists(a => (a.Channel, a.Term) == (led.Ledger.Channel, led.Term)))
             {
                 led.End("it is no longer assigned");

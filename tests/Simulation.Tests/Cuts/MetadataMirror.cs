@@ -26,7 +26,7 @@ internal sealed class MetadataMirror(World world, ModelChannel log)
         while (!log.HasEnded)
         {
             var version = Node.Standing.Version;
-            if (Node.Role.Source is not null)
+            if (Node.Role is PairRole.Secondary)
             {
                 await FollowAsync(version);
             }
@@ -35,7 +35,7 @@ internal sealed class MetadataMirror(World world, ModelChannel log)
                 await Node.Actor.Until(() => log.HasEnded || Node.Standing.Version != version);
             }
 
-            await Node.Actor.Sleep(1, Node.Role.Source is null ? 6 : 20);
+            await Node.Actor.Sleep(1, Node.Role is not PairRole.Secondary ? 6 : 20);
         }
     }
 
@@ -49,13 +49,13 @@ internal sealed class MetadataMirror(World world, ModelChannel log)
     /// <summary>False if the state follows the role already.</summary>
     private async Task<bool> LeadAsync()
     {
-        if (MirrorState.Leading(log.Head.Mirror, Node.Role, Region.Id, Guid.Empty) is not { } next || next == log.Head.Mirror)
+        if (Node.Role.StateToLead(log.Head.Mirror, Region.Id, Guid.Empty) is not { } next || next == log.Head.Mirror)
         {
             return false;
         }
 
-        var role = world.Fault == PlantedFault.RpoZeroAbortsOpen ? Node.Role with { PromoteAs = PromotionMode.Cut } : Node.Role;
-        var commands = EpochChange.Commands(log.Head, next, role);
+        var origin = world.Fault == PlantedFault.RpoZeroAbortsOpen ? new RoleOrigin.Detach(null) : Node.Role.Basis.Origin;
+        var commands = EpochChange.Commands(log.Head, next, origin);
         await log.WriteInBatchesAsync("lead", world.Fault == PlantedFault.MembersSurviveCut ? [commands[^1]] : commands);
         return true;
     }

@@ -15,7 +15,7 @@ internal sealed class MirrorClient(World world, RealLeader copy, int partition)
 {
     private SimNode Node => copy.Node;
 
-    private bool CanFetch => Node.Role.Source is not null && Node.Metadata is { Mirror.IsCopy: true, Topics.IsEmpty: false }
+    private bool CanFetch => Node.Role is PairRole.Secondary && Node.Metadata is { Mirror.IsCopy: true, Topics.IsEmpty: false }
         && !world.IsStalled(copy.Ledger);
 
     public async Task RunAsync()

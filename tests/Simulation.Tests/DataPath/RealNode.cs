@@ -55,7 +55,7 @@ internal sealed class RealNode(World world, SimNode node)
     public void Start()
     {
         Get<MetadataCopy>().Publish(node.Metadata);
-        Get<MirrorRole>().Checked(version: 0, promoted: null);
+        Get<MirrorRole>().Checked(new(Version: 0));
         world.Scheduler.Start(WatchOpeningsAsync());
         world.Scheduler.Start(MaintainReplicasAsync());
         world.Scheduler.Start(world.Scheduler.Chance(50) ? SpillAsync() : Task.CompletedTask);

@@ -172,13 +172,11 @@ internal sealed class Broadcasts(World world, Region region)
     {
         world.Check(Invariant.ForcedConfigurationStays, id > _forcedId, () => $"{region} stores {id} after forced {_forcedId}");
         next = next with { Version = Meta.Version + 1 };
-        var role = MirrorStanding.After(region.Standing.Mirror, Meta.Configuration, next, region.Id);
-        region.Standing = new ReplicateStanding(next.Version, ReplicateAdmission.Replicates(next.Configuration, region.Id))
-        {
-            Mirror = next.ForceUpdated ? role! with { PromoteAs = _promoteAs } : role,
-        };
+        region.Standing = region.Standing.After(next.ForceUpdated
+            ? new PairEvent.Forced(null, id, _promoteAs, WonBy: null, SkippedWitness: false)
+            : PairEvent.Of(next.Configuration!, region.Id));
         Meta = next;
-        world.Note("stored")?.Add($"{region} version {Meta.Version}, source '{region.Standing.Mirror?.Source}'");
+        world.Note("stored")?.Add($"{region} version {Meta.Version}, {region.Standing.Role?.GetType().Name}");
         foreach (var node in region.Nodes.Values.Where(_ => world.Scheduler.Chance(70)))
         {
             world.Network.Send(region.ControlPlane.Actor, node.Actor, node.Hint);

@@ -15,7 +15,7 @@ internal sealed class PartitionFetcher(World world, ModelChannel copy)
 
     private SimNode Node => copy.Node;
 
-    private bool CanFetch => Node.Role.Source is not null && Node.Metadata.Mirror is { IsCopy: true } && !world.IsStalled(copy.Ledger);
+    private bool CanFetch => Node.Role is PairRole.Secondary && Node.Metadata.Mirror is { IsCopy: true } && !world.IsStalled(copy.Ledger);
 
     public async Task RunAsync()
     {

@@ -144,7 +144,7 @@ internal sealed class Coordinator(World world, ModelChannel log)
 
     private async Task<bool> ExpireAsync(KafkaTransaction open)
     {
-        var isEarly = Node.Role.PromotedFrom is not null && Node.Standing.Version == Node.Region.Standing.Version
+        var isEarly = Node.Role.Basis.Origin is RoleOrigin.Promotion && Node.Standing.Version == Node.Region.Standing.Version
             && Date < Node.Region.PromotedAt.AddMilliseconds(log.Head.Transactions.Producers[open.TransactionalId].TimeoutMs);
         world.Check(Invariant.NoErrorWithoutLoss, !isEarly, () => $"the outage counts against the timeout of {open.TransactionalId}");
         return await DecideAsync("timeout", new(open.TransactionalId, -1, -1), rules => rules.Expire(open.TxnId)) is not null;

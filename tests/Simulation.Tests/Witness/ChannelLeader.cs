@@ -59,7 +59,7 @@ internal sealed class ChannelLeader(WitnessWorld world, PairedCluster cluster, P
         }
 
         if (node.TakesWrites && Log.Epoch == node.Metadata.Epoch && !(_pending?.WrittenAt > Now - AwayTicks)
-            && (node.Mirror.MaxLagMs != 0 || Lag < AwayTicks) && world.Scheduler.Chance(60))
+            && (node.Role.MaxLagMs != 0 || Lag < AwayTicks) && world.Scheduler.Chance(60))
         {
             Log = _pending = new LogRecord(Log, Now, Log.Epoch);
         }
@@ -68,7 +68,7 @@ internal sealed class ChannelLeader(WitnessWorld world, PairedCluster cluster, P
     /// <summary>As <c>SecondaryProgress.ConfirmAsync</c>. A deposed leader does this too, by what it last heard.</summary>
     public void Acknowledge()
     {
-        var waits = node.Mirror.MaxLagMs == 0 || (channel != PairedCluster.Plain && node.Metadata.Sync.Waits);
+        var waits = node.Role.MaxLagMs == 0 || (channel != PairedCluster.Plain && node.Metadata.Sync.Waits);
         if (_pending is { } record && node.IsPrimaryIn(record.Epoch) && (!waits || IsConfirmed(record)))
         {
             _pending = null;
@@ -86,7 +86,7 @@ internal sealed class ChannelLeader(WitnessWorld world, PairedCluster cluster, P
 
         _isFetching = true;
         var (end, version) = (Log, node.Heard.Version);
-        var said = (channel == PairedCluster.Metadata && cluster.HasSynchronousCut, node.Mirror.Witness is not null);
+        var said = (channel == PairedCluster.Metadata && cluster.HasSynchronousCut, node.Role.Witness is not null);
         var source = cluster.Peer.Leaders[channel] is { Node.IsMember: true } leader ? leader : null;
         var target = source?.Node ?? world.Scheduler.Pick(cluster.Peer.Nodes);
         var response = await world.Network.CallAsync(
@@ -97,7 +97,7 @@ internal sealed class ChannelLeader(WitnessWorld world, PairedCluster cluster, P
             node.Watch.Responded(isServed: response.Length > 0);
         }
 
-        if (response is { Length: > 0 } && IsCurrent && cluster.Storage.IsRunning && node.Mirror.Source is not null
+        if (response is { Length: > 0 } && IsCurrent && cluster.Storage.IsRunning && node.Role is PairRole.Secondary
             && response[channel].Epoch.Number >= Log.Epoch.Number)
         {
             Copy(response, version);

@@ -15,31 +15,35 @@ internal sealed class ConfigurationRow(ConfigurationChange change, ReplicateStan
 
     public long Version => standing.Version;
 
-    public MirrorStanding Mirror => standing.Mirror!;
+    public PairRole Role => standing.Role!;
 
-    public WitnessStanding? Witness => Mirror.Witness;
+    public WitnessStanding? Witness => Role.Witness;
 
-    public bool IsPrimary => Mirror.Source is null;
+    public bool IsPrimary => Role is not PairRole.Secondary;
 
-    public static ConfigurationRow First(ReplicateConfiguration configuration, string clusterId) => new(
-        new(0, configuration),
-        new(1, Replicates: true) { Mirror = MirrorStanding.After(null, null, new(configuration, 1, false, null), clusterId) });
+    public static ConfigurationRow First(ReplicateConfiguration configuration, string clusterId) =>
+        new(new(0, configuration), new ReplicateStanding(0, Replicates: false).After(PairEvent.Of(configuration, clusterId)));
 
-    /// <summary>The next version, with the same configuration.</summary>
-    public ConfigurationRow With(MirrorStanding mirror) => new(change, standing with { Version = Version + 1, Mirror = mirror });
+    /// <summary>The row after an event that keeps the configuration.</summary>
+    public ConfigurationRow After(PairEvent happened) => new(change, standing.After(happened));
 
-    /// <summary>The next version, with another configuration.</summary>
-    /// <param name="next">That configuration.</param>
+    /// <summary>The row with another configuration.</summary>
+    public ConfigurationRow With(ConfigurationChange next, string clusterId) => new(
+        next,
+        ReplicateEquality.Same(next.Configuration, Configuration) ? standing : standing.After(PairEvent.Of(next.Configuration, clusterId)));
+
+    /// <summary>The row after a forced promotion.</summary>
     /// <param name="clusterId">The row's cluster.</param>
-    /// <param name="won">For a forced promotion, which has one cluster: the witness that it has claimed.</param>
-    public ConfigurationRow With(ConfigurationChange next, string clusterId, WitnessStanding? won = null)
-    {
-        var meta = new ReplicateConfigurationMeta(next.Configuration, Version + 1, ForceUpdated: next.Configuration.Edges.Count == 0, null);
-        var mirror = MirrorStanding.After(Mirror with { Witness = won ?? Witness }, Configuration, meta, clusterId);
-        return new(next, new(meta.Version, Replicates: !meta.ForceUpdated) { Mirror = mirror });
-    }
+    /// <param name="wonBy">The operation, if it has claimed the witness.</param>
+    public ConfigurationRow Forced(string clusterId, string? wonBy) => new(
+        change with { Configuration = new([Configuration.Find(clusterId)]) },
+        standing.After(new PairEvent.Forced(null, BroadcastId: 1, Mode: null, wonBy, SkippedWitness: false)));
+
+    /// <summary>For a planted fault: this row with a witness and a lag limit that no event gives it.</summary>
+    public ConfigurationRow Forged(WitnessStanding? witness, long? maxLagMs) =>
+        new(change, standing with { Version = Version + 1, Mirror = standing.Mirror! with { Witness = witness, MaxLagMs = maxLagMs } });
 
     public override string ToString() =>
-        $"v{Version} {(IsPrimary ? "primary" : "secondary")}, peers {Mirror.Peers.Count}, phase {Witness?.Phase}, lag {Mirror.MaxLagMs}, "
-        + $"held by {Witness?.HeldBy}, handing over to {Mirror.HandingOverTo}, superseded by {standing.Superseded?.By}";
+        $"v{Version} {Role.GetType().Name}, peers {Role.Peers.Count}, phase {Witness?.Phase}, lag {Role.MaxLagMs}, "
+        + $"held by {Witness?.HeldBy}, superseded by {standing.Superseded?.By}";
 }

@@ -3,7 +3,7 @@ using Baton.Core.Replication;
 
 namespace Baton.Simulation.Tests.Witness;
 
-/// <summary>One cluster's time as the primary. <paramref name="Since"/> is its <see cref="MirrorStanding.PrimarySince"/>.</summary>
+/// <summary>One cluster's time as the primary. <paramref name="Since"/> is its <see cref="RoleBasis.PrimarySince"/>.</summary>
 internal sealed record Epoch(long Number, string Primary, long Since);
 
 /// <summary>A configuration in the log of the channel without a topic. A later one has a higher id.</summary>

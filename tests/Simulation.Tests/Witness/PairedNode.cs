@@ -18,7 +18,7 @@ internal sealed class PairedNode
     public PairedNode(WitnessWorld world, PairedCluster cluster, Actor actor)
     {
         (_world, _cluster, Actor, Watch) = (world, cluster, actor, new PeerWatch(world, cluster, this));
-        (Heard, Metadata) = (cluster.Row.Standing with { Mirror = cluster.Row.Mirror.Redacted() }, cluster.Logs[PairedCluster.Metadata]);
+        (Heard, Metadata) = (cluster.Row.Standing.Redacted(), cluster.Logs[PairedCluster.Metadata]);
     }
 
     public Actor Actor { get; }
@@ -33,16 +33,16 @@ internal sealed class PairedNode
 
     public ReplicateStanding Heard { get; private set; }
 
-    public MirrorStanding Mirror => Heard.Mirror!;
+    public PairRole Role => Heard.Role!;
 
     public LogRecord Metadata { get; private set; }
 
-    public bool TakesWrites => Heard.Superseded is null && Mirror is { HandingOverTo: null, Witness: not { HasLost: true } };
+    public bool TakesWrites => Role is not (PairRole.Replaced or PairRole.HandingOver);
 
     private long Now => _world.Scheduler.Now;
 
     public bool IsPrimaryIn(Epoch epoch) =>
-        Mirror is { Source: null, IsRedacted: false } && epoch.Primary == _cluster.Id && epoch.Since == Mirror.PrimarySince;
+        Role is not PairRole.Secondary && !Role.Basis.IsRedacted && epoch.Primary == _cluster.Id && epoch.Since == Role.Basis.PrimarySince;
 
     public async Task RunAsync()
     {
@@ -71,9 +71,9 @@ internal sealed class PairedNode
         var (version, phase) = (Heard.Version, _cluster.Logs[PairedCluster.Metadata].Sync.Phase);
         var isClose = IsPrimaryIn(Metadata.Epoch) && _cluster.Leaders[PairedCluster.Metadata] is { Secondary.HasWitness: true }
             && (_cluster.HaveAllHeard(version) || _world.Fault == PlantedFault.ProofAsksNoNode)
-            && phase == (Mirror.Witness?.Phase == WitnessPhase.Alone ? SyncPhase.Off : SyncPhase.On)
+            && phase == (Role.Witness?.Phase == WitnessPhase.Alone ? SyncPhase.Off : SyncPhase.On)
             && Array.TrueForAll(_cluster.Leaders, leader => leader?.FetchedAt > Now - (2 * Second) && leader.Lag < 2 * Second);
-        if (!isClose || Mirror.Witness is not { MayBeListed: true })
+        if (!isClose || Role.Witness is not { MayBeListed: true })
         {
             return new SyncProof(version, isClose, IsInSync: false);
         }
@@ -121,7 +121,7 @@ internal sealed class PairedNode
                 continue;
             }
 
-            if (Mirror.Source is not null)
+            if (Role is PairRole.Secondary)
             {
                 _world.Scheduler.Start(leader.FetchAsync());
                 if (leader.Channel == PairedCluster.Plain && _cluster.Logs[leader.Channel].Change?.Id > _cluster.Row.Change.Id)
@@ -151,18 +151,19 @@ internal sealed class PairedNode
         if (!IsPrimaryIn(log.Epoch))
         {
             _world.Note("epoch")?.Add($"{Actor} begins epoch {log.Epoch.Number + 1}");
-            leader.Begin(new Epoch(log.Epoch.Number + 1, _cluster.Id, Mirror.PrimarySince), Mirror.TookOver ? log.Sync : SyncState.Off);
+            var sync = Role.Basis.Origin is RoleOrigin.Switchover ? log.Sync : SyncState.Off;
+            leader.Begin(new Epoch(log.Epoch.Number + 1, _cluster.Id, Role.Basis.PrimarySince), sync);
             (_cluster.RoleVersion, _cluster.CutBarrier) = (Heard.Version, null);
         }
         else
         {
             _syncSeen = _syncSeen.Log?.Epoch == log.Epoch && ReferenceEquals(_syncSeen.Log.Sync, log.Sync) ? _syncSeen : (log, Now);
             var next = log.Sync.Next(
-                isWanted: Mirror is { MaxLagMs: 0, Peers.Count: > 0 },
+                isWanted: Role is { MaxLagMs: 0, Peers.Count: > 0 },
                 isKnown: log.Sync.Phase is not (SyncPhase.On or SyncPhase.Off) && leader.IsConfirmed(_syncSeen.Log!),
                 isOverdue: Now - _syncSeen.At >= 2 * Second,
                 nextId: log.Lsn,
-                isAlone: Mirror.Witness?.Phase == WitnessPhase.Alone);
+                isAlone: Role.Witness?.Phase == WitnessPhase.Alone);
             if (next != log.Sync)
             {
                 _world.Note("sync")?.Add($"{Actor} {next.Phase}");

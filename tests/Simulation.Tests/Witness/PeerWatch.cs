@@ -1,3 +1,4 @@
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Simulation.Tests.Runtime;
@@ -25,11 +26,11 @@ internal sealed class PeerWatch(WitnessWorld world, PairedCluster cluster, Paire
 
     public void Sample(List<ChannelLeader> led)
     {
-        var (mirror, hadLoss) = (node.Mirror, _loss is not null);
+        var (mirror, hadLoss) = (node.Role, _loss is not null);
         var metadata = cluster.Leaders[PairedCluster.Metadata] is { } leader && leader.Node == node ? leader : null;
         _loss = FindLoss(led, metadata);
         _sampledAt = Now;
-        var isRoutine = metadata is not null && mirror is { Source: null, WantsRpoZero: true, Witness: { } witness }
+        var isRoutine = metadata is not null && mirror is not PairRole.Secondary and { WantsRpoZero: true, Witness: { } witness }
             && (witness.Phase != WitnessPhase.Protected || node.Heard.Superseded is not null);
         if (_loss is not null && (world.Fault == PlantedFault.LossIsReportedOnce ? !hadLoss : !hadLoss || Now >= _nextReportAt))
         {
@@ -41,7 +42,7 @@ internal sealed class PeerWatch(WitnessWorld world, PairedCluster cluster, Paire
             Report(lostBy: null);
         }
 
-        if (metadata is not null && node.Heard is { Superseded: null, Mirror.Secondaries.Count: > 0 }
+        if (metadata is not null && node.Heard is { Superseded: null, Role.Secondaries.Count: > 0 }
             && !(metadata.FetchedAt > Now - Second) && world.Scheduler.Chance(30))
         {
             world.Scheduler.Start(AskIfPromotedAsync());
@@ -50,9 +51,9 @@ internal sealed class PeerWatch(WitnessWorld world, PairedCluster cluster, Paire
 
     private string? FindLoss(List<ChannelLeader> led, ChannelLeader? metadata)
     {
-        var (mirror, elapsed) = (node.Mirror, Actor.Ticks(Now - _sampledAt));
+        var (mirror, elapsed) = (node.Role, Actor.Ticks(Now - _sampledAt));
         long? waited = 0;
-        if (mirror is { Source: null, MaxLagMs: 0, Witness.HasLost: false } && node.Heard.Superseded is null)
+        if (mirror is (PairRole.Primary or PairRole.HandingOver) and { MaxLagMs: 0, Witness: not null })
         {
             waited = metadata is null ? 0 : Now - metadata.FetchedAt;
             foreach (var leader in led)
@@ -61,7 +62,7 @@ internal sealed class PeerWatch(WitnessWorld world, PairedCluster cluster, Paire
             }
         }
 
-        var fetches = metadata is not null && mirror is { Source: not null, MaxLagMs: 0, Witness: not null };
+        var fetches = metadata is not null && mirror is PairRole.Secondary { MaxLagMs: 0, Witness: not null };
         var unconfirmed = _unconfirmed.Sample(Span(waited), elapsed);
         var silent = _silent.Sample(Span(fetches ? Now - _respondedAt : 0), elapsed);
         var unserved = _unserved.Sample(Span(fetches ? Now - _servedAt : 0), elapsed);
@@ -88,7 +89,8 @@ internal sealed class PeerWatch(WitnessWorld world, PairedCluster cluster, Paire
         var promoted = await world.Network.CallAsync(
             node.Actor,
             asked.Actor,
-            () => Task.FromResult(asked.Mirror.PromotedFrom == cluster.Id && asked.Metadata.Epoch.Number > epoch ? cluster.Peer.Id : null));
+            () => Task.FromResult(
+                asked.Role.Basis.Origin is RoleOrigin.Promotion && asked.Metadata.Epoch.Number > epoch ? cluster.Peer.Id : null));
         if (promoted is not null)
         {
             var superseded = new Supersession(promoted, 0, node.Actor.GetUtcNow(), RefusesWrites: true);

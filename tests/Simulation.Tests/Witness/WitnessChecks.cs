@@ -1,3 +1,4 @@
+using Baton.Core.Mirror;
 using Baton.Core.Witness;
 
 namespace Baton.Simulation.Tests.Witness;
@@ -12,14 +13,14 @@ internal sealed class WitnessChecks(WitnessWorld world, LogRecord first)
 
     /// <summary>The primary, if its row and the witness both say that the other cluster is its listed secondary.</summary>
     public PairedCluster? ProtectedPrimary => Array.Find(world.Clusters, cluster =>
-        cluster.Row is { IsPrimary: true, Witness.Phase: WitnessPhase.Protected, Mirror.HandingOverTo: null }
+        cluster.Row is { Role: PairRole.Primary, Witness.Phase: WitnessPhase.Protected }
         && cluster.Peer.Row is { IsPrimary: false, Witness: not null }
         && world.Blob.Record is { InSync.Count: 1 } record && record.Primary == cluster.Id);
 
     /// <summary>Whether the primary, or a listed secondary, reaches a witness that both clusters have.</summary>
     public bool MustWrite => world.Blob.Record is { } record && Array.Exists(world.Clusters, cluster =>
         cluster is { IsUp: true, Row.Witness.IsShared: true } && world.ReachesWitness(cluster)
-        && (cluster.Row.Mirror.Source is { } source
+        && (cluster.Row.Role is PairRole.Secondary { Source.ClusterId: var source }
             ? record.ClaimedBy(cluster.Id, source, 0)
             : WitnessRules.OwnedBy(record, cluster.Id, 0)) is not null);
 

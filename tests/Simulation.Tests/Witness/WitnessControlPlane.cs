@@ -1,3 +1,4 @@
+using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
 using Baton.Simulation.Tests.Runtime;
@@ -47,7 +48,7 @@ internal sealed class WitnessControlPlane(WitnessWorld world, PairedCluster clus
             {
                 if (world.Fault == PlantedFault.AloneWithoutWitness && lostBy is not null && first.Witness.MayBeListed)
                 {
-                    await instance.WriteRowAsync(first, first.With(first.Mirror.InPhase(WitnessPhase.Alone)));
+                    await instance.WriteRowAsync(first, first.Forged(first.Witness with { Phase = WitnessPhase.Alone }, maxLagMs: null));
                 }
 
                 return;
@@ -75,7 +76,7 @@ internal sealed class WitnessControlPlane(WitnessWorld world, PairedCluster clus
     {
         if (await instance.ReadRowAsync() is { Standing.Superseded: null } row && row.Version == version)
         {
-            await instance.WriteRowAsync(row, new ConfigurationRow(row.Change, row.Standing with { Superseded = superseded }));
+            await instance.WriteRowAsync(row, row.After(new PairEvent.Superseded(superseded)));
         }
     }
 
@@ -89,7 +90,7 @@ internal sealed class WitnessControlPlane(WitnessWorld world, PairedCluster clus
             return evidence with { Peer = peer };
         }
 
-        return row is { IsPrimary: true, Mirror.WantsRpoZero: true, Witness: { HasLost: false, Phase: not WitnessPhase.Protected } witness }
+        return row is { Role: PairRole.Primary { WantsRpoZero: true }, Witness: { Phase: not WitnessPhase.Protected } witness }
             && cluster.Leaders[PairedCluster.Metadata]?.Node is { } leader
             ? evidence with
             {
@@ -106,9 +107,9 @@ internal sealed class WitnessControlPlane(WitnessWorld world, PairedCluster clus
         {
             case WitnessStep.Write write:
                 return await instance.WriteBlobAsync(blob, write.Record);
-            case WitnessStep.Enter enter:
+            case WitnessStep.Apply apply:
                 var isConditional = world.Fault != PlantedFault.PhaseWriteIsUnconditional;
-                return await instance.WriteRowAsync(row, row.With(row.Mirror.InPhase(enter.Phase)), isConditional);
+                return await instance.WriteRowAsync(row, row.After(apply.Event), isConditional);
             case WitnessStep.Promote:
                 cluster.Operations.Promote("automatic promotion");
                 break;

@@ -15,46 +15,27 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
     /// <summary>Claims the witness, stands alone, and then takes the former primary as its secondary.</summary>
     public void Promote(string name) => Start(name, async operation =>
     {
-        ConfigurationRow? claimed = null;
-        return await operation.RunAsync(ClaimAsync, ForceAsync)
-            && await AnnounceAsync(operation, PlannedSwitchover.Turned(claimed!.Configuration, cluster.Id));
-
-        async Task<StepResult> ClaimAsync(ControlPlaneInstance instance, ConfigurationRow first)
+        if (cluster.Row is not { Role: PairRole.Secondary, Witness: not null, Configuration: var pair })
         {
-            var snapshot = await instance.SnapshotAsync(first);
-            if (snapshot is not ({ Mirror.Source: { } source, Witness: not null } row, { Record: { } record } blob))
-            {
-                return StepResult.Refused;
-            }
-
-            var next = record.ClaimedBy(cluster.Id, source, row.Version)
-                ?? (world.Fault == PlantedFault.UnlistedSecondaryIsPromoted ? record.TakenBy(cluster.Id, row.Version) : null);
-            if (next is null || (!ReferenceEquals(next, record) && !await instance.WriteBlobAsync(blob, next)))
-            {
-                return StepResult.Refused;
-            }
-
-            claimed ??= row;
-            return StepResult.Done;
+            return false;
         }
 
-        Task<StepResult> ForceAsync(ControlPlaneInstance instance, ConfigurationRow row)
-        {
-            // A switchover may have made it the primary since the claim.
-            if (row.IsPrimary)
-            {
-                return Task.FromResult(row.Witness?.PromotionId == operation.Id ? StepResult.Done : StepResult.Refused);
-            }
+        var ignoresWitness = world.Fault == PlantedFault.UnlistedSecondaryIsPromoted;
+        var change = new WitnessChange(cluster.Id, new([pair.Find(cluster.Id)]), ignoresWitness, operation.Id);
+        return await operation.RunAsync([.. change.PromotionStages.Select(Taking), ForceAsync])
+            && await AnnounceAsync(operation, PlannedSwitchover.Turned(pair, cluster.Id));
 
-            var won = claimed!.Witness! with { Phase = WitnessPhase.Alone, PromotionId = operation.Id };
-            return WriteAsync(instance, row, row.With(Standalone(row), cluster.Id, won));
-        }
+        // A switchover may have made it the primary since the claim, and the witness may have been removed before it.
+        Task<StepResult> ForceAsync(ControlPlaneInstance instance, ConfigurationRow row) =>
+            row is { IsPrimary: false, Witness: not null }
+                ? WriteAsync(instance, row, row.Forced(cluster.Id, operation.Id))
+                : Task.FromResult(row.Witness?.PromotionId == operation.Id ? StepResult.Done : StepResult.Refused);
     });
 
     /// <summary>The promotion of a secondary that has no witness. Nothing restores the pair after it.</summary>
     public void PromoteWithoutWitness() => Start("promotion without a witness", operation => operation.RunAsync((instance, row) =>
         row.IsPrimary ? Task.FromResult(StepResult.Done)
-        : row.Witness is null ? WriteAsync(instance, row, row.With(Standalone(row), cluster.Id))
+        : row.Witness is null ? WriteAsync(instance, row, row.Forced(cluster.Id, wonBy: null))
         : Task.FromResult(StepResult.Refused)));
 
     /// <summary>Makes a replaced primary the secondary, if its row still has <paramref name="version"/>.</summary>
@@ -73,11 +54,14 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
             return false;
         }
 
-        var isPrepared = current.Witness is null && wanted.Witness is not null
-            ? await operation.RunAsync((instance, row) => TakeWitnessAsync(instance, row, wanted))
-            : !WitnessRules.NeedsRelease(current, wanted) || world.Fault == PlantedFault.RpoOffSkipsWitness
-                || await operation.RunAsync((instance, row) => ReleaseAsync(instance, row, operation.Id, removes: wanted.Witness is null));
-        return isPrepared && await AnnounceAsync(operation, wanted);
+        var prepared = new WitnessChange(cluster.Id, wanted, IgnoresWitness: false, operation.Id);
+        var isRefused = (current.Witness is null && wanted.Witness is not null && !IsConnected())
+            || (prepared.UnlistedSecondary(cluster.Row.Role) is not null
+                && cluster.Logs[PairedCluster.Metadata].Sync.Phase == SyncPhase.Unlisted);
+        var skipsWitness = (world.Fault == PlantedFault.RpoOffSkipsWitness && current.Witness is not null)
+            || (world.Fault == PlantedFault.ReplacedPrimaryIsReconfigured && cluster.Row.Role is PairRole.Replaced);
+        return !isRefused && (skipsWitness || await operation.RunAsync([.. prepared.UpdateStages.Select(Taking)]))
+            && await AnnounceAsync(operation, wanted);
     });
 
     public void SwitchOver() => Start("switchover", async operation =>
@@ -88,13 +72,24 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
         }
 
         var deadline = world.Scheduler.Now + DrainTicks;
-        if (await operation.RunAsync((instance, row) => PauseAsync(instance, row, cluster.Peer.Id), DrainAsync, HandOverAsync))
+        var wanted = PlannedSwitchover.Turned(cluster.Row.Configuration, cluster.Peer.Id);
+        var change = new WitnessChange(cluster.Id, wanted, IgnoresWitness: false, operation.Id);
+        var stages = world.Fault == PlantedFault.SwitchoverNamesNoSuccessor ? [] : change.UpdateStages;
+        if (await operation.RunAsync([PauseAsync, DrainAsync, .. stages.Select(Taking)]))
         {
-            return await AnnounceAsync(operation, PlannedSwitchover.Turned(cluster.Row.Configuration, cluster.Peer.Id));
+            return await AnnounceAsync(operation, wanted);
         }
 
-        await operation.RunAsync((instance, row) => PauseAsync(instance, row, successor: null));
+        await operation.RunAsync(ResumeAsync);
         return false;
+
+        Task<StepResult> PauseAsync(ControlPlaneInstance instance, ConfigurationRow row) => row.Role.Handover is null
+            ? WriteAsync(instance, row, row.After(new PairEvent.WritesPaused(cluster.Peer.Id, operation.Id)))
+            : Task.FromResult(StepResult.Done);
+
+        Task<StepResult> ResumeAsync(ControlPlaneInstance instance, ConfigurationRow row) => row.Role.Handover is null
+            ? Task.FromResult(StepResult.Done)
+            : WriteAsync(instance, row, row.After(new PairEvent.WritesResumed(operation.Id)));
 
         Task<StepResult> DrainAsync(ControlPlaneInstance instance, ConfigurationRow row) => Task.FromResult(
             cluster.HaveAllHeard(row.Version) && cluster.IsConfirmed(cluster.Logs) ? StepResult.Done
@@ -105,36 +100,16 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
     private static async Task<StepResult> WriteAsync(ControlPlaneInstance instance, ConfigurationRow row, ConfigurationRow next) =>
         await instance.WriteRowAsync(row, next) ? StepResult.Done : StepResult.Retry;
 
-    private static Task<StepResult> PauseAsync(ControlPlaneInstance instance, ConfigurationRow row, string? successor) =>
-        row.Mirror.HandingOverTo == successor
-            ? Task.FromResult(StepResult.Done)
-            : WriteAsync(instance, row, row.With(row.Mirror with { HandingOverTo = successor }));
-
-    private ConfigurationChange Standalone(ConfigurationRow row) =>
-        row.Change with { Configuration = new([row.Configuration.Find(cluster.Id)]) };
-
     private bool MayChange(ConfigurationRow row) => row is { IsPrimary: true, Standing.Superseded: null }
         && (row.Witness is not { HasLost: true } || world.Fault == PlantedFault.ReplacedPrimaryIsReconfigured);
 
     private bool IsConnected() => cluster.Leaders[PairedCluster.Metadata]?.FetchedAt > world.Scheduler.Now - (5 * WitnessWorld.Second);
 
-    private async Task<StepResult> TakeWitnessAsync(ControlPlaneInstance instance, ConfigurationRow first, ReplicateConfiguration wanted) =>
-        IsConnected() && await instance.SnapshotAsync(first) is ({ IsPrimary: true, Witness: null } row, var blob)
-        && await instance.WriteBlobAsync(
-            blob, blob.Record?.TakenBy(cluster.Id, row.Version) ?? new(WitnessConfiguration.PairOf(wanted), 1, cluster.Id, row.Version))
-            ? StepResult.Done
-            : StepResult.Refused;
-
-    private async Task<StepResult> ReleaseAsync(ControlPlaneInstance instance, ConfigurationRow row, string operationId, bool removes)
+    /// <summary>Makes the reads and writes that a stage of the product asks for.</summary>
+    private OperationStep Taking(WitnessStage stage) => async (instance, row) =>
     {
-        var isAlone = row.Witness?.Phase == WitnessPhase.Alone || cluster.Logs[PairedCluster.Metadata].Sync.Phase == SyncPhase.Unlisted;
-        if (!MayChange(row) || (removes && isAlone))
-        {
-            return StepResult.Refused;
-        }
-
-        var mirror = row.Mirror;
-        if (row.Witness!.MayBeListed)
+        var step = stage(row.Standing, null);
+        if (step is WitnessStep.Read read)
         {
             if (await instance.SnapshotAsync(row) is not var (again, blob))
             {
@@ -146,27 +121,27 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
                 return StepResult.Retry;
             }
 
-            if (WitnessRules.OwnedBy(blob.Record!, cluster.Id, row.Version) is not { } owned
-                || (!blob.Record!.IsFencedAt(row.Version) && !await instance.WriteBlobAsync(blob, owned.Unlisted(row.Version))))
+            step = stage(row.Standing, new WitnessReading(blob.Record ?? new(read.Witness.Pair, 0, cluster.Id, 0)));
+            if (step is WitnessStep.Write(var record, var then))
             {
-                return StepResult.Refused;
-            }
+                if (!ReferenceEquals(record, blob.Record) && !await instance.WriteBlobAsync(blob, record))
+                {
+                    return StepResult.Refused;
+                }
 
-            mirror = mirror.InPhase(WitnessPhase.Unlisted);
+                step = then is null ? null : new WitnessStep.Apply(then);
+            }
         }
 
-        var isShared = mirror.Witness!.IsShared && (!removes || world.Fault == PlantedFault.RemovedWitnessStaysShared);
-        var held = mirror.Witness with { HeldBy = operationId, IsShared = isShared };
-        return await WriteAsync(instance, row, row.With(mirror with { Witness = held }));
-    }
-
-    private async Task<StepResult> HandOverAsync(ControlPlaneInstance instance, ConfigurationRow first) =>
-        first.Witness is null || world.Fault == PlantedFault.SwitchoverNamesNoSuccessor
-        || (await instance.SnapshotAsync(first) is ({ Mirror.HandingOverTo: { } successor } row, { Record: { } record } blob)
-            && WitnessRules.OwnedBy(record, cluster.Id, row.Version) is { } owned
-            && await instance.WriteBlobAsync(blob, owned.HandedOver(successor, row.Version)))
-            ? StepResult.Done
-            : StepResult.Refused;
+        return step switch
+        {
+            WitnessStep.Reject => StepResult.Refused,
+            WitnessStep.Apply(PairEvent.WitnessReleased released) when world.Fault == PlantedFault.RemovedWitnessStaysShared =>
+                await WriteAsync(instance, row, row.After(released with { KeepsWitness = true })),
+            WitnessStep.Apply(var happened) => await WriteAsync(instance, row, row.After(happened)),
+            _ => StepResult.Done,
+        };
+    };
 
     /// <summary>Appends the configuration to the log, and then writes the row. The secondary's row may have it first.</summary>
     private Task<bool> AnnounceAsync(Operation operation, ReplicateConfiguration wanted)
@@ -176,7 +151,7 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
             (_, row) =>
             {
                 var log = cluster.Logs[PairedCluster.Plain];
-                if (log.Epoch.Primary == cluster.Id && log.Epoch.Since == row.Mirror.PrimarySince)
+                if (log.Epoch.Primary == cluster.Id && log.Epoch.Since == row.Role.Basis.PrimarySince)
                 {
                     change = new((log.Epoch.Number << 32) + log.Lsn, wanted);
                     cluster.Logs[PairedCluster.Plain] = new LogRecord(log, world.Scheduler.Now, log.Epoch) { Change = change };
@@ -186,10 +161,13 @@ internal sealed class WitnessOperations(WitnessWorld world, PairedCluster cluste
             },
             (instance, row) => row.Change.Id >= change!.Id ? Task.FromResult(StepResult.Done) : WriteAsync(instance, row, Next(row)));
 
-        ConfigurationRow Next(ConfigurationRow row) =>
-            row.With(change!, cluster.Id) is var next && world.Fault == PlantedFault.NewWitnessIsSharedAtOnce && next.Witness is not null
-                ? next.With(next.Mirror with { Witness = next.Witness with { IsShared = true } })
-                : next;
+        ConfigurationRow Next(ConfigurationRow row) => (row.With(change!, cluster.Id), world.Fault) switch
+        {
+            ({ Witness: { } witness } next, PlantedFault.NewWitnessIsSharedAtOnce) =>
+                next.Forged(witness with { IsShared = true }, next.Role.MaxLagMs),
+            (var next, PlantedFault.ReplacedPrimaryIsReconfigured) when wanted.Witness is null => next.Forged(null, next.Role.MaxLagMs),
+            var (next, _) => next,
+        };
     }
 
     private void Start(string name, Func<Operation, Task<bool>> runAsync)

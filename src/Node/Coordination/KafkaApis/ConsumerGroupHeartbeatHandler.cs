@@ -19,7 +19,7 @@ internal sealed partial class ConsumerGroupHeartbeatHandler(
 
     // Members stay alive while writes are paused for a switchover, in case it is called off.
     public ValueTask<ApiError?> CheckRoleAsync(Coordinator coordinator, ConsumerGroupHeartbeatRequest request, CancellationToken ct) =>
-        new(role.Mirror is { HandingOverTo: not null } ? null : coordinator.Store.CheckRole());
+        new(role.Mirror is { Handover: not null } ? null : coordinator.Store.CheckRole());
 
     public async Task<object> HandleAsync(
         Coordinator coordinator, ConsumerGroupHeartbeatRequest request, RequestContext context, CancellationToken ct)

@@ -11,7 +11,7 @@ internal sealed class HeartbeatHandler(MirrorRole role) : IKafkaHandler<Heartbea
 {
     // Members stay alive while writes are paused for a switchover, in case it is called off.
     public ValueTask<ApiError?> CheckRoleAsync(Coordinator coordinator, HeartbeatRequest request, CancellationToken ct) =>
-        new(role.Mirror is { HandingOverTo: not null } ? null : coordinator.Store.CheckRole());
+        new(role.Mirror is { Handover: not null } ? null : coordinator.Store.CheckRole());
 
     public async Task<object> HandleAsync(Coordinator coordinator, HeartbeatRequest request, RequestContext context, CancellationToken ct)
     {

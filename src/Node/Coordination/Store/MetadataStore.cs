@@ -151,7 +151,7 @@ internal sealed class MetadataStore
     public Task<(long ProducerId, Task Durable)> QueueProducerIdAsync() =>
         _log.AppendProducerIdAsync(hasPeers: () => _role.Standing is { Replicates: true });
 
-    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, MirrorStanding? awaitedBy)
+    private async Task<MetadataAppend> AppendAsync(MetadataWrite write, PairRole? awaitedBy)
     {
         var encoded = write.Commands is { } known ? new EncodedCommands(known, write.Producer, write.IsRepeatable) : null;
         MetadataAppend append;
@@ -201,7 +201,7 @@ internal sealed class MetadataStore
         return _role.CheckCommands(commands, head);
     }
 
-    private Task WaitForSecondariesAsync(long lsn, MirrorStanding? mirror) =>
+    private Task WaitForSecondariesAsync(long lsn, PairRole? mirror) =>
         mirror is null ? Task.CompletedTask : _log.Mirror.Secondaries.ConfirmAsync(lsn, mirror);
 
     private async Task WaitForQuorumAsync(long lsn, CancellationToken ct)

@@ -32,6 +32,7 @@ internal static class MirrorEndpoints
         routes.MapPost("/mirror/cluster-history", ClusterHistoryAsync).Takes(Caller.Control);
         routes.MapGet("/mirror/route", RouteAsync).Takes(Caller.Replication).TakesQuery("look");
         routes.MapGet("/mirror/role", (MirrorRole role) => Json(role.View())).Takes(Caller.Replication);
+        routes.MapPost("/mirror/role", ToldRoleAsync).Takes(Caller.Replication);
         routes.MapGet("/mirror/status", StatusAsync).Takes(Caller.Replication).TakesQuery("version", "partitions");
         routes.MapGet("/mirror/node", NodeStatusAsync).Takes(Caller.Control).TakesQuery("version");
         routes.MapPost("/mirror/barrier", BarrierAsync).Takes(Caller.Control);
@@ -70,6 +71,7 @@ internal static class MirrorEndpoints
     private static async Task<IResult> MetadataAsync(HttpContext context, MirrorMetadataHandler metadata, Drain drain)
     {
         var request = await JsonBody.ReadAsync<MirrorMetadataRequest>(context.Request);
+        CheckEpoch(request.HighestEpoch);
         CheckWait(request.WaitMs);
         return await drain.AnswerAsync(context, async ct => Json(await metadata.FetchAsync(request, ct)));
     }
@@ -127,6 +129,22 @@ internal static class MirrorEndpoints
     private static async Task<IResult> HealthAsync(HttpContext context, LagWatch lag) =>
         Json(await lag.HealthAsync(context.RequestAborted));
 
+    private static async Task<IResult> ToldRoleAsync(HttpContext context, MirrorRole role, PromotionWatch watch)
+    {
+        var view = await JsonBody.ReadAsync<MirrorRoleView>(context.Request);
+        CheckEpoch(view.Epoch);
+        watch.Told(view);
+        return Json(role.View());
+    }
+
+    private static void CheckEpoch(long epoch)
+    {
+        if (epoch is < 0 or > MirrorState.MaxEpoch)
+        {
+            throw new ApiException(ApiErrorCode.InvalidArgument, $"the epoch is {epoch}: give 0 to {MirrorState.MaxEpoch}");
+        }
+    }
+
     private static async Task<IResult> RoleAsync(HttpContext context, MirrorRole role) =>
         Json(await role.CheckedViewAsync(context.RequestAborted));
 
@@ -136,7 +154,7 @@ internal static class MirrorEndpoints
     private static async Task<IResult> WantTopicAsync(HttpContext context, MirrorRole role, PeerClusters peers, MetadataCopy copy)
     {
         var (request, ct) = (await JsonBody.ReadAsync<WantedTopicRequest>(context.Request), context.RequestAborted);
-        var primary = role.Mirror?.Peer(role.Mirror.Source) ?? throw MirrorAccess.NotSecondary.ToException();
+        var primary = (role.Mirror as PairRole.Secondary)?.Source ?? throw MirrorAccess.NotSecondary.ToException();
         try
         {
             var leader = await peers.MetadataLeaderAsync(primary, ct);

@@ -22,7 +22,7 @@ internal sealed class CompareHandler(ChannelTable channels, MirrorRole role, Mir
 
         var metadata = role.Metadata;
         var response = fetches.Compare(request);
-        if (role.Mirror is { Source: null } && (role.IsCopy || !metadata.IsRecovered()))
+        if (role.Mirror is not (null or PairRole.Secondary) && (role.IsCopy || !metadata.IsRecovered()))
         {
             // The promotion may still void records that both logs have now.
             return new MirrorCompareResponse(new long?[response.CommonLsns.Count]);

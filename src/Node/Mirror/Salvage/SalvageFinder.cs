@@ -28,8 +28,12 @@ internal sealed class SalvageFinder(
     public async Task<NodeSalvage> FindAsync(CancellationToken ct)
     {
         var (standing, metadata) = (await role.HeardAsync(version: 0, ct), copy.State);
-        var other = standing.Mirror?.ReplacedBy(standing.Superseded) ?? standing.Mirror?.Peer(standing.Mirror.Source)
-            ?? standing.Mirror?.Peers.ElementAtOrDefault(0);
+        var other = standing.Role switch
+        {
+            PairRole.Replaced replaced => replaced.Successor,
+            PairRole.Secondary secondary => secondary.Source,
+            _ => standing.Role?.Peers.ElementAtOrDefault(0),
+        };
         var partitions = channels.Partitions().Select(led => Describe(led, metadata, standing)).OfType<Candidate>().ToList();
         var compared = await CompareAsync(other, [.. partitions.Where(p => p.MayHaveTail)], ct);
         using var timeout = new CancellationTokenSource(CountWait, time);
@@ -49,7 +53,8 @@ internal sealed class SalvageFinder(
             return new Candidate(led, retired.Name, retired.KafkaName, origin, number, IsRetired: true, MayHaveTail: true);
         }
 
-        var mayHaveTail = led.Salvage.AwaitsGap || (standing.Mirror?.Source is { } primary && !led.Mirror.Copy.Follows(primary));
+        var mayHaveTail = led.Salvage.AwaitsGap
+            || (standing.Role is PairRole.Secondary { Source.ClusterId: var primary } && !led.Mirror.Copy.Follows(primary));
         return role.PlaceOf(led.Name) is { Topic: { } topic } place
             ? new Candidate(
                 led,
@@ -146,7 +151,7 @@ internal sealed class SalvageFinder(
 
     /// <summary>On a promoted cluster the cut may still void a tail. A copy that was filled before has none.</summary>
     private bool IsTailUnknown(Partition led) => role.PlaceOf(led.Name) is { Topic: not null } place && (place.State is { IsCopy: true }
-        ? role.Mirror?.Source is null
+        ? role.Mirror is not PairRole.Secondary
         : led.Salvage.AwaitsGap || (led.Mirror.DurableEnd.Epoch < place.Epoch && !copy.State.IsRecovered()));
 
     /// <summary>A cluster before version 0.4.0 gives no outcomes. Its transactions then count as lost, so that none is missed.</summary>

@@ -1,0 +1,8 @@
+namespace Baton.Core.Mirror;
+
+/// <summary>Another cluster of the configuration.</summary>
+/// <param name="ClusterId">Its id.</param>
+/// <param name="Uri">Its control plane.</param>
+/// <param name="Token">Its replication secret.</param>
+/// <param name="Kafka">Its Kafka listener.</param>
+public sealed record MirrorPeer(string ClusterId, string Uri, string? Token, string? Kafka);

@@ -1,0 +1,196 @@
+using System.Collections.Concurrent;
+using Baton.Core.Mirror;
+using Baton.Core.Replication;
+using Baton.Core.Witness;
+
+namespace Baton.Core.Tests.PairExploration;
+
+/// <summary>An update that a command sends to one control plane, and the requests that follow when it has succeeded.</summary>
+internal sealed record Request(string To, Setup Wanted, bool IgnoresWitness = false, bool Discards = false, Request? Next = null);
+
+/// <summary>
+/// The operator's commands, each with every flag that bears on a role. A promotion does not wait for the primary to be gone, as with
+/// <c>--force</c>, and an attach sends the present secrets, as with <c>--rotate-tokens</c>.
+/// </summary>
+internal sealed class Commands(Rules rules)
+{
+    private const string Override = " --ignore-witness";
+
+    private static readonly ConcurrentDictionary<(Setup, Setup, string), bool> IsValid = new();
+
+    public static Operation Promotion(Side side, bool ignoresWitness) => new(Alone(side), IsForced: true, ignoresWitness)
+    {
+        PairNote = side.Setup.HasWitness && !ignoresWitness ? side.Setup with { Owner = side.Id } : null,
+    };
+
+    /// <summary>The commands that cluster <paramref name="id"/> accepts.</summary>
+    public IEnumerable<Step> At(World world, string id)
+    {
+        var side = world[id];
+        var commands = side.Running is not null ? [] : Promotions(world, side).Concat(Updates(world with { Pending = null }, side));
+        return from command in commands
+               where command.Next is not null
+               select new Step($"baton {command.Name} --cluster {id}", command.Next, IsCommand: true);
+    }
+
+    /// <summary>The next request of the last command, once the one before has ended.</summary>
+    public IEnumerable<Step> Continuations(World world)
+    {
+        if (world is { Pending: { } request, A.Running: null, B.Running: null })
+        {
+            yield return new($"the command goes on at {request.To}", Send(world, request) ?? world with { Pending = null });
+        }
+    }
+
+    private static Setup Alone(Side side) => side.Id == "a"
+        ? new Setup("a", IsPair: false) { TokenA = side.Setup.TokenA }
+        : new Setup("b", IsPair: false) { TokenB = side.Setup.TokenB };
+
+    private static IEnumerable<(string Name, World? Next)> Promotions(World world, Side side)
+    {
+        foreach (var ignores in Flags(side))
+        {
+            // The check of a primary that may be replaced reads the witness, or fails to.
+            var isReplaced = new WitnessReading[] { new(world.Witness), new(null) }
+                .Any(reading => WitnessChange.IsReplaced(side.Id, side.Row, ignores, reading) == true);
+            if (side.Role is PairRole.Secondary || isReplaced)
+            {
+                var next = world.With(side with { Running = Promotion(side, ignores) });
+                next = next with { IsOverridden = world.IsOverridden || ignores, Pending = null };
+                yield return ($"promote{(ignores ? Override : "")}", next);
+            }
+        }
+    }
+
+    private static bool[] Flags(Side side) => side.Role.Witness is null ? [false] : [false, true];
+
+    private IEnumerable<(string Name, World? Next)> Updates(World world, Side side)
+    {
+        var (id, other, setup) = (side.Id, World.Other(side.Id), side.Setup);
+        if (side.Role is PairRole.Secondary)
+        {
+            yield break;
+        }
+
+        yield return ($"attach {other}", Attach(world, side, discards: false));
+        yield return ($"attach {other} --discard", Attach(world, side, discards: true));
+        foreach (var ignores in Flags(side))
+        {
+            var flag = ignores ? Override : "";
+            yield return ($"detach{flag}", Send(world, new(id, Alone(side), ignores)));
+            if (!setup.Feeds(id))
+            {
+                continue;
+            }
+
+            if (side.Row.Superseded is null)
+            {
+                var turned = setup with { Owner = other, HasWitness = setup.HasWitness && !ignores };
+                yield return ($"switchover {other}{flag}", Send(world, new(id, turned, ignores)));
+                yield return ($"detach --read-only{flag}", Send(world, new(id, Alone(side) with { ReadOnly = true }, ignores)));
+            }
+
+            var (rpo, witness) = (setup with { HasRpoZero = !setup.HasRpoZero }, setup with { HasWitness = !setup.HasWitness });
+            yield return ($"rpo {(setup.HasRpoZero ? "off" : "0")}{flag}", Send(world, new(id, rpo, ignores)));
+            yield return ($"witness {(setup.HasWitness ? "remove" : "set")}{flag}", Send(world, new(id, witness, ignores)));
+        }
+    }
+
+    /// <summary>The requests of <c>baton attach</c>: to the future secondary, and then to its source.</summary>
+    private World? Attach(World world, Side source, bool discards)
+    {
+        var target = world[World.Other(source.Id)];
+        var isSuperseded = source.Row.Superseded is not null;
+        if (!discards && (isSuperseded || (target.Role is PairRole.Promoted && source.Setup.Feeds(source.Id))))
+        {
+            return null;
+        }
+
+        var wanted = new Setup(source.Id, IsPair: true)
+        {
+            HasRpoZero = source.Setup.Feeds(source.Id) && source.Setup.HasRpoZero,
+            HasWitness = source.Setup.Feeds(source.Id) && source.Setup.HasWitness && !isSuperseded,
+            TokenA = world.A.Secret,
+            TokenB = world.B.Secret,
+        };
+        var request = new Request(source.Id, wanted);
+
+        // An attach in the middle of an automatic failback ends the witness.
+        world = world with { IsOverridden = world.IsOverridden || (source.Role.Witness is not null && !wanted.HasWitness) };
+        if (discards || target.Role is not PairRole.Secondary)
+        {
+            request = new Request(target.Id, wanted, Discards: discards, Next: request);
+        }
+
+        if (discards && isSuperseded)
+        {
+            return Send(world, new Request(source.Id, Alone(source), IgnoresWitness: true, Next: request));
+        }
+
+        // The command first tries its last request as a dry run.
+        return target.Running is null && (discards || Admits(world, new Request(source.Id, wanted))) ? Send(world, request) : null;
+    }
+
+    /// <summary>As <c>PUT /api/replicate-configuration</c>. Null if it is rejected, or changes nothing.</summary>
+    private World? Send(World world, Request request)
+    {
+        if (!Admits(world, request))
+        {
+            return null;
+        }
+
+        var side = world[request.To];
+        var ignores = request.IgnoresWitness && side.Role.Witness is not null;
+        if (request.Discards && side.Role is PairRole.Secondary or { Basis.DiscardVersion: 0 })
+        {
+            side = rules.Apply(side, new PairEvent.DiscardAllowed());
+        }
+
+        // A secondary only waits for its primary's configuration.
+        var starts = side.Role is not PairRole.Secondary && !IsInForce(side, request.Wanted);
+        var next = world.With(starts ? side with { Running = new Operation(request.Wanted, IsForced: false, ignores) } : side) with
+        {
+            Pending = request.Next,
+            IsOverridden = world.IsOverridden || ignores || request.Discards || !request.Wanted.IsPair,
+        };
+        return starts || request.Next is not null ? next : null;
+    }
+
+    private static bool IsInForce(Side side, Setup wanted) => wanted with { ReadOnly = false } == side.Setup with { ReadOnly = false };
+
+    private static bool Admits(World world, Request request)
+    {
+        var (side, other, wanted) = (world[request.To], world[World.Other(request.To)], request.Wanted);
+        if (side.Role is PairRole.Secondary || IsInForce(side, wanted))
+        {
+            return true;
+        }
+
+        var change = new WitnessChange(side.Id, wanted.Configuration, request.IgnoresWitness, OperationId: null);
+        var setsWitness = wanted is { HasWitness: true } && wanted.Feeds(side.Id) && side.Role.Witness is null;
+        return IsValid.GetOrAdd((side.Setup, wanted, side.Id), Validate)
+            && ReplicateAdmission.CheckConfiguration(wanted.Configuration, side.Id, side.Row.Superseded) is null
+            && (!setsWitness || (Links.Mirrors(other, side) && other.IsLossless))
+            && (change.UnlistedSecondary(side.Role) is null || side.State?.Sync?.Phase != SyncPhase.Unlisted)
+            && (request.Discards || PassesAttachRules(side, other, wanted));
+    }
+
+    private static bool Validate((Setup Current, Setup Wanted, string Id) update)
+    {
+        var (wanted, meta) = (update.Wanted.Configuration, new ReplicateConfigurationMeta(update.Current.Configuration, 1, false, null));
+        var current = ReplicateTokens.Rotated(meta, wanted).Configuration;
+        return ReplicateConfigurationValidator.Validate(wanted, current, update.Id, [$"{update.Id}-ch0"]) is null;
+    }
+
+    private static bool PassesAttachRules(Side side, Side other, Setup wanted)
+    {
+        if (wanted.Follows(side.Id))
+        {
+            var isSwitchover = side.Row.Superseded is null && side.Setup.Feeds(side.Id);
+            return isSwitchover || AttachRules.Check(Links.HistoryOf(side), Links.HistoryOf(other), TopicFilter.All) is null;
+        }
+
+        return !wanted.IsPair || side.Role.Peer(other.Id) is not null
+            || AttachRules.Check(Links.HistoryOf(other), Links.HistoryOf(side) with { SupersededBy = null }, TopicFilter.All) is null;
+    }
+}
