@@ -88,8 +88,12 @@ public static class PairTransitions
             return primary;
         }
 
-        // The update was accepted before the cluster learnt of its successor, and does not undo that.
-        var kept = still.Witness is { HasLost: true } lost && witness?.HasLost != true ? primary with { PairWitness = lost } : primary;
+        // The update was accepted before the cluster learnt of its successor. It must not end the wait of a write that is in flight.
+        var kept = primary with
+        {
+            LagLimitMs = role.MaxLagMs,
+            PairWitness = role.Witness is { } present ? present with { HeldBy = null, PromotionId = null } : null,
+        };
         return new Replaced(kept, terms.Peers.First(p => p.ClusterId == still.Successor.ClusterId), still.Notice);
 
         bool Keeps(MirrorPeer peer) => terms.Peers.Any(p => p.ClusterId == peer.ClusterId);

@@ -82,14 +82,14 @@ public readonly partial record struct RoleSnapshot
     public MirrorState? StateAsSecondary()
     {
         var state = Metadata.Mirror;
-        if (Standing is not { Role: PairRole.Secondary secondary } standing || state is not { IsCopy: true }
+        if (Standing is not { Role: PairRole.Secondary secondary } standing || state is null
             || ViewsUnder(standing).FirstOrDefault(v => v.ClusterId == secondary.Source.ClusterId) is not { } primary
             || !primary.Disowns(ClusterId, state.Epoch))
         {
             return state;
         }
 
-        return state.Knowing(primary.Epoch) with { Sync = state.Sync is null ? null : SyncState.Off };
+        return state.Knowing(primary.Epoch) with { Sync = state is { IsCopy: true, Sync: not null } ? SyncState.Off : state.Sync };
     }
 
     /// <summary>The clusters that this one has replaced, and that still say that they accept writes.</summary>

@@ -64,6 +64,12 @@ public sealed record WitnessChange(string ClusterId, ReplicateConfiguration Want
     public WitnessStep? Release(ReplicateStanding row, WitnessReading? reading)
     {
         ArgumentNullException.ThrowIfNull(row);
+        if (row.Role is Replaced { Witness: not null, Successor.ClusterId: var successor }
+            && CdcTaskRules.HasEdge(Wanted, ClusterId, successor))
+        {
+            return PromotedInstead(successor);
+        }
+
         if (row.Role is not ((Primary or HandingOver) and { Witness: { } witness } role) || !NeedsRelease(role, Wanted)
             || (OperationId is not null && witness.HeldBy == OperationId && !witness.MayBeListed))
         {

@@ -114,7 +114,7 @@ internal sealed class MetadataMirror(
         if (role.StateAsSecondary(own) is { } disowned && disowned != own.Mirror)
         {
             await coordinator.Mirrored.WriteAsync([new SetMirrorState(disowned)], standing.Version);
-            log.LogWarning("Cluster {Primary} accepts writes without this secondary, which no longer promotes itself", disowned.Source);
+            log.LogInformation("The primary accepts writes that this secondary does not get, in epoch {Epoch}", disowned.HighestEpoch);
         }
 
         using var following = CancellationTokenSource.CreateLinkedTokenSource(run.Token);

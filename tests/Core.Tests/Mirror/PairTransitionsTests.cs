@@ -74,6 +74,16 @@ public sealed class PairTransitionsTests
         Assert.IsType<PairRole.Replaced>(After("made source, diverged").After(Of(Unwitnessed, "c1")).Role);
     }
 
+    [Theory]
+    [InlineData("made source, superseded")]
+    [InlineData("made source, diverged")]
+    public void Writes_in_flight_at_a_replaced_primary_keep_waiting_although_such_an_update_ends_RPO_0(string history)
+    {
+        var role = After(history).After(Of(Unwitnessed with { MaxLagMs = null }, "c1")).Role!;
+
+        Assert.Equal((0, Address), (role.MaxLagMs, role.Witness?.Uri));
+    }
+
     [Fact]
     public void A_secondary_that_a_replaced_primary_makes_the_source_is_promoted()
     {

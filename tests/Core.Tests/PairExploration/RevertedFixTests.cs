@@ -53,7 +53,7 @@ public sealed class RevertedFixTests(ITestOutputHelper output)
     [InlineData("an override forgets the witness that it could not write", Protected, Checks.Lossless)]
     [InlineData("only a former primary can find a promotion", Attached, Outcomes.EndAsOne)]
     [InlineData("a primary does not know its secondary's highest epoch", Reattached, Checks.LaterWins)]
-    [InlineData("an update that was accepted earlier ends a supersession", Protected, Checks.OneWriter)]
+    [InlineData("an update that was accepted earlier ends a supersession", Protected, Checks.LaterWins)]
     [InlineData("a failback counts as a switchover", Protected, Checks.OffsetsOnce)]
     public void It_finds_a_bug_that_is_put_back(string bug, string start, string property)
     {

@@ -27,8 +27,6 @@ public sealed class WitnessStandingTests
     [InlineData(Joining, 0L)]
     [InlineData(Protected, 0L)]
     [InlineData(Alone, null)]
-    [InlineData(Replaced, 0L)]
-    [InlineData(Diverged, 0L)]
     public void Writes_wait_in_every_phase_but_alone_and_another_delay_keeps_the_phase(WitnessPhase phase, long? maxLagMs)
     {
         var standing = Primary(phase);

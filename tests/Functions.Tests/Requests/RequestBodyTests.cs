@@ -166,6 +166,7 @@ public sealed partial class RequestBodyTests
         ["MoveChannelRequest.to"] = "refused: a node is asked for",
         ["RebalanceRequest.dryRun"] = "it is carried out",
         ["DrillRequest.outageMs"] = "ten seconds",
+        ["SupersessionReport.epoch"] = "the node is older than 0.6.0, and a take-back assumes one promotion",
         ["WitnessReport.isRoutine"] = "it is urgent",
         ["DrillRequest.dryRun"] = "it is carried out",
         ["DrillReport.newLeader"] = "no other node took over",

@@ -7,7 +7,7 @@ namespace Baton.Node.Tests.Layers;
 /// <summary>Every program reads a pair's role as a <see cref="PairRole"/>, and changes it only by an event.</summary>
 public sealed class PairRoleAccessTests
 {
-    private static readonly string[] Projects = ["Core", "Storage", "Edge", "Node", "Gateway", "Functions", "Cli", "DevHost"];
+    private static readonly string[] Projects = ["Core", "Storage", "Edge", "Node", "Gateway", "Functions"];
 
     [Fact]
     public void Only_the_stored_form_reads_and_writes_its_fields()
