@@ -49,7 +49,6 @@ public static class ReplicateAdmission
     {
         ArgumentNullException.ThrowIfNull(superseded);
         return ApiError.ReplicateViolation(
-            $"Cluster {superseded.By} was promoted in place of this one: write there. This cluster refuses writes until an operator "
-            + $"attaches it to {superseded.By} again, or sends it a configuration without {superseded.By}.");
+            $"Cluster {superseded.By} was promoted in place of this one: write there. `baton status` says how to restore the pair.");
     }
 }
