@@ -106,10 +106,11 @@ internal sealed record ClusterSight(
     /// <summary>How many copies of a channel could lead it now.</summary>
     public static int Ready(ChannelView channel) => channel.Replicas.Count(r => r.State == ReplicaProgress.InSync);
 
-    // A control plane of an earlier version lacks the route, and cannot have topics in its configuration.
+    // A promoted cluster has no topics in its configuration, and still reports on its former primary and the witness.
     private static async Task<MirrorStatus?> MirrorAsync(ClusterApi cluster, ReplicateConfigurationView view, CancellationToken ct)
     {
-        if (view.Configuration?.Topics is not { } topics)
+        var topics = view.Configuration?.Topics;
+        if (topics is null && view is not { Role: ClusterRole.Standalone, Configuration: not null })
         {
             return null;
         }
@@ -118,6 +119,11 @@ internal sealed record ClusterSight(
         {
             // A secondary that lists its partitions does not ask the primary what it has not sent.
             return await cluster.GetAsync<MirrorStatus>(view.Role == ClusterRole.Primary ? "api/mirror?partitions=true" : "api/mirror", ct);
+        }
+        catch (Exception e) when (topics is null && ClusterApi.IsUnknownRoute(e))
+        {
+            // A control plane of an earlier version lacks the route, and has never mirrored topics.
+            return null;
         }
         catch (CannotLookException e)
         {
