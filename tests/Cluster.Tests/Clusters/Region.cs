@@ -21,6 +21,8 @@ internal sealed class Region
     public const string ClientSecret = "the-client-secret-of-both-test-clusters";
 
     private readonly TestCluster _cluster;
+    private int _rotations;
+    private string? _alternateReplicationSecret;
 
     public Region(TestCluster cluster, string id)
     {
@@ -71,7 +73,7 @@ internal sealed class Region
     /// <summary>The test's HTTP client of this region.</summary>
     public RegionClient Client => field ??= new RegionClient(_cluster, this);
 
-    public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}";
+    public string ReplicationSecret => $"the-replication-secret-of-test-cluster-{Id}-{_rotations}";
 
     public async Task StartAsync()
     {
@@ -99,6 +101,31 @@ internal sealed class Region
         }
     }
 
+    /// <summary>Kills every process. They stay down until the result is called.</summary>
+    public Action LoseUntilReleased() => Servers.Select(server => server.KillUntilReleased()).Aggregate((all, next) => all + next);
+
+    /// <summary>Gives a new replication secret to the operator's secrets file, and to the processes that start from now on.</summary>
+    public void RenewReplicationSecret()
+    {
+        _rotations++;
+        _cluster.Operator.SaveSecrets(this);
+    }
+
+    /// <summary>Renews the replication secret, and restarts the programs that hold it.</summary>
+    /// <param name="replaceToken">Runs while both values are accepted. Without it, the old value is rejected at once.</param>
+    public async Task RotateReplicationSecretAsync(Func<Task>? replaceToken = null)
+    {
+        var old = ReplicationSecret;
+        RenewReplicationSecret();
+        if (replaceToken is not null)
+        {
+            await RestartWithAlternateAsync(old);
+            await replaceToken();
+        }
+
+        await RestartWithAlternateAsync(null);
+    }
+
     /// <summary>Freezes every process.</summary>
     public void Pause(TimeSpan duration)
     {
@@ -116,11 +143,20 @@ internal sealed class Region
 
     public override string ToString() => Id;
 
+    private async Task RestartWithAlternateAsync(string? replicationSecret)
+    {
+        _alternateReplicationSecret = replicationSecret;
+        foreach (var server in Nodes.Prepend(ControlPlane))
+        {
+            await server.RestartAsync();
+        }
+    }
+
     private Server NewNode(string host, string? id = null)
     {
         var disk = new ModelReplicaDisk();
-        var settings = NodeSettings(host, id ?? host);
-        return new Server(_cluster, this, host, server => NodeApplication.Build(settings, builder => Configure(server, builder)));
+        return new Server(
+            _cluster, this, host, server => NodeApplication.Build(NodeSettings(host, id ?? host), builder => Configure(server, builder)));
 
         void Configure(Server server, WebApplicationBuilder builder)
         {
@@ -175,6 +211,7 @@ internal sealed class Region
         $"Cluster:Id={Id}",
         $"Cluster:Secret=the-secret-of-the-nodes-of-test-cluster-{Id}",
         $"Cluster:ReplicationSecret={ReplicationSecret}",
+        .. _alternateReplicationSecret is { } alternate ? [$"Cluster:AlternateReplicationSecret={alternate}"] : Array.Empty<string>(),
     ];
 
     private string[] Arguments(string[] own) =>

@@ -72,6 +72,14 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         Exit(downtime);
     }
 
+    /// <summary>SIGKILL. The next process starts when the result has been called, and every other downtime is over.</summary>
+    public Action KillUntilReleased()
+    {
+        cluster.Log.Write(host, "(killed)");
+        BeginOutage();
+        return EndOutage;
+    }
+
     /// <summary>SIGSTOP, and SIGCONT after <paramref name="duration"/>.</summary>
     public void Pause(TimeSpan duration) => Process.Pause(duration);
 
@@ -166,15 +174,22 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
 
     private void Exit(TimeSpan downtime)
     {
+        BeginOutage();
+        cluster.Clock.Schedule(downtime, EndOutage);
+    }
+
+    private void BeginOutage()
+    {
         Process.Kill();
         _outages++;
-        cluster.Clock.Schedule(downtime, () =>
+    }
+
+    private void EndOutage()
+    {
+        if (--_outages == 0)
         {
-            if (--_outages == 0)
-            {
-                Start();
-            }
-        });
+            Start();
+        }
     }
 
     /// <summary>What ASP.NET Core takes from the machine: ports, signals and the date of a response.</summary>

@@ -88,6 +88,8 @@ internal sealed class TestCluster
 
     public TimeSpan Now => Clock.Elapsed;
 
+    public StorageService WitnessAccount => _accounts[^1];
+
     /// <summary>For <c>baton witness set</c>.</summary>
     public string WitnessUrl => $"{_accounts[^1].BlobEndpoint}batonw/witness/pair?sv=2024-08-04&sig=test";
 
