@@ -26,11 +26,12 @@ internal sealed class Ledger(TestCluster cluster)
     private readonly Dictionary<(Partition, long Offset), Fact> _byOffset = [];
     private readonly Dictionary<Partition, List<Fact>> _facts = [];
     private readonly Dictionary<Partition, Fact> _highestAck = [];
-    private readonly HashSet<Region> _lost = [];
+    private readonly Dictionary<Region, TimeSpan> _lostSince = [];
+    private readonly HashSet<Region> _stalePrimaries = [];
     private TimeSpan _securedUntil;
 
     /// <summary>A cluster was replaced by a promotion with loss, since the last audit.</summary>
-    public bool HasLoss => _lost.Count > 0;
+    public bool HasLoss => _lostSince.Count > 0;
 
     /// <summary>The cluster that acknowledged last.</summary>
     public Region Acknowledging { get; private set; } = cluster.A;
@@ -73,8 +74,15 @@ internal sealed class Ledger(TestCluster cluster)
         }
     }
 
-    /// <summary>What <paramref name="region"/> has said since the last audit may be lost.</summary>
-    public void Excuse(Region region) => _lost.Add(region);
+    /// <summary>What a region has said since the last audit, and not before <paramref name="since"/>, may be lost.</summary>
+    public void ExcuseLoss(Region region, TimeSpan since = default) => _lostSince.TryAdd(region, since);
+
+    /// <summary>A primary is replaced while it may be running. Until it hears of that, it acknowledges below its successor.</summary>
+    public void ExcuseStalePrimary(Region region)
+    {
+        _lostSince[region] = TimeSpan.Zero;
+        _stalePrimaries.Add(region);
+    }
 
     /// <summary>Compares a partition's whole log with what clients were told before <paramref name="until"/>.</summary>
     public void Audit(Polled log, TimeSpan until)
@@ -109,7 +117,8 @@ internal sealed class Ledger(TestCluster cluster)
     public void Secure(TimeSpan until)
     {
         _securedUntil = until;
-        _lost.Clear();
+        _lostSince.Clear();
+        _stalePrimaries.Clear();
         _highestAck.Clear();
     }
 
@@ -129,7 +138,7 @@ internal sealed class Ledger(TestCluster cluster)
         }
 
         var fact = Record(known, new Fact(sent.Message with { Offset = delivery.Offset }, "acknowledged", delivery.By, cluster.Now));
-        if (delivery.Offset >= 0 && delivery.Offset <= earlier?.Message.Offset && !IsExcused(fact) && !IsExcused(earlier))
+        if (delivery.Offset >= 0 && delivery.Offset <= earlier?.Message.Offset && !_stalePrimaries.Contains(fact.By))
         {
             throw new ViolationException(Promise.OnePrimary, $"{known}: {fact}, was sent after {earlier}");
         }
@@ -140,7 +149,7 @@ internal sealed class Ledger(TestCluster cluster)
         }
     }
 
-    private bool IsExcused(Fact fact) => fact.At >= _securedUntil && _lost.Contains(fact.By);
+    private bool IsExcused(Fact fact) => fact.At >= _securedUntil && _lostSince.TryGetValue(fact.By, out var since) && fact.At >= since;
 
     private bool IsCleanedUp(Message message, Polled log) => log.Partition.Topic switch
     {

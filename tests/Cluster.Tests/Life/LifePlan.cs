@@ -66,6 +66,18 @@ internal enum EventKind
     Switchover,
     Detach,
     Reattach,
+
+    // These are procedures of the operator. Each begins with a healthy pair, meets no other fault, and is audited at once.
+
+    /// <summary>One cluster and the witness are lost, and the other cluster is promoted with the override.</summary>
+    OverrideWitness,
+
+    /// <summary>The primary is lost, and then its successor. The former primary takes its place back.</summary>
+    TakeBack,
+    RotateSecret,
+
+    /// <summary>One cluster is lost, and returns with a token that the other rejects.</summary>
+    RotateSecretWithoutPeer,
 }
 
 /// <summary>One event.</summary>
@@ -89,16 +101,24 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     /// <summary>How many events are drawn. A <see cref="EventKind.Settle"/> follows them.</summary>
     public const int Length = 18;
 
+    /// <summary>How many procedures end a life that has them.</summary>
+    private const int ProcedureCount = 3;
+
+    public static EventKind[] Procedures { get; } = [.. Enum.GetValues<EventKind>().Where(kind => kind > EventKind.Reattach)];
+
     public static EventKind[] RegionFaults { get; } = [EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion];
 
     /// <summary>
     /// Draws the events, and has them happen twice. Each life has only a few kinds of events, so that those meet each other often.
+    /// Every other life of a pair ends with procedures.
     /// </summary>
     public static LifePlan Draw(int seed)
     {
         var random = new Random(seed);
         var shape = (Shape)(seed % 4);
-        var possible = Enum.GetValues<EventKind>().Where(kind => shape != Shape.OneRegion || kind < EventKind.CutRegionsApart).ToList();
+        var possible = Enum.GetValues<EventKind>().Except(Procedures)
+            .Where(kind => shape != Shape.OneRegion || kind < EventKind.CutRegionsApart)
+            .ToList();
         var routine = random.GetItems(possible.FindAll(IsRoutine).ToArray(), 5);
         List<EventKind> disturbances = [EventKind.Settle, .. random.GetItems(possible.Where(kind => kind > EventKind.Replay).ToArray(), 4)];
         if (shape != Shape.OneRegion)
@@ -112,7 +132,8 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
             .ToList();
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
-        return new(seed, shape, settings, [.. events.Concat(events).Select((drawn, number) => drawn with { Number = number })]);
+        var ending = shape != Shape.OneRegion && seed / 4 % 2 == 1 ? DrawProcedures(random, shape, routine) : [];
+        return new(seed, shape, settings, [.. events.Concat(events).Concat(ending).Select((drawn, n) => drawn with { Number = n })]);
     }
 
     public LifePlan Only(IEnumerable<int> numbers) => this with { Events = [.. Events.IntersectBy(numbers, e => e.Number)] };
@@ -120,6 +141,14 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
     public override string ToString() => $"seed {Seed}, {string.Join(", ", [$"{Shape}", .. Settings])}:\n{string.Join('\n', Events)}";
 
     private static bool IsRoutine(EventKind kind) => kind is > EventKind.Settle and <= EventKind.Replay;
+
+    // Each follows a switchover or a routine event.
+    private static List<LifeEvent> DrawProcedures(Random random, Shape shape, EventKind[] routine) =>
+    [
+        .. random.GetItems(Array.FindAll(Procedures, kind => shape == Shape.Witness || kind != EventKind.OverrideWitness), ProcedureCount)
+            .SelectMany(kind => new[] { random.Next(2) == 0 ? EventKind.Switchover : routine[random.Next(routine.Length)], kind })
+            .Select(kind => DrawEvent(random, kind) with { AtSecondary = random.Next(2) == 0, Wait = TimeSpan.Zero }),
+    ];
 
     private static LifeEvent DrawEvent(Random random, EventKind kind)
     {

@@ -74,10 +74,15 @@ internal sealed class LifeRun
         foreach (var next in events)
         {
             _cluster.Log.Write(EventMark, $"{next}");
-            await (next.Kind == EventKind.Settle ? SettleAsync() : StartAsync(next));
+            await (next.Kind switch
+            {
+                EventKind.Settle => SettleAsync(),
+                _ when LifePlan.Procedures.Contains(next.Kind) => RunProcedureAsync(next),
+                _ => StartAsync(next),
+            });
         }
 
-        if (events is not [.., { Kind: EventKind.Settle }])
+        if (events is not [.., { Kind: EventKind.Settle or > EventKind.Reattach }])
         {
             await SettleAsync();
         }
@@ -119,6 +124,25 @@ internal sealed class LifeRun
         };
         start();
         await _cluster.AdvanceAsync(next.Wait);
+    }
+
+    // An override is safe only while the other cluster is down, so no fault may keep the two apart when that one returns.
+    private async Task RunProcedureAsync(LifeEvent procedure)
+    {
+        await _cluster.UntilAsync("faults end", () => _cluster.Now > _faultsUntil);
+        await WithinDeadlineAsync(RunAsync());
+        await SettleAsync();
+
+        async Task RunAsync()
+        {
+            _waitingFor = "the commands of the operator, and a rolling restart";
+            await Task.WhenAll(_operator, _deployer);
+            var primary = await UntilHealthyAsync();
+            _applications.Rush(TimeSpan.FromSeconds(1));
+            await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
+            _waitingFor = $"the procedure {procedure.Kind}";
+            await _pair!.RunProcedureAsync(procedure, primary);
+        }
     }
 
     private void Break(Region region, LifeEvent fault)

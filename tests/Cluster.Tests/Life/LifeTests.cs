@@ -77,6 +77,29 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, (Shape)shape, [], [idle, cut, idle with { Number = 2 }, loss]));
     }
 
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task An_override_and_a_rotated_secret_keep_every_promise() =>
+        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness, EventKind.RotateSecretWithoutPeer));
+
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_take_back_keeps_every_promise() =>
+        AssertKeptAsync(Procedures(Shape.Asynchronous, atSecondary: false, EventKind.TakeBack));
+
+    [LongTheory]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    [InlineData(2, true)]
+    [InlineData(3, false)]
+    [InlineData(3, true)]
+    public Task Every_procedure_after_a_switchover_keeps_every_promise(int shape, bool atSecondary) =>
+        AssertKeptAsync(Procedures((Shape)shape, atSecondary, [EventKind.Switchover, .. LifePlan.Procedures]));
+
+    private static LifePlan Procedures(Shape shape, bool atSecondary, params EventKind[] kinds) => new(
+        FirstSeed, shape, [], [.. kinds.Select((kind, n) => new LifeEvent(n, kind, atSecondary, n, TimeSpan.FromSeconds(5), default))]);
+
     private static async Task AssertKeptAsync(LifePlan plan)
     {
         if (await FailedLife.OfAsync(plan) is { } failed)

@@ -5,15 +5,18 @@ using Baton.Core.Replication;
 namespace Baton.Cluster.Tests.Life;
 
 /// <summary>The person who runs a pair by the runbook. Any command may fail, so each step begins with what the clusters say.</summary>
-internal sealed class PairOperator(TestCluster cluster, Shape shape, Ledger ledger)
+internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Ledger ledger)
 {
     private static readonly TimeSpan Hesitation = TimeSpan.FromSeconds(3);
 
     /// <summary>A primary that returns before the promotion has begun would be replaced while it is in use.</summary>
     private static readonly TimeSpan PromotionTime = TimeSpan.FromSeconds(10);
 
-    /// <summary>With a witness, a pair needs an operator only at first and after a detach.</summary>
+    /// <summary>With a witness, a pair needs an operator only at first, and after a detach or an override.</summary>
     private bool _isManual = true;
+
+    /// <summary>A secret was rotated while the other cluster was down.</summary>
+    private bool _hasStaleToken;
 
     private Operator Baton => cluster.Operator;
 
@@ -34,7 +37,7 @@ internal sealed class PairOperator(TestCluster cluster, Shape shape, Ledger ledg
         {
             if (shape == Shape.Asynchronous)
             {
-                ledger.Excuse(lost);
+                ledger.ExcuseStalePrimary(lost);
             }
 
             await Baton.RunAsync($"{command} --yes");
@@ -67,6 +70,12 @@ internal sealed class PairOperator(TestCluster cluster, Shape shape, Ledger ledg
         }
 
         var peer = cluster.PeerOf(primary);
+        if (_hasStaleToken)
+        {
+            _hasStaleToken = !(await Baton.RunAsync(RotateTokens(primary))).Succeeded;
+            return null;
+        }
+
         var isAttached = view.Role == ClusterRole.Primary && other is { Role: ClusterRole.Secondary, ReadOnlyCopyOf: null };
         var next = !isAttached ? $"attach {peer}"
             : shape != Shape.Asynchronous && view.Configuration!.MaxLagMs != 0 ? "rpo 0"
