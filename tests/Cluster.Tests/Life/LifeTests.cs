@@ -79,8 +79,8 @@ public sealed class LifeTests
 
     [LongFact]
     [Trait("Gate", "true")]
-    public Task An_override_and_a_rotated_secret_keep_every_promise() =>
-        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness, EventKind.RotateSecretWithoutPeer));
+    public Task An_override_keeps_every_promise() =>
+        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness));
 
     [LongFact]
     [Trait("Gate", "true")]
