@@ -45,6 +45,13 @@ public static class CdcTaskRules
             }
         }
 
+        // A task whose direction has ended must still tell its target so, and needs its present token for that.
+        changed.AddRange(
+            from row in present
+            where row.State == CdcTaskState.Running && !wanted.ContainsKey((row.Channel, row.TargetCluster))
+            let target = change.After.Find(row.TargetCluster)
+            where target is not null && !string.Equals(row.Token, target.Token ?? "", StringComparison.Ordinal)
+            select row with { Token = target.Token ?? "" });
         return [.. changed, .. present.Where(t => t.State == CdcTaskState.Superseded && !wanted.ContainsKey((t.Channel, t.TargetCluster))).Select(t => t with { State = CdcTaskState.Ended })];
     }
 
