@@ -23,7 +23,8 @@ internal static class PromotionProblems
         if (peers.RejectsToken(peer))
         {
             yield return $"Cluster {former} rejects its token, so {id} cannot check whether it accepts writes too. "
-                + $"Run `baton attach {former} --cluster {id} --rotate-tokens`.";
+                + $"Run `baton attach {former} --cluster {id} --rotate-tokens`. If {former} does not know of the promotion, "
+                + $"first run `baton detach {id} --gone --cluster {former}`, and add --discard.";
         }
 
         if (promoted.OverriddenWitness is { } witness)

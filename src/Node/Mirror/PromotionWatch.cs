@@ -81,11 +81,11 @@ internal sealed class PromotionWatch(
 
     private async Task CheckAsync(ReplicateStanding standing, CancellationToken stopping)
     {
-        // Writes that wait for a secondary need no check: a promoted one confirms nothing.
-        var needsCheck = standing.Role is { Candidates.Count: > 0, MaxLagMs: null } and not PairRole.Replaced { Notice: not null };
-        TimeSpan? expiresAt = needsCheck ? time.GetElapsedTime(0) + ValidFor : null;
+        // Writes that wait for a secondary need no further check: a promoted one confirms nothing.
+        var mayBeReplaced = standing.Role is { Candidates.Count: > 0 } and not PairRole.Replaced { Notice: not null };
+        TimeSpan? expiresAt = mayBeReplaced && standing.Role!.MaxLagMs is null ? time.GetElapsedTime(0) + ValidFor : null;
         var asking = Task.WhenAll(PeersToAsk(standing.Role).Select(peer => AskAsync(peer, standing, stopping)));
-        var hasLostWitness = needsCheck && !role.IsChecked && await HasLostWitnessAsync(standing, stopping);
+        var hasLostWitness = mayBeReplaced && !role.IsChecked && await HasLostWitnessAsync(standing, stopping);
         List<MirrorRoleView> views = [.. (await asking).OfType<MirrorRoleView>()];
 
         // Writes then wait until the control plane has noted the loss.
@@ -106,7 +106,7 @@ internal sealed class PromotionWatch(
     private bool IsUnserved(MirrorPeer primary) => channels.Find(MetadataChannel.Name)?.Mirror.Copy is { } copy
         && !(copy.Follows(primary.ClusterId) && time.GetElapsedTime(copy.HeardAt) < ServedWithin);
 
-    // The other cluster may have been promoted by the override, and be unreachable from here.
+    // The other cluster may have been promoted, and be unreachable from here. A take-back would keep what is appended meanwhile.
     private async Task<bool> HasLostWitnessAsync(ReplicateStanding standing, CancellationToken stopping)
     {
         try

@@ -7,7 +7,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Functions.Broadcasts;
-using Baton.Functions.ReplicateConfiguration;
 using Microsoft.AspNetCore.Http;
 using static Baton.Cluster.Tests.Broadcasts.RegionBroadcasts;
 

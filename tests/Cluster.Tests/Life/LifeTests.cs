@@ -79,13 +79,13 @@ public sealed class LifeTests
 
     [LongFact]
     [Trait("Gate", "true")]
-    public Task An_override_keeps_every_promise() =>
-        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness));
+    public Task An_override_and_a_rotated_secret_keep_every_promise() =>
+        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness, EventKind.RotateSecretWithoutPeer));
 
     [LongFact]
     [Trait("Gate", "true")]
     public Task A_take_back_keeps_every_promise() =>
-        AssertKeptAsync(Procedures(Shape.Asynchronous, atSecondary: false, EventKind.TakeBack));
+        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.TakeBack));
 
     [LongTheory]
     [InlineData(1, false)]

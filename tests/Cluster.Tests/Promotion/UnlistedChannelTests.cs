@@ -1,10 +1,8 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Configurations;
 using Baton.Cluster.Tests.Interception;
-using Baton.Cluster.Tests.Nodes;
 using Baton.Core.Api;
 using Baton.Core.Replication;
-using Baton.Functions.ReplicateConfiguration;
 
 namespace Baton.Cluster.Tests.Promotion;
 

@@ -62,7 +62,7 @@ public sealed class SecondaryWitnessTests
             };
 
             pair.A.KillForNow();
-            await b.UntilStoredAsync("is promoted", stored => stored.Meta.ForceUpdated);
+            await b.UntilStoredAsync("is promoted", stored => stored.Role?.Promotion is not null);
 
             Assert.Equal((WitnessPhase.Alone, 0), (await PhaseAsync(b), (await pair.RecordAsync()).InSync.Count));
         });
