@@ -57,9 +57,23 @@ internal sealed class CdcReportReceive(
         }
 
         var task = CdcTaskRules.Report(stored.Task, report);
+
+        // The failback came before the report, as when the task had no valid token. No later configuration may come to end it.
+        var isOvertaken = task.State == CdcTaskState.Superseded && task.Version <= configuration.Meta.Version
+            && ReplicateRoles.SourceOf(configuration.Meta.Configuration, cluster.Id) == target;
+        if (isOvertaken)
+        {
+            task = task with { State = CdcTaskState.Ended };
+        }
+
         if (!ReferenceEquals(task, stored.Task))
         {
             await tasks.ReplaceAsync(stored, task, cancellationToken);
+        }
+
+        if (isOvertaken)
+        {
+            await configurations.RaiseVersionAsync(configuration, cancellationToken);
         }
 
         if (task.State != stored.Task.State)

@@ -87,6 +87,11 @@ public sealed class LifeTests
     public Task A_take_back_keeps_every_promise() =>
         AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.TakeBack));
 
+    [LongFact]
+    [Trait("Gate", "true")]
+    public Task A_secret_that_is_rotated_after_a_promotion_keeps_every_promise() =>
+        AssertKeptAsync(Procedures(Shape.Asynchronous, atSecondary: false, EventKind.RotateSecretWithoutPeer));
+
     [LongTheory]
     [InlineData(1, false)]
     [InlineData(1, true)]
