@@ -140,8 +140,10 @@ internal sealed class Links(Rules rules)
             return side.Setup.Feeds(id) ? world.With(side) : world;
         }
 
-        // A cluster that has yet to begin its own epoch cannot compare.
-        if (Checks.HasBegun(other) && view.Primary == other.Id && (side.Role is PairRole.Secondary || Checks.HasBegun(side)))
+        // A cluster cannot compare before its own epoch begins, and a primary notes the epoch only of a cluster that opposes it.
+        var listens = side.Role is PairRole.Secondary
+            || (Checks.HasBegun(side) && side.Role.Candidate(other.Id) is not null && view.Opposes(id, side.Role.Promotion?.From));
+        if (listens && Checks.HasBegun(other) && view.Primary == other.Id)
         {
             world = world.With(other with { UnheardEpochs = 0, Override = BlindOverride.None });
         }
