@@ -3,19 +3,17 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.OffsetResets;
-using Baton.Testing;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;
 
 namespace Baton.Cli.Tests;
 
 /// <summary>What a real cluster answers is what <c>docs/openapi.yaml</c> says.</summary>
-[Trait("Gate", "true")]
 [Collection(TwoClustersGroup.Name)]
 public sealed class ApiAnswerTests(TwoClusters clusters)
 {
     private const string Topic = "documented", Group = "readers";
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Every_read_some_orders_and_refusals_are_answered_as_the_document_says()
     {
         var channel = clusters.A.Channels[0];

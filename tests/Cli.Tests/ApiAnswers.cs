@@ -4,7 +4,6 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Json.Schema;
 
 namespace Baton.Cli.Tests;

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 
 namespace Baton.Cli.Tests;
 
@@ -13,8 +12,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
 
     private Operator Operator => clusters.Operator;
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_doctor_finds_every_node_and_every_key_in_order()
     {
         var run = await Operator.RunAsync("doctor", "--cluster", "b");
@@ -26,8 +24,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
         Assert.Equal(3, run.Lines.Count(l => l.EndsWith(": handled a probe", StringComparison.Ordinal)));
     }
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_doctor_names_a_message_that_nobody_could_act_on_until_it_is_forgotten()
     {
         await clusters.A.Client.ReportFailedAsync("nobody", new NodeFailedRequest("seen by a test"), CancellationToken.None);
@@ -46,7 +43,7 @@ public sealed class ClusterCommandTests(TwoClusters clusters)
         Assert.DoesNotContain("nobody", forget.Output, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_secondary_whose_primary_lives_is_promoted_by_force_alone_and_the_one_that_is_left_is_kept()
     {
         var attach = await Operator.RunAsync("attach", "b", "--yes");

@@ -1,7 +1,6 @@
 extern alias cli;
 
 using System.Diagnostics;
-using Baton.Testing;
 using cli::Baton.Cli.Operations;
 using Microsoft.AspNetCore.Http;
 
@@ -112,7 +111,7 @@ public sealed class CommandLineTests : IDisposable
         Assert.Contains(error, terminal.Error, StringComparison.Ordinal);
     }
 
-    [UnixFact]
+    [Fact, Needs(Tool.Unix)]
     public async Task Ctrl_C_leaves_an_operation_running_and_says_how_to_follow_it()
     {
         await using var proxy = await TlsServer.StartAsync();

@@ -4,15 +4,12 @@ using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.DevHost.Clusters;
-using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Xunit.Abstractions;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;
 
 namespace Baton.Cli.Tests;
 
 /// <summary>All of cluster a is killed, and an operator follows <c>docs/operate/runbook.md</c> word for word.</summary>
-[Trait("Gate", "true")]
 [Collection(nameof(RunbookTests))]
 [CollectionDefinition(nameof(RunbookTests), DisableParallelization = true)]
 public sealed class RunbookTests(ITestOutputHelper output) : IAsyncLifetime
@@ -29,7 +26,7 @@ public sealed class RunbookTests(ITestOutputHelper output) : IAsyncLifetime
 
     public Task DisposeAsync() => _clusters.DisposeAsync();
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Its_ten_steps_print_what_the_page_shows_and_leave_both_clusters_at_work()
     {
         var commands = RunbookCommand.Read(await DocsPage.ReadAsync("operate/runbook.md"));

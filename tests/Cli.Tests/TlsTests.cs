@@ -3,7 +3,6 @@ extern alias cli;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using cli::Baton.Cli.Promotion;
 using Microsoft.AspNetCore.Http;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 
 namespace Baton.Cli.Tests;
 

@@ -5,7 +5,6 @@ using Baton.Core.Wal;
 using Baton.Kafka.Records;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Cli.Tests;
@@ -179,7 +178,7 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         Assert.Equal((2, string.Empty), (run.ExitCode, run.Error));
     }
 
-    [UnixFact("/dev/full")]
+    [Fact, Needs(Tool.FullDevice)]
     public async Task An_output_that_cannot_be_written_is_told_in_a_sentence()
     {
         await WrittenLog.CreateAsync(_account, "orders", inSealed: 1, inOpen: 1);
@@ -275,7 +274,7 @@ public sealed class WalCommandTests(ModelAccounts storage) : IClassFixture<Model
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_storage_account_that_is_not_there_cannot_be_looked_at_and_its_key_is_not_shown()
     {
         var key = _account.Split(';').Single(p => p.StartsWith("AccountKey", StringComparison.Ordinal));

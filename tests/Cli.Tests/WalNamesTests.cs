@@ -7,7 +7,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using PrivateFile = cli::Baton.Cli.Clusters.PrivateFile;
 
 namespace Baton.Cli.Tests;

@@ -18,6 +18,7 @@ internal static class Program
 
     public static async Task<int> Main(string[] args)
     {
+        VirtualClock.LimitThreadPool(1);
         switch (args)
         {
             case ["run", var first, var count, .. var step]:

@@ -9,10 +9,7 @@ const string Usage = "Usage: run FIRST COUNT [real|witness] | trace FIRST [COUNT
 using var self = Process.GetCurrentProcess();
 self.PriorityClass = ProcessPriorityClass.BelowNormal;
 
-if (!ThreadPool.SetMinThreads(1, 1) || !ThreadPool.SetMaxThreads(1, 1))
-{
-    throw new InvalidOperationException("The simulation needs a thread pool with one thread.");
-}
+VirtualClock.LimitThreadPool(1);
 
 if (Environment.GetEnvironmentVariable("ExitWhenStdinCloses") is not null)
 {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Baton.Simulation.Tests.Witness;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Simulation.Tests;
@@ -29,27 +28,24 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
     [GeneratedRegex(@"^seed (?<seed>\d+) failed", RegexOptions.Multiline, matchTimeoutMilliseconds: 10_000)]
     private static partial Regex FailedSeed { get; }
 
-    private static int Seeds => Setting("BATON_SEEDS") ?? Sampled.Count(200, all: 20_000);
+    private static int SeedCount => Setting("BATON_SEEDS") ?? Sampled.Count(200, all: 20_000);
 
     [Fact]
-    public Task No_seed_breaks_an_invariant() => RunSeedsAsync(Seeds);
+    public Task No_seed_breaks_an_invariant() => RunSeedsAsync(SeedCount);
 
     [Fact]
-    public Task No_seed_with_a_witness_breaks_an_invariant_whichever_links_are_cut() => RunSeedsAsync(Seeds, "witness");
+    public Task No_seed_with_a_witness_breaks_an_invariant_whichever_links_are_cut() => RunSeedsAsync(SeedCount, "witness");
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task Two_thousand_seeds_break_no_invariant_and_have_every_kind_of_event() =>
         AssertEvents(ExpectedEvents.Split(','), await RunSeedsAsync(2_000));
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task Two_thousand_seeds_with_a_witness_break_no_invariant_and_have_every_kind_of_event_and_cut() => AssertEvents(
         [.. ExpectedWitnessEvents.Split(','), .. Enumerable.Range(0, WitnessWorld.LinkSubsets).Select(subset => $"links {subset}")],
         await RunSeedsAsync(2_000, "witness"));
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task Each_planted_fault_breaks_the_invariant_that_guards_against_it()
     {
         var shares = Plant.All.Index().GroupBy(p => p.Index % Environment.ProcessorCount, p => p.Item.Fault.ToString());
@@ -85,7 +81,7 @@ public sealed partial class SimulationTests(ITestOutputHelper output)
 
     private async Task<string> RunSeedsAsync(int count, params string[] scenario)
     {
-        var first = Setting("BATON_SEED") ?? 0;
+        var first = Seeds.First;
         var shares = Enumerable.Range(first, count).Chunk((count + Environment.ProcessorCount - 1) / Environment.ProcessorCount);
 
         var text = string.Concat(await Task.WhenAll(shares.Select(seeds => RunAsync(["run", seeds[0], seeds.Length, .. scenario]))));

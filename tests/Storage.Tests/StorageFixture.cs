@@ -2,7 +2,6 @@ using Azure.Data.Tables;
 using Azure.Storage.Blobs;
 using Baton.DevHost.Azurite;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests;
 

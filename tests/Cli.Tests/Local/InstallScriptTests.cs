@@ -1,5 +1,3 @@
-using Baton.Node.Tests.Status;
-
 namespace Baton.Cli.Tests.Local;
 
 /// <summary>Which source <c>install.sh</c> builds. Its <c>dotnet</c> here only says what it was given to pack.</summary>

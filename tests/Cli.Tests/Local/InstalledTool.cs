@@ -1,6 +1,5 @@
 using System.Reflection;
 using Baton.DevHost.Processes;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Cli.Tests.Local;
 

@@ -1,7 +1,4 @@
 using Baton.DevHost.Clusters;
-using Baton.DevHost.Tests.EndToEnd;
-using Baton.Node.Tests.Status;
-using Baton.Testing;
 
 namespace Baton.Cli.Tests.Local;
 
@@ -10,7 +7,7 @@ public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<Instal
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_cluster_starts_although_the_first_start_was_killed_half_way_and_the_commands_that_it_names_show_it()
     {
         var folder = tool.NewFolder();
@@ -25,7 +22,7 @@ public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<Instal
         await new Newcomer(folder, tool.SearchPath).SeesAClusterAsync();
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_demonstration_ends_with_every_observation_as_expected()
     {
         var output = await new Newcomer(tool.NewFolder(), tool.SearchPath).DoAsync("baton", "local", "demo", "--messages", "20");
@@ -51,7 +48,7 @@ public sealed class LocalCommandTests(InstalledTool tool) : IClassFixture<Instal
             ["baton local", "--data", "--gateway-port", "demo", "chaos"], o => Assert.Contains(o, output, StringComparison.Ordinal));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_script_installs_the_last_commit_of_a_git_URL()
     {
         var home = tool.NewFolder();

@@ -1,6 +1,5 @@
 using System.Reflection;
 using Baton.DevHost.Processes;
-using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.Cli.Tests.Local;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Xunit.Abstractions;
 using Clusters = Baton.DevHost.Chaos.TwoClusters;
 
@@ -18,7 +17,7 @@ public sealed class RealPairTests(ITestOutputHelper output) : IAsyncLifetime
 
     public Task DisposeAsync() => _clusters.DisposeAsync();
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_drill_reads_at_the_secondary_also_without_its_primary_and_fails_without_its_gateway()
     {
         await RunAsync("drill --region --kafka-tls -c a", 1, "a has no secondary");

@@ -6,7 +6,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Node.Tests.Access;
 
 namespace Baton.Cluster.Tests.Access;
 

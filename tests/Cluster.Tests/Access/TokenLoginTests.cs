@@ -12,7 +12,6 @@ using Baton.Gateway.Access;
 using Baton.Gateway.Settings;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;

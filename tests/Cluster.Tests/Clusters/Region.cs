@@ -8,7 +8,6 @@ using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 

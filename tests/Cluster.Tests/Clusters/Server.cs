@@ -123,13 +123,7 @@ internal sealed class Server(TestCluster cluster, Region region, string host, Fu
         var machine = new Machine(cluster.Network, process, (http, next) => InterceptAsync(http, call => Links.TrackAsync(call, next)));
         services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(machine);
         services.AddSingleton<IHostLifetime>(machine).AddSingleton<IStartupFilter>(machine);
-
-        // These run on the real clock. With an infinite timeout, Kestrel closes every idle connection at its next tick.
-        services.PostConfigure<KestrelServerOptions>(kestrel =>
-        {
-            kestrel.Limits.KeepAliveTimeout = kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromDays(1);
-            kestrel.Limits.MinRequestBodyDataRate = kestrel.Limits.MinResponseDataRate = null;
-        });
+        services.PostConfigure<KestrelServerOptions>(TestMachine.DisableTimeouts);
     }
 
     public override string ToString() => host;

@@ -5,7 +5,7 @@ using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Microsoft.Extensions.Logging;
 
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+[assembly: VirtualTime(HasOwnClocks = true)]
 
 namespace Baton.Cluster.Tests.Clusters;
 
@@ -62,7 +62,7 @@ internal sealed class TestCluster
 
     public ClusterPlan Plan { get; }
 
-    public VirtualClock Clock { get; } = new();
+    public VirtualClock Clock { get; } = new(isExact: false);
 
     public Random Random { get; }
 
@@ -96,7 +96,7 @@ internal sealed class TestCluster
     /// <summary>Starts a cluster, waits until every region serves, and runs <paramref name="test"/> in virtual time.</summary>
     public static async Task RunAsync(ClusterPlan plan, Func<TestCluster, Task> test)
     {
-        // An await in xunit's synchronization context would continue on a thread of its own, beside the clock.
+        // A program's main thread would run beside the pool's.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         var cluster = new TestCluster(plan);
         try

@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Core.Replication;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Commands;
 
@@ -17,8 +16,7 @@ public sealed class AttachTests
 
     private TestCluster _cluster = null!;
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("attach b", "all")]
     [InlineData("attach b --include orders.* --include pay? --exclude *-changelog", "orders.*, pay? except *-changelog")]
     [InlineData("attach b --exclude tmp*", "all except tmp*")]
@@ -63,8 +61,7 @@ public sealed class AttachTests
             configuration.Find("a")!.PChannels!.Zip(configuration.Find("b")!.PChannels!, (from, to) => $"{from}>{to}"));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_missing_partition_is_named_with_its_topic_and_nobody_is_told_to_create_a_channel() => RunAsync(async () =>
     {
         await _cluster.Operator.InsistAsync("create b-ch0 -c b");
@@ -75,8 +72,7 @@ public sealed class AttachTests
         Assert.DoesNotContain("baton create", error, StringComparison.Ordinal);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_pair_that_lists_partitions_goes_on_listing_them_until_a_refill_detaches_it_and_mirrors_its_topics() =>
         RunAsync(async () =>
         {
@@ -98,8 +94,7 @@ public sealed class AttachTests
             static string Describe(ReplicateConfiguration c) => $"{c.Edges.Count} edges, topics {c.Topics}, {Listed(c)}";
         });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Attach_with_swapped_names_changes_nothing_before_the_old_primary_knows_of_the_promotion() => RunAsync(async () =>
     {
         await SucceedAsync("attach b");
@@ -111,8 +106,7 @@ public sealed class AttachTests
         await AssertRefusedAsync("attach b", "baton attach a --cluster b");
     });
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("detach b", false)]
     [InlineData("detach b --read-only", true)]
     public Task Detach_warns_of_clients_with_both_addresses_unless_the_secondary_stays_read_only(string command, bool isReadOnly) =>
@@ -141,8 +135,7 @@ public sealed class AttachTests
         }
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Rpo_off_asks_nothing_needs_no_secondary_and_warns_that_the_secondary_has_missed_it() => RunAsync(async () =>
     {
         await SucceedAsync("attach b");

@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using Baton.Cli.Tests;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
@@ -69,7 +68,7 @@ public sealed class ConnectionTests
         Assert.Empty(followed.Requests);
     });
 
-    [UnixFact]
+    [Fact, Needs(Tool.Unix)]
     [UnsupportedOSPlatform("windows")]
     public Task Secrets_that_others_may_read_are_not_used_and_the_profiles_are_the_owners_alone() =>
         TestCluster.RunAsync(Plan, async cluster =>

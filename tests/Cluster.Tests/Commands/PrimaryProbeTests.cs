@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Commands;
@@ -24,8 +23,7 @@ public sealed class PrimaryProbeTests
         AssertGone(run, false);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_primary_whose_host_answers_503_while_it_starts_is_not_gone() => RunAsync(async cluster =>
     {
         var requests = 0;
@@ -36,8 +34,7 @@ public sealed class PrimaryProbeTests
         Assert.InRange(requests, 2, int.MaxValue);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_primary_that_stays_silent_is_gone_after_the_timeout() => RunAsync(async cluster =>
     {
         cluster.A.Pause(ForGood);

@@ -7,7 +7,6 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Cluster;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -38,8 +37,7 @@ public sealed class UserCommandTests
         Assert.Equal((1, ""), (again.ExitCode, again.Printed));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Tokens_are_granted_rights_without_a_user_and_are_not_shown_what_all_users_may_do() => RunAsync(async () =>
     {
         await UsersAsync("grant * --read --topic public");
@@ -73,8 +71,7 @@ public sealed class UserCommandTests
         Assert.Equal((0, 2), (Accepting(second), Accepting(fourth)));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_rotation_does_not_bring_back_a_user_that_was_removed_meanwhile() => RunAsync(async () =>
     {
         await WriteAsync(Ann());
@@ -111,8 +108,7 @@ public sealed class UserCommandTests
         }
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Revoke_says_when_it_has_not_taken_the_right_away() => RunAsync(async () =>
     {
         await WriteAsync(Ann(), new CreateAcls([Reads("ann", "orders"), Reads("*", "*")]));
@@ -177,8 +173,7 @@ public sealed class UserCommandTests
             part => Assert.DoesNotContain(part, list.Output + show.Output + json.Output, StringComparison.Ordinal));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Remove_takes_a_user_with_its_ACLs_and_ACLs_that_have_no_user() => RunAsync(async () =>
     {
         await WriteAsync(Ann(), new CreateAcls([Reads("ann", "a"), Reads("gone", "a"), Reads("*", "a")]));

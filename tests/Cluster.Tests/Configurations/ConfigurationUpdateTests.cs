@@ -2,7 +2,6 @@ using Baton.Cluster.Tests.Broadcasts;
 using Baton.Core.Api;
 using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Configurations;
 

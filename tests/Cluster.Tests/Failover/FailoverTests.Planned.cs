@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Drill;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Failover;
 
@@ -81,8 +80,7 @@ public sealed partial class FailoverTests
         void AssertLogged(string text) => Assert.Contains(log, line => line.Contains(text, StringComparison.Ordinal));
     }
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_drill_keeps_every_promise_and_leaves_the_cluster_as_it_was() => UnderLoadAsync(async (a, leader, _) =>
     {
         await a.Cluster.ExpectEventuallyAsync($"drill {leader} --dry-run");

@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Failover;
 
@@ -116,8 +115,7 @@ public sealed partial class FailoverTests
         await a.UntilReplacedAsync(leader);
     });
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(1, false)]
     [InlineData(1, true)]
     [InlineData(2, true)]
@@ -132,8 +130,7 @@ public sealed partial class FailoverTests
             await a.UntilReplacedAsync(leader);
         });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_control_plane_that_is_away_for_a_minute_moves_nothing_and_then_replaces_who_died() =>
         UnderLoadAsync(async (a, leader, load) =>
         {

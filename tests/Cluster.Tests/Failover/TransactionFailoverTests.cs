@@ -4,12 +4,10 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Failover;
 
 /// <summary>Kafka transactions on three nodes that are killed.</summary>
-[Trait("Gate", "true")]
 public sealed class TransactionFailoverTests
 {
     private static readonly ClusterPlan Plan = new()
@@ -18,7 +16,7 @@ public sealed class TransactionFailoverTests
         Settings = ["Placement:LeaderPolicy=Spread", "Placement:AutoRebalance=false"],
     };
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Each_message_is_copied_once_while_partition_leaders_and_the_coordinator_are_killed() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {
@@ -36,7 +34,7 @@ public sealed class TransactionFailoverTests
             await load.AssertExactAsync();
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_transaction_over_1000_partitions_commits_in_all_after_its_coordinator_was_killed() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

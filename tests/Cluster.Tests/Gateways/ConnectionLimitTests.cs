@@ -5,7 +5,6 @@ using Baton.Cluster.Tests.Runtime;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Cluster.Tests.Gateways;
 

@@ -7,7 +7,6 @@ using Baton.Gateway.Kafka.Connections;
 using Baton.Gateway.Kafka.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Gateways;
@@ -63,8 +62,7 @@ public sealed class RedirectTests
         }
     });
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("true", A, KafkaError.NotLeaderOrFollower)]
     [InlineData("false", B, KafkaError.None)]
     public Task Readers_of_a_lagging_partition_go_to_the_primary_unless_that_is_off(string setting, int leader, KafkaError error) =>
@@ -118,8 +116,7 @@ public sealed class RedirectTests
             await Assert.ThrowsAsync<IOException>(() => client.MetadataAsync("new"));
         });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Held_metadata_names_the_primary_as_of_its_response() => RunAsync([NeverDrops, "Gateway:HoldMs=120000"], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -152,8 +149,7 @@ public sealed class RedirectTests
             Assert.True(await ServesNewClientAsync(cluster, cluster.A));
         });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_primary_that_may_have_been_replaced_drops_its_clients() => RunAsync([DropsSoon], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();
@@ -167,8 +163,7 @@ public sealed class RedirectTests
         Assert.False(await ServesNewClientAsync(cluster, cluster.A));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_secondary_names_no_leader_and_no_coordinator_until_it_has_its_broker_id() => RunAsync([], async cluster =>
     {
         using var client = await cluster.ConnectAsync(cluster.B);
@@ -200,8 +195,7 @@ public sealed class RedirectTests
         Assert.Equal(2, (await plain.MetadataAsync(Topic)).Brokers.Count);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_topic_that_waits_for_a_lost_primary_is_created_here_after_the_promotion() => RunAsync([], async cluster =>
     {
         await cluster.Pair.AttachAndVerifyAsync();

@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Gateway.Routing;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -45,8 +44,7 @@ public sealed class RouteFollowerTests
         Assert.Equal([""], ControlPlanePolls);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_node_that_dies_under_the_poll_keeps_no_route_from_the_gateway() => RunAsync(async () =>
     {
         await _cluster.UntilAsync("a poll waits at each node", () => _atNodes.All(HasNextPoll));
@@ -68,8 +66,7 @@ public sealed class RouteFollowerTests
         Assert.Equal([""], ControlPlanePolls);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task While_no_node_answers_the_control_plane_is_asked_and_nodes_again_as_soon_as_they_do() => RunAsync(async () =>
     {
         _leader.Kill(Outage);
@@ -83,8 +80,7 @@ public sealed class RouteFollowerTests
         Assert.Equal(polls, _atControlPlane.Count);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Where_nodes_are_too_old_to_know_the_route_the_control_plane_is_asked_by_one_long_poll_after_the_other() =>
         RunAsync(async () =>
         {
@@ -115,8 +111,7 @@ public sealed class RouteFollowerTests
         await _cluster.UntilAsync("the newer route is taken", () => Routes.Find("new") is not null);
     });
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(null, "a", "older", -7)]
     [InlineData(null, "b", "failed", 99)]
     [InlineData("b/a-node1", "a", "failed", 99)]
@@ -163,8 +158,7 @@ public sealed class RouteFollowerTests
             poll => Assert.EndsWith("&waitMs=250&look=true", poll.Query, StringComparison.Ordinal));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_read_that_waits_at_a_leader_that_answers_makes_no_node_look() => RunAsync(async () =>
     {
         var attempts = 0;
@@ -176,8 +170,7 @@ public sealed class RouteFollowerTests
         Assert.False(read.IsCompleted);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_channel_that_was_created_just_now_is_found_by_its_first_request_however_late_nodes_hear_of_it() => RunAsync(async () =>
     {
         foreach (var node in _cluster.A.Nodes)

@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Gateway.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Cluster.Tests.Gateways;
@@ -143,8 +142,7 @@ public sealed class SecondaryTests
         Assert.Equal(A, await LeaderAsync(client));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task After_a_promotion_librdkafka_learns_its_transaction_coordinator_only_when_it_may_look_for_its_group_again() =>
         RunAsync(async (cluster, _) =>
         {
@@ -195,8 +193,7 @@ public sealed class SecondaryTests
             Assert.Equal([KafkaError.NotCoordinator], await classic.ErrorsAsync(commit));
         });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_new_topic_is_created_at_the_primary_and_a_deletion_gets_NOT_CONTROLLER() => RunAsync(async (cluster, client) =>
     {
         Assert.Equal([KafkaError.NotController], await client.ErrorsAsync(new DeleteTopicsRequest([new(Topic, Guid.Empty)], [], 0)));
@@ -206,8 +203,7 @@ public sealed class SecondaryTests
         Assert.Equal([A], await primary.LeadersAsync("other"));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Acls_are_described_here_and_a_change_of_acls_or_credentials_gets_NOT_CONTROLLER() => RunAsync(async (cluster, client) =>
     {
         using var primary = await cluster.ConnectAsync(cluster.A);
@@ -247,8 +243,7 @@ public sealed class SecondaryTests
         }
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_superseded_cluster_serves_no_named_user_even_for_a_topic_that_is_not_mirrored() =>
         TestCluster.RunAsync(Pair.Plan, async cluster =>
         {
@@ -265,8 +260,7 @@ public sealed class SecondaryTests
             Assert.Equal((A, KafkaError.None), await ReadAsync(superuser));
         });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_topic_has_the_id_of_its_origin_whatever_its_number_is_here() => TestCluster.RunAsync(Pair.Plan, async cluster =>
     {
         await cluster.Operator.InsistAsync($"topics create {Topic} -c a");

@@ -8,7 +8,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Functions.Operations;
 using Baton.Functions.ReplicateConfiguration;
-using Baton.Testing;
 using Microsoft.DurableTask.Client;
 
 namespace Baton.Cluster.Tests.Interception;
@@ -19,10 +18,7 @@ internal sealed class CrashPoint : IDisposable
     // More than any operation of the tests makes.
     private const int MaxCalls = 400;
 
-    private static readonly int Seed =
-        int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed)
-            ? seed
-            : Random.Shared.Next(1_000);
+    private static readonly int Seed = Seeds.First;
 
     private readonly Region _region;
     private readonly VirtualProcess _process;

@@ -8,7 +8,6 @@ using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Cluster.Tests.Kafka;
 

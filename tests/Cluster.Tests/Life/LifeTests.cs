@@ -1,6 +1,5 @@
 using System.Globalization;
 using Baton.Cluster.Tests.Runtime;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -10,8 +9,7 @@ public sealed class LifeTests
     /// <summary>A test that runs for too long counts as hung. The program's <c>run</c> tries more.</summary>
     private const int MaxShrinkLives = 8;
 
-    private static readonly int FirstSeed =
-        int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : 0;
+    private static readonly int FirstSeed = Seeds.First;
 
     public static TheoryData<int> NightlySeeds { get; } = [.. Enumerable.Range(4, 60)];
 
@@ -21,20 +19,18 @@ public sealed class LifeTests
     public Task The_beginning_of_a_life_keeps_every_promise(int seed) =>
         AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2, 3]));
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     public Task A_life_of_each_shape_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed));
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(NightlySeeds))]
     public Task Many_lives_keep_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed));
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_life_that_loses_messages_fails_and_is_reported_with_the_one_event_that_it_needs()
     {
         // The applications expect their messages to stay. Only the long wait lets this retention take one.
@@ -47,7 +43,7 @@ public sealed class LifeTests
         Assert.Equal([events[1]], (await failed!.ShrinkAsync(MaxShrinkLives)).Plan.Events);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Static_members_that_restart_around_a_failover_keep_their_partitions()
     {
         var restart = new LifeEvent(0, EventKind.RestartStaticMembers, AtSecondary: false, 0, TimeSpan.Zero, Wait: TimeSpan.Zero);
@@ -55,7 +51,7 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, Shape.OneRegion, [], [restart, kill, restart with { Number = 2 }]));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Applications_keep_their_order_while_some_partitions_have_no_leader_and_new_clients_connect()
     {
         var outage = new LifeEvent(0, EventKind.KillNodeAndControlPlane, AtSecondary: false, 1, TimeSpan.FromSeconds(30), TimeSpan.Zero);
@@ -64,7 +60,7 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, Shape.OneRegion, ["Placement:LeaderPolicy=Spread"], events));
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
@@ -77,22 +73,19 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, (Shape)shape, [], [idle, cut, idle with { Number = 2 }, loss]));
     }
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task An_override_and_a_rotated_secret_keep_every_promise() =>
         AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness, EventKind.RotateSecretWithoutPeer));
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_take_back_keeps_every_promise() =>
         AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.TakeBack));
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_secret_that_is_rotated_after_a_promotion_keeps_every_promise() =>
         AssertKeptAsync(Procedures(Shape.Asynchronous, atSecondary: false, EventKind.RotateSecretWithoutPeer));
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1, false)]
     [InlineData(1, true)]
     [InlineData(2, false)]

@@ -3,12 +3,10 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Mirror;
 
 /// <summary>Mirroring together with what else a cluster does: failovers, replicas and retention.</summary>
-[Trait("Gate", "true")]
 public sealed class MirrorFailoverTests
 {
     private static readonly string[] Trimming =
@@ -17,7 +15,7 @@ public sealed class MirrorFailoverTests
     /// <summary>No heartbeat is missed before a frozen node resumes.</summary>
     private static readonly string[] OnlyPings = ["Failover:HeartbeatTimeoutMs=300000", "Failover:PingTimeoutMs=200"];
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Leaders_of_both_clusters_die_under_load_before_and_after_a_promotion_and_replicas_follow_across_the_gap() =>
         Pair.RunAsync(Pair.Plan with { Nodes = 2, Settings = ["Placement:LeaderPolicy=Spread"] }, async pair =>
         {
@@ -40,7 +38,7 @@ public sealed class MirrorFailoverTests
             Assert.Equal("lost lost lost lost", await a.SalvageAsync("t-"));
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_new_secondary_begins_where_retention_has_left_the_log_and_nothing_that_it_lacks_is_deleted() =>
         TestCluster.RunAsync(Pair.Plan with { Settings = Trimming }, async cluster =>
         {
@@ -70,7 +68,7 @@ public sealed class MirrorFailoverTests
             await UntilEqualAsync(pair);
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Pings_replace_a_frozen_leader_of_a_secondary_and_its_successor_serves_what_retention_has_left() =>
         TestCluster.RunAsync(Pair.Plan with { Nodes = 2, Settings = [.. Trimming, .. OnlyPings] }, async cluster =>
         {

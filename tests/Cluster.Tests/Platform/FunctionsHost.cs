@@ -3,7 +3,6 @@ using System.Reflection;
 using Azure.Messaging.ServiceBus;
 using Baton.Cluster.Tests.Runtime;
 using Baton.Functions;
-using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Azure.Functions.Worker;

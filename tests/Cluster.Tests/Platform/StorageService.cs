@@ -2,7 +2,6 @@ using System.Net;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Cluster.Tests.Runtime;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Platform;
 

@@ -10,7 +10,6 @@ using Baton.Core.ForcedPromotion;
 using Baton.Core.Replication;
 using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Operations;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Promotion;
 

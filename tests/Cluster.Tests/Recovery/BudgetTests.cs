@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Recovery;
 
@@ -56,7 +55,7 @@ public sealed class BudgetTests
 
     [Theory]
     [InlineData("handshake", "handshake_failed")]
-    [LongInlineData("position", "completion_rejected")]
+    [ExtraData("position", "completion_rejected")]
     public Task A_step_without_a_response_is_given_up_after_sixty_attempts_and_asks_for_no_rebuild(string step, string ending) =>
         SessionScene.RunAsync(async scene =>
         {

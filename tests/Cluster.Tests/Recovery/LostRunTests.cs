@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Cluster;
 using Baton.Core.Recovery;
 using Baton.Functions.Recovery;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Recovery;
 

@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Recovery;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Recovery;
 
@@ -74,8 +73,7 @@ public sealed partial class RecoverySessionTests
         }
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Replicas_on_a_disk_that_holds_less_than_a_batch_of_each_get_in_sync_after_a_failover_a_restart_and_a_rebuild()
     {
         const long BudgetBytes = 1024 * 1024;
@@ -115,8 +113,7 @@ public sealed partial class RecoverySessionTests
         });
     }
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Replicas_follow_under_load_while_a_node_is_killed_and_returns_and_another_leaves() =>
         TestCluster.RunAsync(Plan, async cluster =>
         {

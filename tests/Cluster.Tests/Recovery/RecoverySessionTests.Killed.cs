@@ -1,7 +1,6 @@
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Recovery;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Recovery;
 
@@ -29,8 +28,7 @@ public sealed partial class RecoverySessionTests
             Assert.Matches(ending, $"{ended?.Event}: {ended?.Detail}");
         });
 
-    [LongTheory]
-    [Trait("Gate", "true")]
+    [Theory, Tier(Tier.Gate)]
     [MemberData(nameof(Seeds))]
     public Task A_session_whose_control_plane_and_nodes_are_killed_at_any_moment_ends_with_whole_replicas(int seed) =>
         TestCluster.RunAsync(Plan with { Seed = seed }, async cluster =>

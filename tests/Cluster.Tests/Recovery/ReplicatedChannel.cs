@@ -7,7 +7,6 @@ using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -5,7 +5,6 @@ using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Metadata;
 using Baton.Core.Overview;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Status;
 
@@ -45,7 +44,7 @@ public sealed class OverviewCostTests
         Assert.InRange(everything.Reads - closed.Reads, 1, (cluster.Regions.Count * Polls * ReadsPerPoll) + Jitter);
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task With_5000_partitions_a_poll_calls_each_node_once_and_returns_a_page() => KafkaScenario.RunAsync(
         new ClusterPlan { Nodes = 2, Gateways = 1 },
         async s =>

@@ -4,7 +4,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Overview;
 using Baton.Core.Users;
-using Baton.Node.Tests.Access;
 using static Baton.Cluster.Tests.Access.KafkaUsers;
 
 namespace Baton.Cluster.Tests.Status;

@@ -10,7 +10,6 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Cluster.Tests.Verify;
@@ -86,8 +85,7 @@ public sealed class VerifyTests
             "written 0 log end offset: 5 on a, 4 on b");
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Users_passwords_and_ACLs_are_compared() => RunAsync(async () =>
     {
         await BatonAsync("users add same -c a", "users add app -c a", "users add leaver -c a");
@@ -103,8 +101,7 @@ public sealed class VerifyTests
             "- - the password verifiers of user app differ");
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Two_topics_of_one_name_differ_and_a_config_cannot_write_to_the_terminal() => RunAsync(async () =>
     {
         await BatonAsync("topics create orders -c a", "topics create orders -c b");
@@ -132,8 +129,7 @@ public sealed class VerifyTests
         await AssertDifferencesAsync("orders 0 records differ within offsets 2 to 16");
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task The_last_record_of_each_key_is_compared_however_far_each_cluster_has_compacted() => RunAsync(async () =>
     {
         await CompactAsync(onB: 6, onA: 20);
@@ -150,8 +146,7 @@ public sealed class VerifyTests
         Assert.Matches("Not compared. Compacted records.*0.4.0.*: orders-0", (await VerifyAsync("a b")).Output);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Keys_that_compaction_replaces_meanwhile_are_no_difference() => RunAsync(async () =>
     {
         await CompactAsync(onB: 6, onA: 10);
@@ -167,8 +162,7 @@ public sealed class VerifyTests
         Assert.True(compacting.IsCompletedSuccessfully);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task The_cut_of_a_secondary_must_include_the_compared_records() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -183,8 +177,7 @@ public sealed class VerifyTests
         await AssertDifferencesAsync("orders 0 a promotion of b would set aside offsets 18 to 19");
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_tail_inside_the_gap_of_a_cluster_that_is_not_attached_is_found_without_waiting() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -202,8 +195,7 @@ public sealed class VerifyTests
         Assert.Equal((1, $"endOffset 22-{Gap + 20}, records 20-21"), (run.ExitCode, string.Join(", ", found)));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_secondary_that_is_always_a_little_behind_moving_offsets_is_equal() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -223,8 +215,7 @@ public sealed class VerifyTests
         Assert.InRange(committed, 6, 20);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Records_and_topics_that_are_deleted_meanwhile_are_no_difference() => RunAsync(async () =>
     {
         await StartMirroringAsync();
@@ -245,8 +236,7 @@ public sealed class VerifyTests
         static bool HasRecords(HttpRequest request) => RangeOf(request).Through > 0;
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_topic_that_the_patterns_leave_out_is_no_difference() => RunAsync(async () =>
     {
         await BatonAsync("topics create orders -c a", "attach b --exclude ord* -c a --yes");
@@ -257,8 +247,7 @@ public sealed class VerifyTests
         Assert.Contains("(all except ord*) leave out: orders", run.Output, StringComparison.Ordinal);
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Many_differing_partitions_take_few_requests_each_and_few_lines() => RunAsync(async () =>
     {
         const int partitions = 100, narrowed = 32, requestsToNarrow = 6;
@@ -280,8 +269,7 @@ public sealed class VerifyTests
         Assert.InRange(requests.Count, 2 * partitions, (2 * partitions) + (narrowed * requestsToNarrow));
     });
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task A_read_that_fails_is_not_a_difference() => RunAsync(async () =>
     {
         await StartMirroringAsync();

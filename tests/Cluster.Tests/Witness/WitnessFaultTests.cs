@@ -4,12 +4,10 @@ using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Replication;
 using Baton.Core.Witness;
-using Baton.Testing;
 
 namespace Baton.Cluster.Tests.Witness;
 
 /// <summary>A pair with a witness under a <see cref="KafkaLoad"/>, and faults that leave both regions running.</summary>
-[Trait("Gate", "true")]
 public sealed class WitnessFaultTests
 {
     private const string Probe = "probe-0";
@@ -21,7 +19,7 @@ public sealed class WitnessFaultTests
 
     private static readonly TimeSpan Outage = TimeSpan.FromSeconds(90);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task When_the_link_is_cut_the_primary_goes_on_alone_and_lists_the_secondary_again_once_it_heals() =>
         RunAsync(promotes: false, async (pair, load) =>
         {
@@ -35,7 +33,7 @@ public sealed class WitnessFaultTests
             await pair.Cluster.AdvanceAsync(healsAt - pair.Cluster.Now);
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_primary_cut_off_from_the_secondary_and_the_witness_acknowledges_nothing_and_follows_once_the_links_heal() =>
         RunAsync(promotes: true, async (pair, load) =>
         {
@@ -52,7 +50,7 @@ public sealed class WitnessFaultTests
             await pair.Cluster.EventuallyAsync("it follows", async () => await RoleAsync(isolated) == ClusterRole.Secondary);
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_lost_witness_stops_nothing_and_the_status_says_that_the_pair_is_unprotected() =>
         RunAsync(promotes: false, async (pair, load) =>
         {
@@ -70,7 +68,7 @@ public sealed class WitnessFaultTests
             witness.Heal();
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task The_failover_of_the_primary_s_metadata_leader_promotes_nobody() => RunAsync(promotes: false, async (pair, load) =>
     {
         var leader = await pair.Primary.LeaderAsync(MetadataChannel.Name);
@@ -82,7 +80,7 @@ public sealed class WitnessFaultTests
         await pair.Primary.StartNodeAsync(leader);
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Primary_storage_that_is_throttled_for_longer_than_the_delay_promotes_nobody() =>
         RunAsync(promotes: false, async (pair, _) =>
         {

@@ -1,4 +1,3 @@
-using Baton.Testing;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,5 +1,4 @@
 using Baton.Core.Channels;
-using Baton.Testing;
 using FsCheck;
 using FsCheck.Fluent;
 

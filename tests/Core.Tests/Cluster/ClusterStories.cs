@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.Testing;
 using FsCheck;
 using FsCheck.Fluent;
 

@@ -1,6 +1,5 @@
 using Baton.Core.Groups;
 using Baton.Core.Metadata;
-using Baton.Node.Tests.Status;
 using static Baton.Core.Tests.Groups.Consumers;
 
 namespace Baton.Core.Tests.Groups;

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Core.Tests.Manual;
 

@@ -2,7 +2,6 @@ using Baton.Core.Groups;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
 using Baton.Core.Tests.Transactions;
-using Baton.Testing;
 
 namespace Baton.Core.Tests.Metadata;
 
@@ -31,7 +30,7 @@ public sealed class IdleStateTests
         Assert.Null(MetadataRules.CheckAll(state.With(new SetMirrorState(state.Mirror! with { Source = "b" })), [last, more]));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public void A_commit_evicts_as_many_offsets_as_it_needs_but_not_its_own_group_and_nothing_in_vain()
     {
         var state = _a.State.With([.. Group("own", 1), .. Group("z", 5), .. Group("y", 5), .. Group("x", 5)]);

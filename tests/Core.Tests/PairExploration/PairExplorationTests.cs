@@ -1,4 +1,3 @@
-using Baton.Testing;
 using Xunit.Abstractions;
 using static Baton.Core.Tests.PairExploration.Starts;
 
@@ -12,7 +11,7 @@ public sealed class PairExplorationTests(ITestOutputHelper output)
     [InlineData(Switched, 3)]
     [InlineData(Reattached, 3)]
     [InlineData($"{Reattached}, {Protected}, {Switched}", 2)]
-    [LongInlineData(Protected, 2)]
+    [ExtraData(Protected, 2)]
     public void Every_order_of_events_keeps_every_property(string start, int depth)
     {
         var explorer = new Explorer(new Rules());

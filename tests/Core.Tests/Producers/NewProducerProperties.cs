@@ -2,7 +2,6 @@ using System.Globalization;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Mirror;
-using Baton.Testing;
 
 namespace Baton.Core.Tests.Producers;
 
@@ -12,8 +11,7 @@ namespace Baton.Core.Tests.Producers;
 /// </summary>
 public sealed class NewProducerProperties
 {
-    private static readonly int FirstSeed =
-        int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : 0;
+    private static readonly int FirstSeed = Seeds.First;
 
     [Fact]
     public void A_producer_always_goes_on_and_a_new_one_never_overtakes_its_first_batch()

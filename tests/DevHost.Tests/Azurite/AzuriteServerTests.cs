@@ -4,7 +4,6 @@ using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
 using Azure.Storage.Queues;
 using Baton.DevHost.Azurite;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Azurite;
 
@@ -22,7 +21,7 @@ public sealed class AzuriteServerTests(AzuriteFixture azurite) : IClassFixture<A
         Assert.False((await two.GetBlobContainerClient("mine").ExistsAsync()).Value);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Data_is_there_again_after_an_orderly_stop()
     {
         var folder = Directory.CreateTempSubdirectory("baton-azurite-").FullName;

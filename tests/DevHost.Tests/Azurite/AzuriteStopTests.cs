@@ -8,7 +8,6 @@ using Azure.Storage.Blobs.Specialized;
 using Baton.DevHost.Azurite;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Azurite;
 
@@ -25,8 +24,8 @@ public sealed class AzuriteStopTests : IDisposable
 
     [Theory]
     [InlineData(null)]
-    [LongInlineData("HUP")]
-    [LongInlineData("INT")]
+    [ExtraData("HUP")]
+    [ExtraData("INT")]
     public async Task Acknowledged_appends_and_rows_survive_the_death_of_the_parent_or_a_signal_under_load(string? signal)
     {
         var acknowledged = new int[Writers];

@@ -6,7 +6,6 @@ using Azure.Storage.Queues;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.Storage;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Chaos;
 

@@ -6,7 +6,6 @@ using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Chaos;
 

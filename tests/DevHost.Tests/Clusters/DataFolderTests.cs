@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Clusters;
 
@@ -11,7 +10,7 @@ public sealed class DataFolderTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_folder_in_use_is_refused_with_the_way_out_and_is_free_again_afterwards()
     {
         await using (await LocalMachine.StartAsync(_folder, ["a"], keepData: true, CancellationToken.None))
@@ -25,7 +24,7 @@ public sealed class DataFolderTests : IDisposable
         await using var again = await LocalMachine.StartAsync(_folder, ["a"], keepData: true, CancellationToken.None);
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task The_next_start_warns_only_if_the_emulator_was_killed(bool isKilled)

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Azure.Storage.Blobs;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Commands;
 
@@ -12,7 +11,7 @@ public sealed class WitnessCommandTests : IDisposable
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-witness-").FullName;
     private readonly string _port = DevHostProcess.FreePort().ToString(CultureInfo.InvariantCulture);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_URL_in_the_printed_file_opens_a_blob_that_outlasts_a_restart()
     {
         BlobClient? first = null;

@@ -2,7 +2,6 @@ using System.Net.Http.Headers;
 using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -12,7 +11,7 @@ public sealed class BadInputTests(SharedPromotableCluster shared)
 {
     private const string Path = "api/replicate-configuration";
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Bad_input_gets_the_error_shape_writes_nothing_and_leaves_no_secret_in_the_logs()
     {
         var b = shared.Cluster;

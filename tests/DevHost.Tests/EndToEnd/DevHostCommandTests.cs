@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -17,14 +16,13 @@ public sealed class DevHostCommandTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task The_demonstration_ends_with_exit_code_0_and_every_observation_as_expected() => RunDemoAsync("--messages", "20");
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task The_demo_passes_with_Azure_s_storage_profile() => RunDemoAsync("--messages", "20", "--storage-profile", "azure");
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_automatic_demo_loses_each_region_by_a_kill_and_by_silence_as_deployed()
     {
         var lines = await RunDemoAsync("--automatic", "--as-deployed", "--delay", "15");
@@ -53,10 +51,10 @@ public sealed class DevHostCommandTests : IDisposable
     }
 
     // The gate sees it by `baton local`, which is the same code: tests/Cli.Tests/Local.
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Ctrl_C_stops_every_child() => WriteAndInterruptAsync(SmallCluster());
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task No_child_outlives_it_when_it_is_killed()
     {
         await using var devHost = DevHostProcess.Start(SmallCluster());
@@ -70,7 +68,7 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(devHost, children);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_second_start_finds_the_data_again_and_no_child_outlives_it_when_it_is_killed()
     {
         var arguments = SmallCluster();
@@ -83,7 +81,7 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(second, AllChildren(second));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_write_acknowledged_just_before_it_is_killed_is_there_at_the_next_start()
     {
         var arguments = SmallCluster();
@@ -101,7 +99,7 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(second, AllChildren(second));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task With_TLS_the_commands_that_it_prints_work()
     {
         await using var devHost = DevHostProcess.Start([.. SmallCluster(), "--tls"]);
@@ -109,7 +107,7 @@ public sealed class DevHostCommandTests : IDisposable
         var lines = devHost.LastLines().Split('\n').Select(l => l.Trim()).ToList();
         var connect = lines.Single(l => l.Contains(" connect ", StringComparison.Ordinal));
         var curl = lines.Where(l => l.StartsWith("CLIENT=", StringComparison.Ordinal) || l.StartsWith("curl ", StringComparison.Ordinal));
-        var user = new Cli.Tests.Operator(_folder);
+        var user = new Operator(_folder);
 
         var connected = await user.RunAsync(connect[connect.IndexOf("connect ", StringComparison.Ordinal)..].Split(' '));
         var topics = await user.RunAsync("topics");
@@ -121,7 +119,7 @@ public sealed class DevHostCommandTests : IDisposable
         await KilledAsync(devHost, AllChildren(devHost));
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("", 1)]
     [InlineData("Spread", 2)]
     public async Task As_deployed_one_node_leads_unless_the_environment_says_otherwise(string policy, int leaders)

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;

@@ -4,7 +4,7 @@ namespace Baton.DevHost.Tests.EndToEnd;
 
 public sealed partial class FailoverTests
 {
-    [ChromiumFact(OnlyWith = "BATON_TESTS")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Chromium)]
     public Task Whoever_looks_at_the_status_page_sees_a_failover_as_it_happens() => fixture.UnderLoadAsync(output, async _ =>
     {
         var (leader, channel) = await fixture.LeaderAsync(Channel);

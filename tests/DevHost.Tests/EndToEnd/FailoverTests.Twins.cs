@@ -1,5 +1,3 @@
-using Baton.Testing;
-
 namespace Baton.DevHost.Tests.EndToEnd;
 
 /// <summary>Two processes with the id of one node, as where a machine was cloned: one of them ends, and clients notice nothing.</summary>
@@ -7,7 +5,7 @@ public sealed partial class FailoverTests
 {
     private const int IdInUse = 5;
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_second_process_with_a_leaders_id_ends_with_its_exit_code_and_the_leader_leads_on() =>
         fixture.UnderLoadAsync(output, async _ =>
         {

@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
@@ -11,7 +10,6 @@ namespace Baton.DevHost.Tests.EndToEnd;
 /// Real processes get each kind of signal, under load through the gateway. The clients repeat nothing and must see no error. Afterwards
 /// every acknowledged write is in the log, once, in its writer's order. <c>tests/Cluster.Tests/Failover</c> combines such faults.
 /// </summary>
-[Trait("Gate", "true")]
 [Collection(nameof(RunsAlone))]
 public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHelper output) : IClassFixture<FailoverCluster>
 {
@@ -19,7 +17,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
 
     private string Channel => Cluster.Channels[0];
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task TRAP2_A_leader_killed_by_SIGKILL_costs_its_clients_no_error_and_no_write() => fixture.UnderLoadAsync(output, async load =>
     {
         var (leader, channel) = await fixture.LeaderAsync(Channel);
@@ -34,7 +32,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
         await IsOneTraceAsync(Cluster.NodeId(leader));
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task TRAP1_A_leader_that_goes_silent_is_replaced_without_its_answer_and_accepts_nothing_when_it_goes_on() => fixture.UnderLoadAsync(output, async load =>
     {
         var (leader, channel) = await fixture.LeaderAsync(Channel);
@@ -59,7 +57,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
         await fixture.Client.WaitForNodesAsync(FailoverCluster.Nodes, FailoverCluster.Patience, CancellationToken.None);
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_leader_that_gets_SIGTERM_hands_over_before_it_ends() => fixture.UnderLoadAsync(output, async _ =>
     {
         var (leader, _) = await fixture.LeaderAsync(Channel);
@@ -69,7 +67,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
         await fixture.MovedAwayAsync(leader);
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task TRAP10_A_failover_whose_control_plane_is_killed_in_the_middle_of_it_is_finished_by_the_next_one() =>
         fixture.UnderLoadAsync(output, async _ =>
         {
@@ -83,7 +81,7 @@ public sealed partial class FailoverTests(FailoverCluster fixture, ITestOutputHe
             await fixture.MovedAwayAsync(leader);
         });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task TRAP13_Everything_started_at_once_after_everything_was_killed_has_one_leader_for_each_channel_and_all_that_was_acknowledged()
     {
         await fixture.WholeAsync();

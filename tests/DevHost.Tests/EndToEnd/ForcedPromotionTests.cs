@@ -2,8 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Replication;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Demo;
-using Baton.Functions.Tests.Hooks;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -11,7 +9,7 @@ namespace Baton.DevHost.Tests.EndToEnd;
 [Collection(PromotableClusterGroup.Name)]
 public sealed class ForcedPromotionTests(SharedPromotableCluster shared)
 {
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Every_refusal_of_the_table_is_given_word_for_word_and_writes_nothing_and_F1_two_force_updates_at_once_give_one_promotion_and_two_equal_answers_and_the_same_again_is_unchanged()
     {
         var b = shared.Cluster;
@@ -45,7 +43,7 @@ public sealed class ForcedPromotionTests(SharedPromotableCluster shared)
         Assert.Equal(version, (await b.Client.ReplicateConfigurationAsync(CancellationToken.None)).Version);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task F3_F4_A_caller_that_hangs_up_changes_nothing_and_the_meta_survives_a_restart()
     {
         await using var b = await PromotableCluster.StartAsync();
@@ -86,7 +84,7 @@ public sealed class ForcedPromotionTests(SharedPromotableCluster shared)
         Assert.True(ReplicateEquality.Same(before.Configuration, after.Configuration));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_force_update_switched_off_by_setting_is_refused_with_403()
     {
         await using var b = await PromotableCluster.StartAsync(nodes: 1, ("ForceUpdate__Enabled", "false"));

@@ -4,8 +4,7 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
-using static Baton.Node.Tests.Access.TestUsers;
+using static Baton.Testing.TestUsers;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -14,7 +13,7 @@ public sealed class HttpUsersTests(HttpUsersTests.OneNode fixture) : IClassFixtu
 {
     private const string Message = """{"messages":[{"payload":"YQ=="}]}""";
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_user_has_exactly_its_rights_from_its_creation_to_its_removal()
     {
         using var http = new HttpClient { BaseAddress = fixture.Cluster.Gateway, Timeout = OneCluster.Patience };

@@ -6,7 +6,6 @@ using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.FunctionsHost;
 using Baton.DevHost.FunctionsHost.Http;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
@@ -30,12 +29,11 @@ public sealed class KilledControlPlaneTests(SharedPromotableCluster shared)
     /// <summary>Where the control plane dies after one of these, a leader dies too: of the one channel and the other in turn.</summary>
     private static readonly string[] Activities = ["PromoteChannels", "CompletePromotion"];
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task F2_A_control_plane_and_a_node_killed_at_the_first_step_of_a_promotion_end_as_if_nothing_had_died() =>
         KillAtAsync(Steps[..1]);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task F2_A_control_plane_killed_at_any_later_step_of_a_promotion_ends_as_if_nothing_had_died() => KillAtAsync(Steps[1..]);
 
     // One cluster goes through all of it: after each promotion a normal update makes it a secondary again, and the control plane
@@ -89,7 +87,7 @@ public sealed class KilledControlPlaneTests(SharedPromotableCluster shared)
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task F2_A_worker_killed_inside_an_orchestrator_turn_does_not_stop_the_promotion()
     {
         var b = shared.Cluster;

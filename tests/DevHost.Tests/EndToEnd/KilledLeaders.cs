@@ -1,6 +1,5 @@
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
@@ -36,11 +35,11 @@ internal static class KilledLeaders
 [Collection(nameof(RunsAlone))]
 public sealed class SpreadTests(SpreadCluster fixture, ITestOutputHelper output) : IClassFixture<SpreadCluster>
 {
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Every_partition_gets_another_leader_when_leaders_are_killed() => KilledLeaders.AssertReplacedAsync(fixture.Cluster, kills: 2, output);
 
     /// <summary>For longer: <c>bench -- rebalance</c>.</summary>
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_node_that_joins_and_one_that_leaves_never_take_a_partition_below_the_copies_that_were_asked_for()
     {
         const int copies = 2;

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Baton.DevHost.Chaos.Rounds;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
@@ -10,15 +9,15 @@ namespace Baton.DevHost.Tests.EndToEnd;
 [Collection(nameof(RunsAlone))]
 public sealed class LostPrimaryTests(ITestOutputHelper output)
 {
-    private static readonly int Seed = int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : Random.Shared.Next(1_000_000);
+    private static readonly int Seed = Seeds.First;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_chaos_round_with_a_promotion_and_the_return_of_the_old_primary_has_no_finding() => RunAsync(Conditions.Plain);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_chaos_round_as_deployed_has_no_finding() => RunAsync(Conditions.Deployed);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task A_chaos_round_under_RPO_0_loses_no_commit() => RunAsync(Conditions.Plain, hasRpo0: true);
 
     private async Task RunAsync(Conditions conditions, bool hasRpo0 = false)

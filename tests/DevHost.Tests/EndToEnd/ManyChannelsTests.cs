@@ -10,7 +10,6 @@ using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
@@ -27,7 +26,7 @@ public sealed partial class ManyChannelsTests(ITestOutputHelper output)
     private const int Broadcasts = 2_000;
     private static readonly TimeSpan Patience = OneCluster.Patience;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_cluster_of_many_channels_with_many_incomplete_broadcasts_is_promoted_with_a_bounded_number_of_requests_under_way_and_none_sent_over_and_over()
     {
         var folder = Directory.CreateTempSubdirectory("baton-many-").FullName;

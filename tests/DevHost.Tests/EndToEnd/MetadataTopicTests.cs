@@ -1,6 +1,5 @@
 using Baton.Core.Metadata;
 using Baton.DevHost.Tests.Chaos.Metadata;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.EndToEnd;
@@ -11,10 +10,10 @@ public sealed class MetadataTopicTests(MetadataCluster fixture, ITestOutputHelpe
 {
     private const int Kills = 8;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public Task Every_partition_gets_another_leader_when_the_leader_of_most_of_them_is_killed() => KilledLeaders.AssertReplacedAsync(fixture.Cluster, kills: 2, output);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_leader_of_the_metadata_that_is_killed_again_and_again_costs_no_command_and_no_client_an_error()
     {
         await using var load = MetadataLoad.Start(

@@ -1,5 +1,4 @@
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

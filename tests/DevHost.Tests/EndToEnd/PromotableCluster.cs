@@ -6,8 +6,6 @@ using Baton.Core.Replication;
 using Baton.Core.Time;
 using Baton.Core.Wal;
 using Baton.DevHost.Clusters;
-using Baton.Functions.Tests.Hooks;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 

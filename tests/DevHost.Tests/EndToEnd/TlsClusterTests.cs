@@ -8,13 +8,11 @@ using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.EndToEnd;
 
 /// <summary>Two clusters of real processes with TLS everywhere.</summary>
-[Trait("Gate", "true")]
 [Collection(nameof(RunsAlone))]
 public sealed class TlsClusterTests : IDisposable
 {
@@ -29,7 +27,7 @@ public sealed class TlsClusterTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Clients_see_no_error_while_a_node_moves_to_TLS_certificates_are_swapped_and_a_leader_dies_and_all_is_mirrored()
     {
         await using var clusters = await TwoClusters.StartAsync(_folder, Options, default);

@@ -1,5 +1,4 @@
 using Baton.DevHost.FunctionsHost;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 
@@ -19,7 +18,7 @@ public sealed class OrchestrationTests(RunningHost running) : IClassFixture<Runn
     // The third death of a worker ends the host: no more than two in this class.
     [Theory]
     [InlineData("Greet:after:1:handler")]
-    [LongInlineData("Say:before:1:handler")]
+    [ExtraData("Say:before:1:handler")]
     public async Task An_orchestration_outlives_the_worker(string crashAt)
     {
         var worker = running.Host.Host.WorkerPid;

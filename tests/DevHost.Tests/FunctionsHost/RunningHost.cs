@@ -1,5 +1,3 @@
-using Baton.Testing;
-
 namespace Baton.DevHost.Tests.FunctionsHost;
 
 /// <summary>One host for all tests of a class that leave it as it was.</summary>

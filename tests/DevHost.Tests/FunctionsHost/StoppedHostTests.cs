@@ -4,7 +4,6 @@ using Baton.Core.Api;
 using Baton.DevHost.Commands;
 using Baton.DevHost.FunctionsHost;
 using Baton.DevHost.Processes;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.FunctionsHost;
 
@@ -17,7 +16,7 @@ public sealed class StoppedHostTests(AzuriteFixture azurite) : IClassFixture<Azu
 
     public Task DisposeAsync() => _queues.DisposeAsync().AsTask();
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task An_app_that_ended_is_started_again_and_the_third_end_stops_the_host()
     {
         await using var host = await HostUnderTest.StartAsync(_storage, _queues);
@@ -35,7 +34,7 @@ public sealed class StoppedHostTests(AzuriteFixture azurite) : IClassFixture<Azu
         Assert.Contains("third time", host.Host.StopReason, StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_host_that_stops_ends_its_worker_and_leaves_messages_to_the_next()
     {
         int worker;
@@ -56,7 +55,7 @@ public sealed class StoppedHostTests(AzuriteFixture azurite) : IClassFixture<Azu
         Assert.Empty(await _queues.DeadLettersAsync("meeting"));
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("Say:before:1")]
     [InlineData("Say:after:1")]
     public async Task What_a_killed_host_was_doing_the_next_one_does(string crashAt)

@@ -161,7 +161,7 @@ internal sealed class Bank : IAsyncDisposable
         Keep(ConfluentTeller.Name, kill => OnThread(() => ConfluentTeller.Run(this, kill)));
         Keep(StreamizTeller.Name, _streamiz.RunAsync);
         Keep("kafkajs", kill => RunAsync("kafkajs", "node", Scripts.Kafkajs("kafkajs-teller.cjs", arguments), kill));
-        if (JavaClient.Missing is null)
+        if (Tools.Has(Tool.Java))
         {
             Keep("java", kill => RunAsync("java", JavaClient.Program, JavaClient.Arguments("JavaTeller.java", arguments), kill));
         }

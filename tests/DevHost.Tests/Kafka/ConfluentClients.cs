@@ -1,4 +1,3 @@
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;

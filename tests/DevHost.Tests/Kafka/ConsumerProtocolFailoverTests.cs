@@ -2,8 +2,6 @@ using System.Diagnostics;
 using System.Text;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Xunit.Abstractions;
 
@@ -22,7 +20,7 @@ public sealed class ConsumerProtocolFailoverTests(DeployedKafkaCluster fixture, 
 
     private ClientConfig Connection => Clients.Trust(new ClientConfig { BootstrapServers = $"{Cluster.Kafka}" }, Cluster.Tls?.CaFile);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task None_of_1000_partitions_has_two_owners_or_moves_needlessly_when_the_coordinator_is_killed()
     {
         const string Name = "wide";
@@ -55,7 +53,7 @@ public sealed class ConsumerProtocolFailoverTests(DeployedKafkaCluster fixture, 
         await admin.DeleteTopicsAsync([Name], new() { RequestTimeout = Patience });
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_transactional_application_copies_each_record_once_while_members_come_and_go_and_the_coordinator_is_killed()
     {
         const int Partitions = 6;

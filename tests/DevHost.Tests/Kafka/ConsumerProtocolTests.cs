@@ -1,7 +1,5 @@
 using System.Text;
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -15,7 +13,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
 
     private ClientConfig Connection => new() { BootstrapServers = $"{fixture.Cluster.Kafka}" };
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_uniform_assignor_moves_only_the_partitions_that_a_new_member_needs_and_admin_clients_see_the_group()
     {
         using var admin = Clients.Admin();
@@ -46,7 +44,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
         Assert.DoesNotContain(group.Id, await ListAsync(admin, ConsumerGroupType.Consumer));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_range_assignor_gives_a_member_the_same_partitions_of_each_topic()
     {
         using var admin = Clients.Admin();
@@ -61,7 +59,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
         Assert.Equal([2, 2], group.OwnedBy(member).CountBy(p => p.Partition).Select(c => c.Value));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_pattern_follows_new_grown_and_deleted_topics_and_matches_only_those_that_the_user_may_describe()
     {
         const string User = "patterns";
@@ -95,7 +93,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
             [.. topics.Select(t => Clients.Allow(User, ResourceType.Topic, t, AclOperation.Read))];
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_static_member_gets_its_partitions_back_after_a_restart_and_a_duplicate_is_rejected()
     {
         using var admin = Clients.Admin();
@@ -115,7 +113,7 @@ public sealed class ConsumerProtocolTests(KafkaCluster fixture) : IClassFixture<
         Assert.Contains("instance", await FatalErrorAsync(group.Id, "static", c => c.GroupInstanceId = "two"), StringComparison.Ordinal);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task An_empty_group_changes_protocol_in_both_directions_and_keeps_its_offsets()
     {
         const string Name = "migrating";

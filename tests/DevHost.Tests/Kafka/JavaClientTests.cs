@@ -1,5 +1,4 @@
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.Kafka;
@@ -7,7 +6,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <summary>Three nodes, started only where Java's client is.</summary>
 public sealed class JavaCluster : KafkaCluster
 {
-    public override Task InitializeAsync() => JavaClient.Missing is null ? StartAsync() : Task.CompletedTask;
+    public override Task InitializeAsync() => Tools.Has(Tool.Java) ? StartAsync() : Task.CompletedTask;
 
     protected override LocalClusterOptions Options(LocalClusterOptions options) => base.Options(options) with { Nodes = 3 };
 }
@@ -18,34 +17,34 @@ public sealed class JavaClientTests(JavaCluster fixture) : IClassFixture<JavaClu
 {
     private string Servers => $"{fixture.Cluster.Kafka}";
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task Records_in_every_compression_are_read_back_found_by_time_and_deleted() => CheckAsync("records");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task A_producer_gets_the_append_time_and_the_errors_of_the_topic_s_policy_and_goes_on() => CheckAsync("policies");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task A_group_reads_commits_and_is_described_reset_and_deleted() => CheckAsync("groups");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task Transactions_commit_abort_and_are_described_listed_and_fenced() => CheckAsync("transactions");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task A_transaction_that_times_out_is_aborted() => CheckAsync("transactionTimeout");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task Topics_are_created_described_altered_and_deleted() => CheckAsync("topics");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task Tools_get_topic_ids_replicas_log_sizes_and_typed_configs() => CheckAsync("tools");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task Streams_and_connect_can_create_verify_and_purge_their_internal_topics() => CheckAsync("internalTopics");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public Task A_compacted_topic_is_restored_to_the_last_value_of_each_key() => CheckAsync("compaction");
 
-    [JavaFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public async Task Killed_leaders_cost_no_error_no_rebalance_and_no_record_lost_twice_or_out_of_order()
     {
         const string Topic = "killed";

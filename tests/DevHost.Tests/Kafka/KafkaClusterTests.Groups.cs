@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Baton.DevHost.Clusters;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Consumer = Confluent.Kafka.IConsumer<byte[]?, byte[]?>;
@@ -10,7 +9,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <content>Groups and their offsets.</content>
 public sealed partial class KafkaClusterTests
 {
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K10_K11_members_that_join_get_a_partition_each_and_one_that_dies_loses_its_own_after_its_session()
     {
         const int Partitions = 3;
@@ -38,7 +37,7 @@ public sealed partial class KafkaClusterTests
         await load.FinishAsync();
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K12_kafkajs_is_refused_by_a_group_of_confluents_client_which_reads_on()
     {
         await WriteAsync(0, "before");
@@ -52,7 +51,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal("after", Text(member.Consume(Patience)));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K13_a_static_member_that_restarts_has_its_partition_again_and_the_other_goes_on_undisturbed()
     {
         await _admin.CreateTopicsAsync([new TopicSpecification { Name = _topic, NumPartitions = 2 }]);
@@ -71,7 +70,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal((own, "after"), (again.Assignment.Single(), Text(stays.Consume(Patience))));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K15_K21_an_offset_committed_without_joining_is_kept_and_reset_when_its_record_is_deleted()
     {
         await WriteAsync(0, "0", "1", "2", "3");
@@ -86,7 +85,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal("3", Text(member.Consume(Patience)));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K14_a_group_goes_on_at_its_offset_after_its_consumer_the_gateway_and_all_nodes_were_restarted()
     {
         await WriteAsync(0, "0", "1");
@@ -103,12 +102,12 @@ public sealed partial class KafkaClusterTests
         Assert.Equal("1", Text(next.Consume(Patience)));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K14_K23_kafkajs_reads_on_where_its_group_has_stopped() => Assert.Equal(
         """{"read":[["one","two"],["three"]],"end":"3","offset":"3","errors":[]}""",
         await Scripts.RunKafkajsAsync("kafkajs-group.cjs", Servers, _topic));
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Offsets_of_a_group_are_deleted_unless_it_reads_their_topic()
     {
         await WriteAsync(0, "0");
@@ -131,7 +130,7 @@ public sealed partial class KafkaClusterTests
         Task DeleteAsync() => _admin.DeleteConsumerGroupOffsetsAsync(_topic, partitions);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Who_asks_what_it_may_do_with_a_group_a_topic_or_the_cluster_is_told()
     {
         await WriteAsync(0, "0");
@@ -146,7 +145,7 @@ public sealed partial class KafkaClusterTests
         Assert.Contains(AclOperation.Create, cluster.AuthorizedOperations);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K25_a_stream_processor_counts_on_with_the_state_that_it_had_before_it_was_restarted()
     {
         for (var count = 1; count <= 2; count++)

@@ -3,8 +3,6 @@ using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.DevHost.Tests.FunctionsHost;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;
@@ -22,7 +20,7 @@ public sealed partial class KafkaClusterTests
     // SCRAM escapes both signs.
     private string User => $"cn={_topic},ou=2C";
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K26_the_client_secret_and_its_alternate_log_in_over_TLS_and_a_client_with_another_is_told_why_not()
     {
         const string Alternate = "alternate-secret-of-the-test";
@@ -46,7 +44,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(Enumerable.Repeat("in", 6), Read());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task During_a_rotation_both_passwords_log_in_with_the_users_rights()
     {
         await CreateUserAsync([.. Verifiers.Select(v => v.RotatedTo("next"u8))]);
@@ -66,7 +64,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_client_secret_is_rejected_with_a_users_name_even_for_a_mechanism_that_the_user_lacks()
     {
         await CreateUserAsync([Verifiers.Single(v => v.Mechanism == ScramMechanism.Sha256)]);
@@ -76,7 +74,7 @@ public sealed partial class KafkaClusterTests
         Assert.DoesNotContain(_admin.GetMetadata(Patience).Topics, topic => topic.Topic == _topic);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task With_the_client_secret_off_SCRAM_rejects_it_and_a_user_re_authenticates_on_its_connection()
     {
         await CreateUserAsync(Verifiers);

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -10,7 +8,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <content>Producers under a topic's policy.</content>
 public sealed partial class KafkaClusterTests
 {
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(CompressionType.None)]
     [InlineData(CompressionType.Zstd)]
     public async Task A_batch_with_null_keys_fails_whole_in_a_compacted_topic_and_the_client_learns_which_records_have_none(
@@ -24,7 +22,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(Read());
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Batches_behind_rejected_ones_are_written_once_and_in_order(bool isIdempotent)
@@ -35,7 +33,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(Enumerable.Range(0, 100).Where(i => i % 10 != 0).Select(i => $"{i}"), Read());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Producers_that_never_retry_write_to_topics_that_others_are_creating_at_the_same_time()
     {
         var producers = Enumerable.Range(0, 6).Select(_ => _clients.Producer(c => c.MessageSendMaxRetries = 0)).ToArray();
@@ -52,7 +50,7 @@ public sealed partial class KafkaClusterTests
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Kafkajs_gets_an_error_when_it_reuses_the_sequence_of_a_written_batch_and_a_new_producer_goes_on()
     {
         var small = $"{_topic}.small";

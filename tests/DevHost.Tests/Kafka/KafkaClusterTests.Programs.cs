@@ -1,5 +1,3 @@
-using Baton.Gateway.Tests.Kafka;
-
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <content>kcat and kafka-python. Where one is not installed, its tests are skipped.</content>
@@ -8,8 +6,7 @@ public sealed partial class KafkaClusterTests
     /// <summary>kcat's default of 5 s is too short for a first TLS handshake and login on a busy machine.</summary>
     private const string MetadataTimeoutSeconds = "60";
 
-    [LongInstalledFact(Installed.Kcat)]
-    [Trait("Speed", "Slow")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Kcat)]
     public async Task K1_K4_kcat_sees_one_broker_that_leads_all_and_stops_at_the_end_of_an_empty_topic()
     {
         await CreateAsync(partitions: 2);
@@ -22,8 +19,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal("", await KcatAsync(Servers, "", "-C", "-e", "-q", "-t", _topic));
     }
 
-    [LongInstalledFact(Installed.Kcat)]
-    [Trait("Speed", "Slow")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Kcat)]
     public async Task K2_K3_kcat_writes_in_every_codec_and_reads_it_all_back()
     {
         foreach (var codec in new[] { "gzip", "snappy", "lz4", "zstd" })
@@ -35,8 +31,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(string.Concat(Codecs.Select(_ => $"{Compressible}\n")), await KcatAsync(Servers, "", "-C", "-e", "-q", "-t", _topic));
     }
 
-    [LongInstalledFact(Installed.Kcat)]
-    [Trait("Speed", "Slow")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Kcat)]
     public async Task K26_kcat_logs_in_over_TLS()
     {
         using var certificate = new NewCertificate("localhost");
@@ -52,17 +47,16 @@ public sealed partial class KafkaClusterTests
         }
     }
 
-    [LongInstalledFact(Installed.PythonPackage)]
-    [Trait("Speed", "Slow")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.KafkaPython)]
     public async Task K2_K9_kafka_python_reads_what_it_wrote()
     {
         const string Headers = "[('a', b'1'), ('a', b'')]";
 
-        var read = await ClientProgram.RunAsync(Installed.Python, "", Scripts.PathOf("python-write-read.py"), Servers, _topic);
+        var read = await ClientProgram.RunAsync(Tools.Python, "", Scripts.PathOf("python-write-read.py"), Servers, _topic);
 
         Assert.Equal($"[(0, b'k', b'one', {Headers}), (1, b'k', None, {Headers}), (2, b'k', b'', {Headers})]\n", read);
     }
 
     private static Task<string> KcatAsync(string servers, string input, params string[] arguments) =>
-        ClientProgram.RunAsync(Installed.Kcat, input, ["-b", servers, "-m", MetadataTimeoutSeconds, .. arguments]);
+        ClientProgram.RunAsync(Tools.Kcat, input, ["-b", servers, "-m", MetadataTimeoutSeconds, .. arguments]);
 }

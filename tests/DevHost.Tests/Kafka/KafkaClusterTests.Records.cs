@@ -2,10 +2,8 @@ using System.Collections.Concurrent;
 using Baton.Core.Metadata;
 using Baton.DevHost.Tests.FunctionsHost;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;
@@ -16,7 +14,7 @@ public sealed partial class KafkaClusterTests
     private static readonly string Compressible = string.Concat(Enumerable.Repeat("abcdefgh", 100));
     private static readonly Compression[] Codecs = [Compression.Gzip, Compression.Snappy, Compression.Lz4, Compression.Zstd];
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K3_batches_keep_their_compression()
     {
         foreach (var codec in Codecs)
@@ -30,7 +28,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K6_a_hundred_thousand_small_messages_arrive_in_order()
     {
         string[] texts = [.. Enumerable.Range(0, 100_000).Select(i => $"{i:D10}")];
@@ -46,7 +44,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K7_K8_a_large_message_is_read_with_small_fetches_and_one_above_the_limit_fails_alone()
     {
         using var producer = _clients.Producer(c => c.MessageMaxBytes = 4_000_000);
@@ -63,7 +61,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K9_a_header_without_a_value_differs_from_an_empty_one()
     {
         using var producer = _clients.Producer();
@@ -73,7 +71,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K19_a_gateway_that_is_replaced_under_load_costs_no_delivery()
     {
         string[] texts = [.. Enumerable.Range(0, 1_500).Select(i => $"{i}")];
@@ -97,7 +95,7 @@ public sealed partial class KafkaClusterTests
         Assert.All(clients.Errors, error => Assert.Matches("brokers are down|refused|Disconnected", error));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K20_clients_go_on_with_a_topic_that_is_deleted_and_created_again()
     {
         await WriteAsync(0, "1", "2");
@@ -116,7 +114,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K23_watermarks_and_offsets_by_time_are_found()
     {
         var now = DateTimeOffset.UtcNow;

@@ -1,13 +1,11 @@
 using Baton.DevHost.Tests.StatusPage;
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.Kafka;
 
 public sealed partial class KafkaClusterTests
 {
-    [ChromiumFact(OnlyWith = "BATON_TESTS")]
-    [Trait("Speed", "Slow")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Chromium)]
     public async Task The_status_page_shows_a_user_its_topic_its_messages_and_its_group_with_kafkas_offsets()
     {
         var group = $"Group.{Guid.NewGuid():N}";

@@ -1,8 +1,6 @@
 using Baton.Core.Metadata;
 using Baton.DevHost.Tests.FunctionsHost;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -11,7 +9,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <content>Topics as Confluent.Kafka manages them.</content>
 public sealed partial class KafkaClusterTests
 {
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K24_topics_are_created_described_changed_and_deleted_as_in_Kafka()
     {
         var (other, longest) = ($"{_topic}_v2", _topic.PadRight(249, 'T'));
@@ -41,7 +39,7 @@ public sealed partial class KafkaClusterTests
             select (topic.Topic, topic.Partitions.Count);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_running_producer_learns_that_a_recreated_topic_has_fewer_partitions()
     {
         var last = new TopicPartition("recreated", 2);
@@ -58,7 +56,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(0, (await producer.ProduceAsync(last.Topic, Clients.Message("new"))).Partition.Value);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_partition_has_as_many_replicas_as_the_factor_says_and_each_is_on_a_listed_broker()
     {
         foreach (var factor in new short[] { 1, 3, 7 })
@@ -75,7 +73,7 @@ public sealed partial class KafkaClusterTests
     }
 
     // The gateway also reports a topic as invalid if the cluster has no room for it.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_producer_fails_without_a_timeout_if_its_topic_is_reported_as_invalid()
     {
         using var producer = _clients.Producer(c => c.MessageTimeoutMs = 60_000);

@@ -1,6 +1,4 @@
 using Baton.Core.Api;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -9,7 +7,7 @@ namespace Baton.DevHost.Tests.Kafka;
 /// <content>Kafka transactions. The scenarios with Confluent.Kafka follow those of librdkafka's tests 0098, 0103 and 0129.</content>
 public sealed partial class KafkaClusterTests
 {
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_commit_is_visible_in_all_its_partitions_and_an_abort_only_to_read_uncommitted()
     {
         await CreateAsync(partitions: 2);
@@ -31,7 +29,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Read_committed_stops_at_the_earliest_open_transaction_and_so_does_its_watermark()
     {
         await WriteAsync(0, "plain");
@@ -51,7 +49,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal((4, 4), (EndOffset(IsolationLevel.ReadCommitted), EndOffset(IsolationLevel.ReadUncommitted)));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_consumer_reaches_the_end_behind_an_aborted_tail_that_is_larger_than_its_fetches()
     {
         await CreateAsync(partitions: 1, new() { ["max.message.bytes"] = "10000", ["segment.bytes"] = "20000" });
@@ -70,7 +68,7 @@ public sealed partial class KafkaClusterTests
         Assert.Empty(_clients.Errors);
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_new_producer_fences_the_old_one_and_aborts_its_transaction(bool writesAgain)
@@ -94,7 +92,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(["zombie", "successor"], Read(isolation: IsolationLevel.ReadUncommitted));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_transaction_that_times_out_is_aborted_and_cannot_be_committed()
     {
         await CreateAsync(partitions: 1);
@@ -109,7 +107,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(ErrorCode.Local_Fenced, Assert.ThrowsAny<KafkaException>(() => producer.CommitTransaction(Patience)).Error.Code);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public void A_transaction_timeout_above_the_maximum_is_a_fatal_error()
     {
         using var producer = _clients.Producer(c => (c.TransactionalId, c.TransactionTimeoutMs) = (_topic, int.MaxValue));
@@ -119,7 +117,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal((ErrorCode.InvalidTransactionTimeout, true), (error.Code, error.IsFatal));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Offsets_count_when_their_transaction_commits_and_are_unstable_until_it_ends()
     {
         await WriteAsync(0, "0", "1");
@@ -152,7 +150,7 @@ public sealed partial class KafkaClusterTests
                 .Single().Partitions.Single().Offset;
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_member_that_has_left_its_group_cannot_commit_offsets_and_its_producer_goes_on_after_an_abort()
     {
         await WriteAsync(0, "input");
@@ -172,7 +170,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(["input", "next"], Read());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_producer_goes_on_after_a_rejected_batch_after_an_abort_in_flight_and_after_its_records_were_deleted()
     {
         await CreateAsync(partitions: 1, new() { ["max.message.bytes"] = "10000" });
@@ -200,7 +198,7 @@ public sealed partial class KafkaClusterTests
         Assert.Equal(["kept"], Read());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Kafkajs_commits_aborts_sends_offsets_is_fenced_and_reads_at_both_isolation_levels()
     {
         await CreateAsync(partitions: 1);
@@ -212,8 +210,7 @@ public sealed partial class KafkaClusterTests
             printed.Split('\n'));
     }
 
-    [LongInstalledFact(Installed.PythonPackage)]
-    [Trait("Speed", "Slow")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.KafkaPython)]
     public async Task Kafka_python_sees_no_marker_and_reaches_the_end()
     {
         await CreateAsync(partitions: 1);
@@ -223,7 +220,7 @@ public sealed partial class KafkaClusterTests
         await OpenAsync(producer, (0, "aborted"));
         producer.AbortTransaction(Patience);
 
-        var printed = await ClientProgram.RunAsync(Installed.Python, "", Scripts.PathOf("python-read.py"), Servers, _topic);
+        var printed = await ClientProgram.RunAsync(Tools.Python, "", Scripts.PathOf("python-read.py"), Servers, _topic);
 
         Assert.Equal("0 b'committed'\n2 b'aborted'\n", printed);
     }

@@ -1,7 +1,5 @@
 using System.Text;
 using Baton.DevHost.Tests.FunctionsHost;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -9,7 +7,7 @@ namespace Baton.DevHost.Tests.Kafka;
 
 public sealed partial class KafkaClusterTests
 {
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_user_produces_and_consumes_in_its_group_only_and_is_disconnected_when_it_is_removed()
     {
         var (user, group) = ($"user-{_topic}", $"group-{_topic}");
@@ -44,7 +42,7 @@ public sealed partial class KafkaClusterTests
         Assert.Single(_clients.ReadAll(_topic));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task An_admin_client_describes_a_user_and_its_acl_and_deleting_the_acl_stops_the_users_producer()
     {
         var acl = Clients.Allow(User, ResourceType.Topic, _topic, AclOperation.Write);

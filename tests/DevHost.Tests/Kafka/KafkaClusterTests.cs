@@ -4,9 +4,6 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Kafka.Tests.Golden;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -14,7 +11,6 @@ namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>What takes a real client, a real gateway and a real node together.</summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixture<KafkaCluster>, IDisposable
 {
     private static readonly TimeSpan Patience = OneCluster.Patience;
@@ -28,7 +24,7 @@ public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixt
 
     public void Dispose() => _admin.Dispose();
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K5_K22_consumers_respect_transactions_of_http_clients_and_reach_the_end_behind_one_that_was_rolled_back()
     {
         await WriteAsync(0, "plain");
@@ -43,7 +39,7 @@ public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixt
         Assert.Equal(["plain", "committed", "behind"], Read());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K3_what_any_client_has_packed_in_any_way_is_read_by_confluents_and_over_http()
     {
         const int CountAt = 57;
@@ -65,7 +61,7 @@ public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixt
         Assert.Equal(read.Select(r => r.Message.Value ?? []), overHttp.Select(m => m.Payload));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K9_null_and_empty_binary_keys_and_headers_pass_through_kafkajs_unchanged()
     {
         Message<byte[]?, byte[]?>[] odd =
@@ -86,7 +82,7 @@ public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixt
         static string Hex(byte[]? bytes) => bytes is null ? "null" : Convert.ToHexString(bytes);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K27_clients_of_both_kinds_read_each_others_messages_at_the_same_positions()
     {
         await WriteAsync(0, "from Kafka");
@@ -101,7 +97,7 @@ public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixt
         Assert.Equal(read, log.Select(m => (m.Lsn, m.Key, Encoding.UTF8.GetString(m.Payload))));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Deleted_records_are_gone_for_clients_of_both_kinds_and_under_the_next_leader()
     {
         await WriteAsync(0, "0", "1", "2", "3");
@@ -125,7 +121,7 @@ public sealed partial class KafkaClusterTests(KafkaCluster fixture) : IClassFixt
         Assert.Equal(["4"], Read());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task K24_a_topic_gets_more_partitions_and_never_fewer()
     {
         await WriteAsync(0, "old");

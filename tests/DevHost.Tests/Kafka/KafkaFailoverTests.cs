@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka.Admin;
 using Xunit.Abstractions;
 
@@ -17,7 +15,7 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
 
     private LocalCluster Cluster => fixture.Cluster;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task K16_K17_K18_no_client_sees_an_error_a_rebalance_or_a_message_lost_twice_or_out_of_order_while_leaders_are_killed()
     {
         await using var second = Cluster.StartFurtherGateway(2);
@@ -65,24 +63,24 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
     private static void AddPrograms(KafkaLoad load, string[] gateways)
     {
         Add("kafkajs", "node", Scripts.Kafkajs("kafkajs-load.cjs", gateways[0], Topic));
-        if (Path.Exists(Installed.PythonPackage))
+        if (Tools.Has(Tool.KafkaPython))
         {
-            Add("python", Installed.Python, [Scripts.PathOf("python-load.py"), gateways[1], Topic]);
+            Add("python", Tools.Python, [Scripts.PathOf("python-load.py"), gateways[1], Topic]);
         }
 
-        if (JavaClient.Missing is null)
+        if (Tools.Has(Tool.Java))
         {
             Add("java", JavaClient.Program, JavaClient.Arguments("JavaLoad.java", gateways[0], Topic));
         }
 
-        if (Path.Exists(Installed.Kcat))
+        if (Tools.Has(Tool.Kcat))
         {
             string[] tls = load.CaFile is null ? [] : ["-X", "security.protocol=ssl", "-X", $"ssl.ca.location={load.CaFile}"];
             string[] both = ["-b", gateways[0], "-X", "socket.timeout.ms=300000", .. tls];
-            load.Add(new ProgramWriter(load, "kcat", Installed.Kcat, [.. both, "-P", "-t", Topic]));
+            load.Add(new ProgramWriter(load, "kcat", Tools.Kcat, [.. both, "-P", "-t", Topic]));
             var reader = load.NewReader("kcat");
             load.Add(new RunningClient(
-                load, reader, Installed.Kcat, [.. both, "-G", reader.Group, "-o", "beginning", "-u", "-f", "read %p %s\n", Topic]));
+                load, reader, Tools.Kcat, [.. both, "-G", reader.Group, "-o", "beginning", "-u", "-f", "read %p %s\n", Topic]));
         }
 
         // With a group a script is a consumer.
@@ -100,7 +98,6 @@ public abstract class KafkaFailoverTests(KafkaFailoverCluster fixture, ITestOutp
     public sealed class AsDeployed(DeployedKafkaCluster fixture, ITestOutputHelper output)
         : KafkaFailoverTests(fixture, output), IClassFixture<DeployedKafkaCluster>;
 
-    [Trait("Gate", "true")]
     public sealed class AsDeployedWithTwoKills(DeployedKafkaCluster fixture, ITestOutputHelper output)
         : KafkaFailoverTests(fixture, output, kills: 2), IClassFixture<DeployedKafkaCluster>;
 }

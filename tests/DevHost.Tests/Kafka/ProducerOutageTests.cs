@@ -7,8 +7,6 @@ using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Xunit.Abstractions;
 using static Baton.DevHost.Tests.Kafka.ProducerLoad;
@@ -41,15 +39,14 @@ public sealed class ProducerOutageTests(ShortHoldCluster fixture, ITestOutputHel
     private const string Python = "kafka-python";
 
     private static readonly TimeSpan Patience = OneCluster.Patience;
-    private static readonly bool HasPython = Path.Exists(Installed.PythonPackage);
+    private static readonly bool HasPython = Tools.Has(Tool.KafkaPython);
     private readonly Stopwatch _clock = Stopwatch.StartNew();
 
     private LocalCluster Cluster => fixture.Cluster;
 
     private string? CaFile => Cluster.Tls?.CaFile;
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task Every_acknowledged_message_is_at_its_offset_after_outages_of_one_partition_and_failovers()
     {
         await using var second = Cluster.StartFurtherGateway(2);
@@ -84,7 +81,7 @@ public sealed class ProducerOutageTests(ShortHoldCluster fixture, ITestOutputHel
         }
         else
         {
-            output.WriteLine($"kafka-python is skipped: {Installed.PythonPackage} is not installed.");
+            output.WriteLine($"kafka-python is skipped: {Tools.Missing(Tool.KafkaPython)}");
         }
     }
 

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;
@@ -61,7 +60,7 @@ internal sealed class ScriptProducer : IReportingProducer
         new($"kafkajs {kind}", "node", Scripts.Kafkajs("kafkajs-producer.cjs", servers, kind), caFile, password);
 
     public static ScriptProducer Python(string servers, string? caFile = null, params string[] settings) =>
-        new("kafka-python", Installed.Python, [Scripts.PathOf("python-producer.py"), servers, .. settings], caFile);
+        new("kafka-python", Tools.Python, [Scripts.PathOf("python-producer.py"), servers, .. settings], caFile);
 
     public static ScriptProducer Java(string servers, params string[] settings) =>
         new("Java", JavaClient.Program, JavaClient.Arguments("JavaProducer.java", [servers, .. settings]));

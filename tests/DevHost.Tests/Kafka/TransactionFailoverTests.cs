@@ -2,8 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Xunit.Abstractions;
@@ -19,7 +17,7 @@ public abstract class TransactionFailoverTests(KafkaFailoverCluster fixture, ITe
 
     private LocalCluster Cluster => fixture.Cluster;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Each_transfer_is_booked_once_while_partition_leaders_the_coordinator_and_the_applications_are_killed()
     {
         var connection = Clients.Trust(new ClientConfig { BootstrapServers = $"{Cluster.Kafka}" }, Cluster.Tls?.CaFile);
@@ -42,7 +40,7 @@ public abstract class TransactionFailoverTests(KafkaFailoverCluster fixture, ITe
         Assert.DoesNotContain(bank.Errors, e => e.Application is ConfluentTeller.Name or "java");
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_transaction_over_1000_partitions_is_committed_in_all_of_them_after_its_coordinator_was_killed()
     {
         const string Topic = "wide";

@@ -1,5 +1,4 @@
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;

@@ -3,20 +3,17 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.FunctionsHost;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Kafka;
 
 /// <summary>How many connections librdkafka opens over TLS, to brokers whose hosts differ only in letter case.</summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class VirtualBrokerTests(PacedKafkaCluster fixture) : IClassFixture<PacedKafkaCluster>
 {
     private const int Partitions = 18;
 
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("", true, "localhost", 3)]
     [InlineData("", false, "localhost", 1)]
     [InlineData("", true, "127.0.0.1", 1)]

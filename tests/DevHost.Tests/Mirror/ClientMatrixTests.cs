@@ -5,7 +5,6 @@ using Baton.DevHost.Chaos.Network;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -44,7 +43,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Loss.Nodes, false, 1)]
     [InlineData(Loss.Storage, false, 1)]
     [InlineData(Loss.Network, false, 1)]
@@ -65,7 +64,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         await AllWorkAsync("promotion", _pair.B);
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1, 1)]
     [InlineData(25, 25)]
     [InlineData(25, 1)]
@@ -87,7 +86,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         await AllWorkAsync("promotion", _pair.A);
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(Loss.Everything, 1)]
     [InlineData(Loss.Nodes, 1)]
     [InlineData(Loss.FrozenNodes, 1)]
@@ -106,7 +105,7 @@ public sealed class ClientMatrixTests(ITestOutputHelper output) : IAsyncLifetime
         await AllWorkAsync("loss", _pair.A);
     }
 
-    [JavaFact(isLong: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Java)]
     public async Task Java_follows_a_promotion_to_a_secondary_that_was_attached_after_it_connected()
     {
         await StartPairAsync(null, null, attaches: false);

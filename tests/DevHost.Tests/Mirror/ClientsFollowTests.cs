@@ -1,5 +1,4 @@
 using Baton.DevHost.Mirror;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -8,8 +7,7 @@ namespace Baton.DevHost.Tests.Mirror;
 [Collection(nameof(RunsAlone))]
 public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output) : IClassFixture<PacedPair>
 {
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task Clients_follow_a_switchover_without_error_loss_or_duplicate_and_resume_after_a_forced_promotion()
     {
         await using var clients = await RunningClients.StartAsync(pair, output, "follow");
@@ -25,7 +23,7 @@ public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output)
         AssertNoFindings(await clients.FinishAsync());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Clients_follow_one_switchover_after_another()
     {
         await using var clients = await RunningClients.StartAsync(pair, output, "back-and-forth");
@@ -42,7 +40,7 @@ public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output)
         AssertConfluentNoticedNothing(clients);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Clients_resume_after_an_outage_that_outlasts_their_sessions_and_the_default_retries_of_kafkajs()
     {
         var impatient = new KafkaProducer("kafkajs-default", IsIdempotent: false, KeepsRetrying: false);
@@ -60,7 +58,7 @@ public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output)
         AssertNoFindings(await clients.FinishAsync());
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task With_RPO_0_killing_the_whole_primary_under_load_loses_no_acknowledged_message()
     {
         await pair.SetMaxLagAsync(0);
@@ -76,7 +74,7 @@ public sealed class ClientsFollowTests(PacedPair pair, ITestOutputHelper output)
         AssertNoFindings(check);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task With_RPO_0_writes_stop_while_the_secondary_is_gone_and_go_on_without_the_bound()
     {
         await pair.SetMaxLagAsync(0);

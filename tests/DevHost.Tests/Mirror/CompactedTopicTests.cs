@@ -5,7 +5,6 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -30,7 +29,7 @@ public sealed class CompactedTopicTests : IDisposable
     private readonly Random _random = new(40);
     private long _lastOffset;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Every_cluster_and_leader_gives_the_last_value_of_each_key_at_its_offset()
     {
         await using var clusters = await TwoClusters.StartAsync(_folder, Options, default);

@@ -63,7 +63,7 @@ internal sealed class Follower : IAsyncDisposable
     private static IEnumerable<Library> FindLibraries()
     {
         yield return new("kafkajs", "node", Scripts.Kafkajs("kafkajs-follower.cjs"));
-        if (JavaClient.Missing is null)
+        if (Tools.Has(Tool.Java))
         {
             yield return new("java", JavaClient.Program, JavaClient.Arguments("JavaFollower.java"));
         }

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Xunit.Abstractions;
 
@@ -13,7 +12,7 @@ public sealed class MirroredConsumerProtocolTests(SlowTestsPair pair, ITestOutpu
 {
     private const int Partitions = 6;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Members_keep_their_partitions_through_a_switchover_and_a_rebalance_goes_on_through_another()
     {
         await using var group = await StartAsync("switchover");
@@ -31,7 +30,7 @@ public sealed class MirroredConsumerProtocolTests(SlowTestsPair pair, ITestOutpu
         Assert.Equal(group.Consumed.Distinct(), group.Consumed);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_promotion_that_loses_a_rebalance_gives_no_partition_a_second_owner()
     {
         await using var group = await StartAsync("promotion");

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Mirror;
 

@@ -1,14 +1,11 @@
 using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
-using Baton.Cli.Tests;
 using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Xunit.Abstractions;
 
@@ -22,7 +19,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-operator-").FullName;
     private readonly Clients _clients = new($"{pair.Secondary.Kafka},{pair.Primary.Kafka}");
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Each_transfer_is_booked_once_through_a_switchover_a_forced_promotion_under_RPO_0_and_a_failback()
     {
         await using (var bank = await StartBankAsync("lossless"))
@@ -52,8 +49,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
         await AssertEqualAsync();
     }
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task After_an_asynchronous_promotion_each_transfer_is_booked_once_and_no_transaction_stays_open()
     {
         await using (var bank = await StartBankAsync("lossy"))
@@ -86,8 +82,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
     }
 
     // TRAP: librdkafka hangs only if it looked for the group's coordinator shortly before the promotion. Some of twenty producers do.
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public async Task Producers_that_are_sending_offsets_when_the_primary_dies_do_not_hang()
     {
         using var consumer = _clients.Consumer(c => LogIn(c).GroupId = "sending");
@@ -122,7 +117,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Librdkafka_keeps_the_lost_primary_listed_and_sends_further_offsets_after_a_promotion()
     {
         const string Topic = "further";
@@ -147,7 +142,7 @@ public sealed class MirroredTransactionsTests(SlowTestsPair pair, ITestOutputHel
         await pair.ReattachAsync();
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Kafkajs_is_fenced_when_a_promotion_has_lost_its_transaction_and_a_new_producer_goes_on()
     {
         const string Topic = "fenced";

@@ -2,14 +2,11 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
-using Baton.Cli.Tests;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -31,7 +28,7 @@ public sealed class MirroredUsersTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_user_keeps_its_password_and_its_rights_over_HTTP_and_Kafka_after_a_forced_promotion()
     {
         var (a, b) = (_pair.Primary, _pair.Secondary);

@@ -3,7 +3,6 @@ using Baton.Core.Channels;
 using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;

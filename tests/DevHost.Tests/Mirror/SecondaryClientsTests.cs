@@ -3,8 +3,6 @@ using Baton.Core.Metadata;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -17,8 +15,6 @@ public sealed class OpenPair : SlowTestsPair
 
 /// <summary>Real clients that were given only the secondary's address.</summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Speed", "Slow")]
-[Trait("Gate", "true")]
 public sealed class SecondaryClientsTests(OpenPair pair) : IClassFixture<OpenPair>, IAsyncLifetime
 {
     private readonly string _topic = $"t{Guid.NewGuid():N}";
@@ -34,7 +30,7 @@ public sealed class SecondaryClientsTests(OpenPair pair) : IClassFixture<OpenPai
 
     public Task DisposeAsync() => Task.CompletedTask;
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Librdkafka_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write()
     {
         var clients = new Clients(Servers);
@@ -45,18 +41,18 @@ public sealed class SecondaryClientsTests(OpenPair pair) : IClassFixture<OpenPai
         await AssertWritesAsync(producer);
     }
 
-    [LongInstalledFact(Installed.PythonPackage)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.KafkaPython)]
     public async Task Kafka_python_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write()
     {
         await WithoutPrimarysGatewayAsync(async () => Assert.Equal(
             "0 b'first'\n1 b'second'\n",
-            await ClientProgram.RunAsync(Installed.Python, "", Scripts.PathOf("python-read.py"), Servers, _topic)));
+            await ClientProgram.RunAsync(Tools.Python, "", Scripts.PathOf("python-read.py"), Servers, _topic)));
 
         await using var producer = ScriptProducer.Python(Servers, null, "client_id=kafka-python-orders", "retries=1000");
         await AssertWritesAsync(producer);
     }
 
-    [JavaFact(isLong: true)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public async Task Java_reads_at_the_secondary_and_writes_to_the_primary_after_a_rejected_write()
     {
         await WithoutPrimarysGatewayAsync(async () => Assert.Equal(
@@ -67,14 +63,14 @@ public sealed class SecondaryClientsTests(OpenPair pair) : IClassFixture<OpenPai
         await AssertWritesAsync(producer);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_librdkafka_producer_with_acks_0_writes_its_first_message_to_the_primary()
     {
         await using var producer = new ConfluentProducer(new Clients(Servers).Producer(c => c.Acks = Acks.None));
         await AssertWritesAsync(producer);
     }
 
-    [JavaFact(isLong: true)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Java)]
     public async Task A_Java_producer_with_acks_0_writes_its_first_message_to_the_primary()
     {
         await using var producer = ScriptProducer.Java(Servers, "acks=0");
@@ -82,7 +78,7 @@ public sealed class SecondaryClientsTests(OpenPair pair) : IClassFixture<OpenPai
     }
 
     // It asks a random broker for its leaders, so about half of the producers ask the secondary.
-    [LongInstalledFact(Installed.PythonPackage)]
+    [Fact, Tier(Tier.Gate), Needs(Tool.KafkaPython)]
     public async Task Kafka_python_producers_that_never_retry_write_their_first_message_to_the_primary()
     {
         for (var offset = 1; offset <= 6; offset++)

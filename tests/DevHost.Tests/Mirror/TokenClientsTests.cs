@@ -2,13 +2,10 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text.Json;
-using Baton.Cli.Tests;
 using Baton.Core.Api;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Node.Tests.Access;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Mirror;
@@ -58,7 +55,7 @@ public sealed class TokenClientsTests : IAsyncLifetime
         Directory.Delete(_folder, recursive: true);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Clients_outlive_their_tokens_and_a_signing_key_under_load_and_keep_their_rights_after_a_forced_promotion()
     {
         var (a, b) = (_clusters.A, _clusters.B);
@@ -73,7 +70,7 @@ public sealed class TokenClientsTests : IAsyncLifetime
 
         var (servers, url) = ($"{a.Kafka}", $"{_issuer.Url}/token/app/{Writer}/{ShortSeconds}");
         var kafkajs = Scripts.RunKafkajsAsync("kafkajs-tokens.cjs", servers, Topic, url);
-        var java = JavaClient.Missing is null
+        var java = Tools.Has(Tool.Java)
             ? ClientProgram.RunAsync(JavaClient.Program, "", JavaClient.Arguments("JavaTokens.java", servers, Topic, url))
             : Task.FromResult("0");
         var following = Task.Run(() => Consume(a, "app", "app-confluent", ShortSeconds, last: "end:0"));

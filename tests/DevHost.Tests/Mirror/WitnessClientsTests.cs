@@ -1,8 +1,6 @@
 using Baton.Core.Witness;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Xunit.Abstractions;
 
@@ -14,7 +12,7 @@ public sealed class WitnessClientsTests(SlowTestsPair pair, ITestOutputHelper ou
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-witness-").FullName;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Idempotent_and_transactional_clients_see_no_error_and_stay_exact_through_the_loss_of_each_region()
     {
         var (a, b) = (pair.Primary, pair.Secondary);

@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using Baton.Core.Witness;
 using Baton.DevHost.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 using Xunit.Abstractions;
@@ -17,7 +15,7 @@ public sealed class WitnessScaleTests(PacedPair pair, ITestOutputHelper output) 
 
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-witness-").FullName;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_secondary_that_missed_writes_and_a_deletion_is_listed_again_and_then_promotes_itself_with_every_record()
     {
         var (a, b, clock) = (pair.Primary, pair.Secondary, Stopwatch.StartNew());

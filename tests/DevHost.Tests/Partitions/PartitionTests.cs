@@ -2,7 +2,6 @@ using Baton.Core.Cluster;
 using Baton.DevHost.Chaos.Clients;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.DevHost.Tests.Partitions;
@@ -21,7 +20,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     private static readonly TimeSpan Patience = OneCluster.Patience;
 
     /// <summary>Each letter is a node, and <c>m</c> leads the metadata. <c>x&gt;m</c>: calls of x do not come to m.</summary>
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData("the leader of the metadata is cut off", "x>m y>m m>x m>y", Cut.Reset)]
     [InlineData("the leader of the metadata is cut off", "x>m y>m m>x m>y", Cut.Silence)]
     [InlineData("another node is cut off", "m>x y>x x>m x>y", Cut.Reset)]

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Baton.DevHost.Clusters;
 using Baton.ReleasedData;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedData;
 

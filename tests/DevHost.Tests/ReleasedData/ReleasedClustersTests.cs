@@ -9,7 +9,6 @@ using Baton.Core.Operations;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.ReleasedData;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedData;
 
@@ -18,19 +17,18 @@ namespace Baton.DevHost.Tests.ReleasedData;
 /// comment what of the storage it depends on: whoever replaces a part sees which promises are that part's. The clusters were killed in the
 /// middle of things (tests/ReleasedData/README.md), and run on through all of these tests.
 /// </summary>
-[Trait("Gate", "true")]
 public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixture<ReleasedClusters>
 {
     private const string Partition = "orders-0-g2";
     private static readonly TimeSpan Patience = OneCluster.Patience;
 
     // Segments and frames of format 1, table WalManifests.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Every_message_is_where_it_was_acknowledged_and_unchanged() =>
         fixture.AssertKeptAsync("messages");
 
     // Snapshots of format 1 with channel state 2, and the records behind them: of a-ch0 the log has only those.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_write_that_is_sent_again_with_its_stamp_is_answered_as_the_first_time_and_appends_nothing()
     {
         var before = await LastLsnsAsync();
@@ -41,16 +39,16 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
     }
 
     // The same.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_transaction_that_ended_stays_so_and_one_that_nobody_ended_has_expired() =>
         fixture.AssertKeptAsync("transactions");
 
     // The log of __metadata: its commands and its snapshots.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Topics_groups_and_offsets_are_as_they_were() => fixture.AssertKeptAsync("catalogue");
 
     // Tables ClusterState, ReplicateConfig and CdcTasks.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Channels_the_replicate_configuration_its_tasks_and_what_is_to_be_salvaged_are_as_they_were()
     {
         await fixture.AssertKeptAsync("channels");
@@ -58,12 +56,12 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
     }
 
     // Tables Operations, Timeline and Recovery.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task The_timeline_the_promotion_that_is_over_and_the_log_of_recoveries_can_be_read() =>
         fixture.AssertKeptAsync("history");
 
     // All that a leader takes over.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Writes_go_on_behind_what_was_there()
     {
         foreach (var channel in fixture.A.Channels.Append(Partition))
@@ -80,7 +78,7 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
     }
 
     // Table CdcTasks, the position that the secondary's channels keep of their source, and its replication secret.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_secondary_gets_what_it_lacked_when_everything_was_killed()
     {
         await UntilAsync("b has the message", async () => (await TextsAsync(fixture.B, "b-ch0")).Contains("not on b yet"));
@@ -91,7 +89,7 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
     }
 
     // The files under Replicas:Folder, table Recovery.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Copies_come_in_sync_and_keep_what_they_had()
     {
         await UntilAsync(
@@ -104,7 +102,7 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
     }
 
     // Table Operations. Whether the engine still has their instances does not matter: a lost attempt is followed by another.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_move_and_a_rebalance_that_were_under_way_end_however_long_everything_was_down()
     {
         Assert.Equal(["move", "rebalance"], fixture.Manifest.UnderWay.Select(id => id.Split('-')[0]));
@@ -122,7 +120,7 @@ public sealed class ReleasedClustersTests(ReleasedClusters fixture) : IClassFixt
     }
 
     // Table BroadcastTasks.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_broadcast_that_was_half_delivered_is_completed_once_on_every_channel_and_on_the_secondary()
     {
         var id = (long)fixture.Manifest.Facts["half-delivered broadcast"];

@@ -1,4 +1,3 @@
-using Baton.Cli.Tests;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.ReleasedData;

@@ -5,7 +5,6 @@ using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;
 using Baton.Kafka.Messages;
 using Baton.ReleasedData;
-using Baton.Testing;
 using Confluent.Kafka;
 using static Baton.ReleasedData.ImportingPair;
 
@@ -16,15 +15,14 @@ namespace Baton.DevHost.Tests.ReleasedData;
 /// whatever they write begins with "new", and they leave b as the primary.
 /// </summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : IClassFixture<ReleasedImportingPair>
 {
     private const sbyte GroupResource = 32;
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Both_clusters_list_the_topics_deleted_topics_and_roles_that_they_listed() => pair.MetadataComparison;
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Every_record_is_at_its_offset_and_the_secondary_catches_up()
     {
         foreach (var partition in Writable)
@@ -36,7 +34,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_producer_s_last_batch_is_not_written_twice_and_its_next_is_appended_on_either_cluster()
     {
         Assert.NotEmpty(pair.Producers);
@@ -57,7 +55,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
     }
 
     // A client counts sequences by topic name.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_producer_s_first_batch_to_a_renamed_topic_is_no_repeat_of_its_batch_under_the_former_name()
     {
         Assert.NotEmpty(pair.ProducersBeforeRename);
@@ -69,7 +67,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Deleted_topics_are_restored_with_their_records_and_their_producers()
     {
         var deleted = (await pair.B.SendAsync<MetadataAnswer>("metadata/deleted-topics", null)).Value.DeletedTopics!;
@@ -85,7 +83,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Both_clusters_describe_the_configs_of_groups_whether_those_exist_or_not()
     {
         foreach (var (cluster, phase) in new[] { pair.B, pair.A }.SelectMany(cluster => Phases.Select(phase => (cluster, phase))))
@@ -103,7 +101,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Members_of_both_protocols_keep_their_partitions_on_either_cluster_and_the_group_becomes_classic_again()
     {
         await AssertGroupsAsync(pair.B);
@@ -121,7 +119,7 @@ public sealed class ReleasedImportingPairTests(ReleasedImportingPair pair) : ICl
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_import_continues_at_its_offsets_and_the_cutover_makes_its_topic_writable()
     {
         var source = await pair.StartSourceAsync();

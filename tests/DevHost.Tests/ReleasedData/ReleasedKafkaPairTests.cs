@@ -1,7 +1,6 @@
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.ReleasedData;
-using Baton.Testing;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
 
@@ -11,10 +10,9 @@ namespace Baton.DevHost.Tests.ReleasedData;
 /// Kafka topics that cdb49c6 stored read back unchanged, and a pair that it configured keeps replicating. tests/ReleasedData/README.md
 /// describes the data.
 /// </summary>
-[Trait("Gate", "true")]
 public sealed class ReleasedKafkaPairTests(ReleasedKafkaPair pair) : IClassFixture<ReleasedKafkaPair>
 {
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("orders", 0)]
     [InlineData("orders", 1)]
     [InlineData("audit", 0)]
@@ -29,14 +27,14 @@ public sealed class ReleasedKafkaPairTests(ReleasedKafkaPair pair) : IClassFixtu
         }
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("messages")]
     [InlineData("metadata")]
     [InlineData("configuration")]
     public Task HTTP_responses_contain_what_they_contained(string promise) =>
         ReleasedArchive.AssertResponsesAsync(pair.Manifest, promise, pair.A, pair.B);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_topic_keeps_its_config()
     {
         using var admin = KafkaPair.Admin(pair.A);
@@ -46,7 +44,7 @@ public sealed class ReleasedKafkaPairTests(ReleasedKafkaPair pair) : IClassFixtu
         Assert.Equal("-1", Assert.Single(described).Entries["retention.ms"].Value);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_group_continues_from_its_committed_offset()
     {
         using var consumer = KafkaPair.Consumer(pair.A);
@@ -57,7 +55,7 @@ public sealed class ReleasedKafkaPairTests(ReleasedKafkaPair pair) : IClassFixtu
         Assert.Equal("o6", next?.Message?.Value);
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("orders", 0)]
     [InlineData("orders", 1)]
     [InlineData("audit", 0)] // Its log begins with a batch of several messages: cdb49c6 shipped nothing of it.

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.ReleasedData;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.ReleasedData;

@@ -2,13 +2,11 @@ using Baton.Core.Mirror;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;
 using Baton.ReleasedData;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedData;
 
 /// <summary>The pair that 799176bb left after one automatic promotion has another, on a copy of the data of its own.</summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class ReleasedPairPromotionTests : IAsyncLifetime
 {
     private readonly ReleasedPairWithWitness _pair = new();
@@ -17,7 +15,7 @@ public sealed class ReleasedPairPromotionTests : IAsyncLifetime
 
     public Task DisposeAsync() => _pair.DisposeAsync();
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_secondary_promotes_itself_without_loss_and_the_former_primary_returns_as_its_secondary()
     {
         var (a, b) = (_pair.A, _pair.B);

@@ -3,7 +3,6 @@ using Baton.Core.Mirror;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
 using Baton.ReleasedData;
 using Confluent.Kafka;
 using static Baton.ReleasedData.PairWithWitness;

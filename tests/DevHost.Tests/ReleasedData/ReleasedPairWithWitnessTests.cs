@@ -5,7 +5,6 @@ using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.Kafka;
 using Baton.DevHost.Tests.Mirror;
 using Baton.ReleasedData;
-using Baton.Testing;
 using Confluent.Kafka;
 using static Baton.ReleasedData.PairWithWitness;
 
@@ -15,16 +14,15 @@ namespace Baton.DevHost.Tests.ReleasedData;
 /// Applications continue on the pair that 799176bb left. tests/ReleasedData/README.md describes the data. The tests share the clusters.
 /// </summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class ReleasedPairWithWitnessTests(ReleasedPairWithWitness pair) : IClassFixture<ReleasedPairWithWitness>
 {
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Every_record_is_at_its_offset_whether_flushed_in_a_table_journal_or_in_a_split_block() => pair.AssertRecordsAsync(pair.B);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task HTTP_reads_return_what_they_returned() => ReleasedArchive.AssertResponsesAsync(pair.Manifest, "messages", pair.A, pair.B);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public void The_secondary_has_its_cut_before_it_hears_from_the_primary()
     {
         Assert.False(pair.StatusOfAWithoutB!.TakesWrites);
@@ -32,7 +30,7 @@ public sealed class ReleasedPairWithWitnessTests(ReleasedPairWithWitness pair) :
         Assert.NotNull(pair.StatusOfAWithoutB.Cut.At);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_secondary_catches_up_and_the_pair_is_protected_again()
     {
         await Mirroring.ProtectedAsync(pair.B, pair.A, default);
@@ -41,11 +39,11 @@ public sealed class ReleasedPairWithWitnessTests(ReleasedPairWithWitness pair) :
         await AssertMirroredAsync(Large);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_producer_s_repeated_batch_is_not_written_twice_and_its_next_is_appended() => pair.AssertProducersContinueAsync(pair.B);
 
     // 0.4.0 kept no record of which producers a partition had forgotten.
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task A_producer_that_the_partition_may_have_forgotten_continues_at_its_sequence()
     {
         Assert.NotEmpty(pair.UnknownProducerIds);
@@ -57,7 +55,7 @@ public sealed class ReleasedPairWithWitnessTests(ReleasedPairWithWitness pair) :
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Deleted_topics_are_restored_with_their_records_and_take_writes()
     {
         await ReleasedArchive.AssertResponsesAsync(pair.Manifest, "metadata", pair.A, pair.B);
@@ -79,7 +77,7 @@ public sealed class ReleasedPairWithWitnessTests(ReleasedPairWithWitness pair) :
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_member_of_the_KIP_848_group_keeps_its_partition_and_its_successor_resumes_at_the_committed_offset()
     {
         var member = await pair.Member.HeartbeatAsync(pair.B);

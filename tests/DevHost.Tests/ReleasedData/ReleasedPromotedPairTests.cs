@@ -4,10 +4,7 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Mirror;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Node.Tests.Access;
 using Baton.ReleasedData;
-using Baton.Testing;
 using Confluent.Kafka;
 using static Baton.ReleasedData.PromotedPair;
 
@@ -18,12 +15,11 @@ namespace Baton.DevHost.Tests.ReleasedData;
 /// clusters, so whatever they write begins with "new", and they leave b as the primary.
 /// </summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class ReleasedPromotedPairTests(ReleasedPromotedPair pair) : IClassFixture<ReleasedPromotedPair>
 {
     private static readonly string[] Committed = ["committed on a", "committed on b", "committed behind the open one"];
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Read_uncommitted_gets_every_record_at_its_offset_flushed_or_not()
     {
         foreach (var partition in Payments.Append(Orders))
@@ -34,14 +30,14 @@ public sealed class ReleasedPromotedPairTests(ReleasedPromotedPair pair) : IClas
         }
     }
 
-    [LongTheory]
+    [Theory, Tier(Tier.Gate)]
     [InlineData("messages")]
     [InlineData("metadata")]
     [InlineData("repeats")]
     public Task HTTP_responses_contain_what_they_contained(string promise) =>
         ReleasedArchive.AssertResponsesAsync(pair.Manifest, promise, pair.A, pair.B);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_open_transaction_times_out_and_its_transactional_id_commits_again()
     {
         await AssertCommittedAsync(pair.B);
@@ -57,13 +53,13 @@ public sealed class ReleasedPromotedPairTests(ReleasedPromotedPair pair) : IClas
         }
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Compaction_continues_and_keeps_the_last_value_or_tombstone_of_each_key() => AssertCompactedAsync(pair.B);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Users_keep_their_passwords_and_rights_and_their_groups_resume() => AssertUsersAsync(pair.B);
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_old_primary_keeps_its_salvage_catches_up_and_serves_everything_after_a_failback()
     {
         await ReleasedArchive.AssertResponsesAsync(pair.Manifest, "configuration", pair.A, pair.B);

@@ -4,8 +4,6 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
@@ -14,7 +12,6 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// client's connections reach both versions, which show an idempotent producer different leaders.
 /// </summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 [SuppressMessage("Design", "CA1001", Justification = "xUnit calls DisposeAsync of IAsyncLifetime.")]
 public sealed class BalancedUpgradeTests() : OneCluster("balanced-upgrade")
 {
@@ -29,7 +26,7 @@ public sealed class BalancedUpgradeTests() : OneCluster("balanced-upgrade")
 
     protected override Conditions Conditions => Conditions.Plain.Paced();
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task Producers_keep_their_order_and_see_no_error_through_the_upgrade_and_a_failover()
     {
         _targets = [await StartGatewayAsync(), await StartGatewayAsync()];

@@ -1,13 +1,10 @@
-using Baton.Cli.Tests;
 using Baton.Core.Api;
 using Baton.Core.Operations;
 using Baton.DevHost.Chaos.Partitions;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
@@ -15,11 +12,9 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 public sealed class PacedRollingUpgradeTestsFrom030() : PacedRollingUpgradeTests("bea6c7c", "unknown", hasConsumerProtocol: false);
 
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class PacedRollingUpgradeTestsFrom040() : PacedRollingUpgradeTests("799176bb", "0.4.0", hasConsumerProtocol: true);
 
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class PacedRollingUpgradeTestsFrom050() : PacedRollingUpgradeTests("28618c5a", "0.5.0", hasConsumerProtocol: true)
 {
     protected override (string Name, string Value) ReleasedPacing => ("Wal__WritesPerSecond", "30");
@@ -46,7 +41,7 @@ public abstract class PacedRollingUpgradeTests(string release, string old, bool 
     /// <summary>The setting by which the release's templates pace its nodes.</summary>
     protected virtual (string Name, string Value) ReleasedPacing => ("Wal__PaceMs", "100");
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Applications_lose_and_repeat_nothing_and_status_shows_each_step()
     {
         // Whatever starts from now on is today's.

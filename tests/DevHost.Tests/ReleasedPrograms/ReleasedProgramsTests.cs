@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
@@ -9,10 +8,9 @@ namespace Baton.DevHost.Tests.ReleasedPrograms;
 /// Nodes that beat over HTTP and a gateway that polls the control plane, in a cluster whose control plane is today's. A client sends each
 /// write once, through that gateway.
 /// </summary>
-[Trait("Gate", "true")]
 public sealed class ReleasedProgramsTests(ReleasedCluster cluster) : IClassFixture<ReleasedCluster>
 {
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_released_leader_that_is_killed_has_a_successor_that_the_gateway_finds() => cluster.UnderWritesAsync(async writer =>
     {
         var (leader, term) = (await cluster.LeaderAsync(), writer.Term);
@@ -23,7 +21,7 @@ public sealed class ReleasedProgramsTests(ReleasedCluster cluster) : IClassFixtu
         Assert.NotEqual(leader, await cluster.LeaderAsync());
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task A_released_leader_that_is_frozen_is_found_though_its_peer_does_not_watch() => cluster.UnderWritesAsync(async writer =>
     {
         var (leader, term) = (await cluster.LeaderAsync(), writer.Term);
@@ -45,7 +43,7 @@ public sealed class ReleasedProgramsTests(ReleasedCluster cluster) : IClassFixtu
         }
     });
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public Task Todays_node_takes_over_in_a_pause_from_a_released_one_and_that_from_it() => cluster.UnderWritesAsync(async writer =>
     {
         await cluster.StartTodaysNodeAsync();

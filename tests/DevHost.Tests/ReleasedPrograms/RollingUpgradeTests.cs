@@ -2,17 +2,14 @@ using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Kafka;
-using Baton.Gateway.Tests.Kafka;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.ReleasedPrograms;
 
 /// <summary>Nodes of cdb49c6 are replaced one by one, under load through its gateway and through today's.</summary>
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class RollingUpgradeTests() : OneCluster("rolling-upgrade")
 {
     private const string Release = "cdb49c6";
@@ -22,7 +19,7 @@ public sealed class RollingUpgradeTests() : OneCluster("rolling-upgrade")
 
     private readonly List<ChildProcess> _released = [];
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task No_client_sees_an_error_or_a_loss_and_the_logs_enter_the_journal_when_the_last_node_knows_it()
     {
         var node = await ReleasedProgram.PutTogetherAsync(BuiltApps.Node, Path.Combine(Folder, "node"), Release);

@@ -1,11 +1,9 @@
-using Baton.Cli.Tests;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Wal;
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Testing;
 using Confluent.Kafka;
 
 namespace Baton.DevHost.Tests.Rotation;
@@ -16,7 +14,7 @@ public sealed class RotationTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-rotation-").FullName;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Every_secret_is_rotated_under_load_without_a_client_error_and_its_old_value_is_rejected_afterwards()
     {
         await using var machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);

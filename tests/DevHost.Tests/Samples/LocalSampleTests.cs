@@ -1,15 +1,13 @@
 using Baton.DevHost.Tests.EndToEnd;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.Samples;
 
 [Collection(nameof(RunsAlone))]
-[Trait("Gate", "true")]
 public sealed class LocalSampleTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("baton-sample-").FullName;
 
-    [LongFact]
+    [Fact, Tier(Tier.Gate)]
     public async Task The_sample_invoices_each_order_once_on_a_local_cluster_although_it_is_killed_between_its_commits()
     {
         var kafkaPort = Port();

@@ -3,7 +3,6 @@ using Baton.Core.Users;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Tests.EndToEnd;
 using Baton.DevHost.Tests.Mirror;
-using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
@@ -17,7 +16,7 @@ public sealed class ManagedIdentitySampleTests(ManagedIdentitySampleTests.TokenC
 {
     private const string ObjectId = "shop";
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_sample_needs_only_acls_for_its_identity_on_names_that_begin_with_sample()
     {
         var builder = WebApplication.CreateSlimBuilder();

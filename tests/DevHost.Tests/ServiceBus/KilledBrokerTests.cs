@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Azure.Messaging.ServiceBus;
 using Baton.DevHost.Processes;
-using Baton.Testing;
 
 namespace Baton.DevHost.Tests.ServiceBus;
 
@@ -21,7 +20,7 @@ public sealed class KilledBrokerTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task No_message_that_was_acknowledged_is_lost_and_none_that_was_completed_comes_again()
     {
         for (var kill = 1; kill <= 60; kill++)

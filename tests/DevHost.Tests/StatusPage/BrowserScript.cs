@@ -9,6 +9,9 @@ internal static class BrowserScript
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(10);
 
+    /// <summary>Where the scripts are, with their packages.</summary>
+    public static string Folder { get; } = Path.Combine(DocsPage.Root, "tests", "DevHost.Tests", "StatusPage", "Browser");
+
     /// <summary>Starts it.</summary>
     /// <param name="name">Its name.</param>
     /// <param name="server">Whose page it looks at.</param>
@@ -17,11 +20,11 @@ internal static class BrowserScript
     public static ChildProcess Start(string name, Uri server, string secret, object? more = null)
     {
         var arguments = JsonSerializer.SerializeToNode(more ?? new { }, BatonJson.Options)!.AsObject();
-        arguments["chromium"] = ChromiumFactAttribute.Found;
+        arguments["chromium"] = Tools.Chromium;
         arguments["url"] = new Uri(server, "status").ToString();
         arguments["secret"] = secret;
         return ChildProcess.Start(new ChildProcessStart(
-            name, "node", [Path.Combine(ChromiumFactAttribute.Folder, $"{name}.cjs"), arguments.ToJsonString()]));
+            name, "node", [Path.Combine(Folder, $"{name}.cjs"), arguments.ToJsonString()]));
     }
 
     /// <summary>Waits until it may go on.</summary>

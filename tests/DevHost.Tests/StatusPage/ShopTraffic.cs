@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Baton.Gateway.Tests.Kafka;
 using Confluent.Kafka.Admin;
 
 namespace Baton.DevHost.Tests.StatusPage;

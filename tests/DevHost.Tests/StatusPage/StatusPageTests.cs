@@ -24,7 +24,7 @@ public sealed class StatusPageTests
     // As text it is harmless, and as markup it would be seen.
     private const string Markup = "<img src=x>";
 
-    [ChromiumFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Chromium)]
     public async Task Every_view_is_readable_on_every_screen_and_a_hidden_tab_polls_nothing()
     {
         var builder = WebApplication.CreateSlimBuilder();

@@ -1,15 +1,14 @@
 using Baton.DevHost.Chaos;
 using Baton.DevHost.Mirror;
-using Baton.Gateway.Tests.Kafka;
 
 namespace Baton.DevHost.Tests.StatusPage;
 
 /// <summary>Makes the README's picture of the status page, of two real clusters: docs/internals/development.md has the command.</summary>
 public sealed class StatusPictureTests
 {
-    private static readonly string Picture = Path.GetFullPath("../../../../docs/operate/status-page.png", ChromiumFactAttribute.Folder);
+    private static readonly string Picture = Path.GetFullPath("../../../../docs/operate/status-page.png", BrowserScript.Folder);
 
-    [ChromiumFact(OnlyWith = "BATON_PICTURE")]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Chromium, Tool.NewPicture)]
     public async Task The_picture_shows_topics_groups_and_a_failover()
     {
         var folder = Directory.CreateTempSubdirectory("baton-picture-").FullName;

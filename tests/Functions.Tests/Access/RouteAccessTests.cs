@@ -2,7 +2,6 @@ using System.Reflection;
 using Baton.Core.Api;
 using Baton.DevHost.ServiceBus;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 

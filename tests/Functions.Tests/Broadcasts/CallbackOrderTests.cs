@@ -5,7 +5,6 @@ using Baton.Functions.Broadcasts;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Broadcasts;
 

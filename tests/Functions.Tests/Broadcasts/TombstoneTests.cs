@@ -5,7 +5,6 @@ using Baton.Edge.Settings;
 using Baton.Functions.Broadcasts;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
-using Baton.Testing;
 using Microsoft.Extensions.Configuration;
 
 namespace Baton.Functions.Tests.Broadcasts;

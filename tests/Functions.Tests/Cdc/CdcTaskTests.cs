@@ -9,7 +9,6 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Topology;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Cdc;

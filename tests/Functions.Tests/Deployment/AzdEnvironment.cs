@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Baton.Gateway.Tests.Kafka;
 
 namespace Baton.Functions.Tests.Deployment;
 

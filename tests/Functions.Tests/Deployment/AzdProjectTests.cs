@@ -6,7 +6,7 @@ namespace Baton.Functions.Tests.Deployment;
 [Collection(AzdEnvironment.Collection)]
 public sealed partial class AzdProjectTests
 {
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_nodes_and_the_gateways_get_an_image()
     {
         var azd = await AzdEnvironment.Plain.Value;
@@ -45,7 +45,7 @@ public sealed partial class AzdProjectTests
             AzdProject.Current.Services.Select(s => s.Value!).Where(AzdProject.IsBuiltRemotely),
             service => Assert.Equal(isUploaded, BuiltImage.InContext(AzdProject.Context(service))(file)));
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Azd_has_every_variable_that_a_hook_requires()
     {
         var hooks = Directory.EnumerateFiles(Path.Combine(CompiledInfra.Repository, "deploy/hooks")).Select(File.ReadAllText);

@@ -28,7 +28,7 @@ public sealed class AzureConstantsTests
     }
 
     // Most of Azure's enumerations are extensible, so the Bicep compiler accepts any text for them.
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Every_enumerated_value_is_one_that_Azure_defines()
     {
         var azd = await AzdEnvironment.Full.Value;

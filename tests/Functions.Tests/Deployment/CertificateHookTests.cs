@@ -21,7 +21,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_first_run_issues_the_nodes_certificate_and_the_next_changes_nothing()
     {
         await ProvisionAsync();
@@ -31,7 +31,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.Equal(first, _host.Variables);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_certificate_in_its_last_year_is_renewed_by_the_same_CA()
     {
         await ProvisionAsync();
@@ -47,7 +47,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.Equal(before, _host.Variables[Ca]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_new_CA_gets_the_nodes_a_new_certificate()
     {
         await ProvisionAsync();
@@ -59,7 +59,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.NotEqual(before, _host.Variables[NodeCertificate], StringComparer.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_CA_without_its_own_key_fails_the_deployment_and_is_not_replaced()
     {
         await ProvisionAsync();
@@ -72,7 +72,7 @@ public sealed class CertificateHookTests : IAsyncLifetime
         Assert.Equal(before, _host.Variables[Ca]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_second_cluster_of_a_pair_does_not_create_a_CA_that_the_first_would_not_trust()
     {
         _host.Variables["BATON_PEER_NETWORK_ID"] = AzdEnvironment.PeerNetwork;

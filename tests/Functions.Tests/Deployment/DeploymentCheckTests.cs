@@ -17,7 +17,7 @@ public sealed class DeploymentCheckTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task The_check_passes_repeatedly_on_a_primary_and_on_its_secondary_and_fails_without_nodes()
     {
         await using var machine = await LocalMachine.StartAsync(_folder, ["a", "b"], keepData: false, CancellationToken.None);
@@ -62,9 +62,7 @@ public sealed class DeploymentCheckTests : IDisposable
         await Task.WhenAll(clusters.Select(c => c.KillEverythingAsync()));
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task The_check_fails_on_a_cluster_that_serves_clients_but_runs_no_failover_and_no_activity()
     {
         var disabled = new Dictionary<string, string>(StringComparer.Ordinal)

@@ -30,7 +30,7 @@ public sealed class DownHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_settings_the_CA_and_the_vaults_secrets_outlive_the_cluster()
     {
         (_host.Vault["client-secret"], _host.Vault["tls-ca-key"], _host.Vault["kafka-certificate"]) = ("rotated", "key", "certificate");
@@ -44,7 +44,7 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.Equal("", _host.Variables["BATON_KEPT_VALUES"]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_closed_vault_does_not_prevent_the_deletion()
     {
         _host.Script("GET /vault/secrets/cluster-secret", (403, "ForbiddenByConnection"));
@@ -54,7 +54,7 @@ public sealed class DownHookTests : IAsyncLifetime
         Assert.Equal(("b", "local"), (_host.Variables["BATON_CLUSTER_ID"], _host.Variables["BATON_CURRENT_CLIENT_SECRET"]));
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_deletion_that_is_declined_has_changed_nothing_in_Azure_and_no_setting()
     {
         _host.Vault["client-secret"] = "rotated";

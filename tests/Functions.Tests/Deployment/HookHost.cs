@@ -4,30 +4,11 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using Baton.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Functions.Tests.Deployment;
-
-/// <summary>A test that runs a hook.</summary>
-[AttributeUsage(AttributeTargets.Method)]
-internal sealed class HookFactAttribute : FactAttribute
-{
-    private static readonly string[] Tools = ["bash", "curl", "jq", "openssl"];
-
-    public HookFactAttribute(bool isLong = false)
-    {
-        IsLong = isLong;
-        var folders = Environment.GetEnvironmentVariable("PATH")!.Split(Path.PathSeparator);
-        Skip = !Tools.All(tool => folders.Any(f => File.Exists(Path.Combine(f, tool)))) ? $"The hooks need {string.Join(", ", Tools)}."
-            : isLong && !Sampled.All ? LongFactAttribute.Reason
-            : null;
-    }
-
-    public bool IsLong { get; }
-}
 
 /// <summary>
 /// Runs the hooks of <c>azure.yaml</c> as azd does. Every address that they get is that of one scripted server on this machine, and

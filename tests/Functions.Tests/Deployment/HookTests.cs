@@ -28,7 +28,7 @@ public sealed class HookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_keys_reach_the_vault_although_the_host_starts_late()
     {
         _host.Script("GET /api/health", (503, ""), (200, "{}"));
@@ -44,7 +44,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal("", output);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_new_name_for_the_function_key_creates_that_key()
     {
         _host.Variables["BATON_FUNCTION_KEY_NAME"] = "second";
@@ -58,7 +58,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal("new", _host.Vault["function-key"]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_control_plane_that_does_not_start_fails_the_deployment()
     {
         _host.Script("GET /api/health", (503, "Storage is unavailable."));
@@ -68,7 +68,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("/api/health returned 503 Storage is unavailable.", output, StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_host_without_a_function_key_fails_the_deployment_and_leaves_the_vault_unchanged()
     {
         _host.Script("GET /api/health", (200, "{}"));
@@ -80,7 +80,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.DoesNotContain(_host.Requests, r => r.StartsWith("PUT /vault", StringComparison.Ordinal));
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_queue_function_that_does_not_run_stops_the_deployment_before_the_nodes()
     {
         _host.Script("GET /api/health", (200, "{}"));
@@ -92,7 +92,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("urgent-failover did not handle the probe.", output, StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_new_subscription_gets_the_provider_that_the_function_apps_subnet_needs()
     {
         const string Provider = $"{HookHost.Subscription}/providers/Microsoft.App";
@@ -107,7 +107,7 @@ public sealed class HookTests : IAsyncLifetime
         await _host.PassesAsync(service: null, "preprovision");
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_resource_lock_does_not_fail_the_deployment_but_another_refusal_does()
     {
         _host.Variables["BATON_HOOK_TIMEOUT"] = "0";
@@ -118,7 +118,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("403 AuthorizationFailed", await _host.FailsAsync("node", "postdeploy"), StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task Obsolete_roles_that_exist_are_deleted_after_the_rollout()
     {
         await _host.ToolAsync("kubectl", """echo "$@" """);
@@ -131,7 +131,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Equal(["GET /arm/roles/1", "DELETE /arm/roles/1", "GET /arm/roles/2"], _host.Requests);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_rollout_that_does_not_finish_fails_the_deployment_and_leaves_the_old_nodes_their_roles()
     {
         await _host.ToolAsync("kubectl", """case "$*" in *rollout*) exit 1;; *) echo "node-0 InvalidImageName";; esac""");
@@ -142,7 +142,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Empty(_host.Requests);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_gateway_that_returns_another_message_fails_the_deployment()
     {
         _host.Vault["client-secret"] = "client";
@@ -156,7 +156,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("c returned another message than was written", output, StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task Without_the_client_secret_the_check_writes_only_with_a_token()
     {
         _host.Variables["BATON_ACCEPT_CLIENT_SECRET"] = "false";
@@ -170,7 +170,7 @@ public sealed class HookTests : IAsyncLifetime
         Assert.Contains("403 no superuser", await _host.FailsAsync(service: null, "postdeploy"), StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_secondary_that_cannot_be_read_fails_the_deployment()
     {
         _host.Vault["client-secret"] = "client";

@@ -7,9 +7,7 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
-using Baton.DevHost.Tests.EndToEnd;
 using Baton.Edge.Tls;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Deployment;
 
@@ -36,7 +34,7 @@ public sealed class ImageTests : IAsyncLifetime
         return Task.CompletedTask;
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task The_published_function_app_is_compiled_ahead_of_time()
     {
         BuiltImage.CopyContext(CompiledInfra.Repository, _folder);
@@ -51,7 +49,7 @@ public sealed class ImageTests : IAsyncLifetime
         AssertReadyToRun(Path.Combine(_folder, "app"));
     }
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task Node_and_gateway_serve_from_their_images_with_Azures_settings_probes_and_signals()
     {
         BuiltImage[] images = [await BuiltImage.BuildAsync("node", _folder), await BuiltImage.BuildAsync("gateway", _folder)];

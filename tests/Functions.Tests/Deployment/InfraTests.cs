@@ -15,7 +15,7 @@ namespace Baton.Functions.Tests.Deployment;
 [Collection(AzdEnvironment.Collection)]
 public sealed partial class InfraTests
 {
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_app_starts_with_its_settings_and_each_of_them_is_read()
     {
         var settings = await SettingsAsync();
@@ -37,7 +37,7 @@ public sealed partial class InfraTests
         Assert.Empty(settings.Keys.Except(needed).Except(app.Read));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_queues_are_those_of_the_functions()
     {
         var infra = await MainAsync();
@@ -45,7 +45,7 @@ public sealed partial class InfraTests
         Assert.Equal(DeclaredBindings.Queues.Order(), infra.Names("Microsoft.ServiceBus/namespaces/queues").Order());
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Each_identity_has_the_roles_that_its_program_needs_and_no_other()
     {
         string[] needed =
@@ -104,7 +104,7 @@ public sealed partial class InfraTests
         Assert.Equal(needed, given.Order(StringComparer.Ordinal));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task An_upgrade_deletes_the_released_templates_wide_roles_and_none_that_is_needed()
     {
         var azd = await AzdEnvironment.Plain.Value;
@@ -122,7 +122,7 @@ public sealed partial class InfraTests
         Assert.Empty(obsolete.Intersect(azd.Main.Assignments.Select(a => a.Id), StringComparer.Ordinal));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_function_key_opens_the_nodes_routes_and_gateways_have_it_only_during_an_upgrade()
     {
         var (usual, upgrade) = (await AzdEnvironment.Plain.Value, await AzdEnvironment.Changed.Value);
@@ -137,7 +137,7 @@ public sealed partial class InfraTests
         Assert.DoesNotContain(role.Id, upgrade.Values["BATON_OBSOLETE_ROLES"], StringComparison.Ordinal);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Nodes_serve_TLS_unless_it_is_off_and_every_program_trusts_their_CA_either_way()
     {
         foreach (var (azd, scheme) in new[] { (await AzdEnvironment.Plain.Value, "HTTPS"), (await AzdEnvironment.Changed.Value, "HTTP") })
@@ -155,7 +155,7 @@ public sealed partial class InfraTests
         }
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_local_cluster_as_deployed_has_the_defaults_of_the_templates()
     {
         var (azd, local) = (await AzdEnvironment.Full.Value, Conditions.Deployed);
@@ -170,7 +170,7 @@ public sealed partial class InfraTests
         Assert.Equal(("false", ""), (node["Wal__LowLatency"], gateway["Kafka__BrokerIds"]));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_operator_chooses_the_pace_and_the_leader_policy()
     {
         var azd = await AzdEnvironment.Changed.Value;
@@ -180,11 +180,11 @@ public sealed partial class InfraTests
         Assert.Equal(("60", "0"), (node["Wal__WritesPerSecond"], node["Wal__PaceMs"]));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_node_that_cannot_join_stops_a_rollout_and_is_not_restarted() =>
         Assert.Equal(["/ready", "/health"], (await DeployedProgram.NodeAsync(await AzdEnvironment.Plain.Value)).Probes);
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_replicas_fit_into_the_pods_request_and_that_into_half_of_the_disk()
     {
         var azd = await AzdEnvironment.Plain.Value;
@@ -197,7 +197,7 @@ public sealed partial class InfraTests
         Assert.InRange(requestGiB, 1, (int)pool["osDiskSizeGB"]! / 2);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Nodes_export_metrics_for_each_channel_only_on_request()
     {
         const string Setting = "AzureMonitor__PerChannelMetrics";
@@ -206,7 +206,7 @@ public sealed partial class InfraTests
         Assert.Equal("true", (await DeployedProgram.NodeAsync(await AzdEnvironment.Changed.Value)).Environment[Setting]);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Nodes_and_gateways_take_the_tenants_tokens_and_drop_the_client_secret_only_on_request()
     {
         var (usual, changed) = (await AzdEnvironment.Plain.Value, await AzdEnvironment.Changed.Value);
@@ -223,7 +223,7 @@ public sealed partial class InfraTests
             [of["Oidc__Issuer"], of["Oidc__Audience"], of["Oidc__Scopes"], of["Oidc__Superusers"], of["Cluster__AcceptClientSecret"]];
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_operator_chooses_the_number_and_size_of_the_gateways()
     {
         Assert.Equal("2 to 10 of 0.5, 1Gi", await SizeAsync(await AzdEnvironment.Plain.Value));
@@ -237,7 +237,7 @@ public sealed partial class InfraTests
         }
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_control_plane_is_zone_redundant_only_on_request()
     {
         Assert.False(IsZoneRedundant(await AzdEnvironment.Plain.Value));
@@ -247,7 +247,7 @@ public sealed partial class InfraTests
             (bool)Assert.Single(azd.Main.Resources("Microsoft.Web/serverfarms"))["properties"]!["zoneRedundant"]!;
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task From_outside_Kubernetes_only_the_nodes_port_is_open_and_not_to_the_internet()
     {
         var azd = await AzdEnvironment.Full.Value;
@@ -268,7 +268,7 @@ public sealed partial class InfraTests
             rules);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Of_the_pods_only_nodes_reach_a_node()
     {
         var azd = await AzdEnvironment.Full.Value;
@@ -286,7 +286,7 @@ public sealed partial class InfraTests
             others => Assert.Equal("10.3.16.0/20", (string?)others!["ipBlock"]!["except"]![0]));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_function_app_has_the_runtime_of_its_project()
     {
         var app = Assert.Single((await MainAsync()).Resources("Microsoft.Web/sites"));
@@ -302,7 +302,7 @@ public sealed partial class InfraTests
             $"\n  {service}:\n    project: ./src/Functions\n", await CompiledInfra.ReadAsync("azure.yaml"), StringComparison.Ordinal);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Failover_is_always_ready_and_in_a_pair_so_is_promotion()
     {
         var failover = $"2 function:{DeclaredBindings.HandlerOf(QueueNames.Urgent)}";
@@ -317,7 +317,7 @@ public sealed partial class InfraTests
             Scale(azd.Main)["alwaysReady"]!.AsArray().Select(group => $"{group!["instanceCount"]} {group["name"]}");
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_idle_bill_prices_the_sizes_that_are_deployed()
     {
         var infra = (await AzdEnvironment.Plain.Value).Main;
@@ -334,7 +334,7 @@ public sealed partial class InfraTests
             priced => Assert.Contains(priced, prices, StringComparison.Ordinal));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Two_clusters_of_a_pair_have_their_networks_joined_both_ways()
     {
         var peerings = (await MainAsync()).Resources("Microsoft.Network/virtualNetworks/virtualNetworkPeerings")
@@ -348,7 +348,7 @@ public sealed partial class InfraTests
         Assert.Equal((peerings[0].To, peerings[0].Of), peerings[1]);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Once_peered_a_cluster_is_provisioned_without_the_other_clusters_region()
     {
         var again = await AzdEnvironment.Changed.Value;
@@ -357,7 +357,7 @@ public sealed partial class InfraTests
         Assert.Empty(again.Main.Resources("Microsoft.Network/virtualNetworks/virtualNetworkPeerings"));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Azd_generates_no_parameter_and_is_given_each()
     {
         var infra = await MainAsync();
@@ -367,7 +367,7 @@ public sealed partial class InfraTests
         Assert.Equal(infra.Parameters.Select(p => p.Key).Order(), given.Select(p => p.Key).Order());
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_refresh_restores_every_setting_and_no_secret()
     {
         var azd = await AzdEnvironment.Changed.Value;
@@ -387,7 +387,7 @@ public sealed partial class InfraTests
         });
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_clusters_of_a_pair_are_upgraded_on_different_days()
     {
         Assert.Equal(["Thursday", "Thursday"], Days(await AzdEnvironment.Plain.Value));
@@ -399,7 +399,7 @@ public sealed partial class InfraTests
                 .Select(window => (string?)window["properties"]!["maintenanceWindow"]!["schedule"]!["weekly"]!["dayOfWeek"]);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_template_follows_a_node_pool_that_was_replaced()
     {
         var kubernetes = Assert.Single((await AzdEnvironment.Changed.Value).Main.Resources("Microsoft.ContainerService/managedClusters"));
@@ -407,7 +407,7 @@ public sealed partial class InfraTests
         Assert.Equal("larger", (string?)Assert.Single(kubernetes["properties"]!["agentPoolProfiles"]!.AsArray())!["name"]);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Kafka_clients_outside_reach_the_port_that_a_gateway_listens_on_and_names()
     {
         var azd = await AzdEnvironment.Full.Value;
@@ -421,11 +421,11 @@ public sealed partial class InfraTests
         Assert.DoesNotContain("Kafka__AdvertisedPort", settings.Keys);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Gateways_have_the_broker_ids_that_the_operator_asks_for() =>
         Assert.Equal("25", (await DeployedProgram.GatewayAsync(await AzdEnvironment.Changed.Value)).Environment["Kafka__BrokerIds"]);
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Without_a_name_for_Kafka_clients_there_is_no_port_and_no_secret_for_them()
     {
         var gateway = Gateway(await (await AzdEnvironment.Plain.Value).GatewayAsync());
@@ -437,7 +437,7 @@ public sealed partial class InfraTests
         Assert.Equal("[not(empty(parameters('kafkaCertificate')))]", (string?)secret["condition"]);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Each_secret_in_the_vault_is_somebodys_who_refers_to_it()
     {
         var azd = await AzdEnvironment.Full.Value;

@@ -19,7 +19,7 @@ public sealed class KubeConfigHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task With_KUBECONFIG_only_this_clusters_context_is_deployed_to()
     {
         _host.Variables["KUBECONFIG"] = Config;
@@ -33,7 +33,7 @@ public sealed class KubeConfigHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync("node", "predeploy"));
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task With_KUBECONFIG_a_first_provisioning_does_not_start()
     {
         _host.Variables["KUBECONFIG"] = Config;
@@ -42,7 +42,7 @@ public sealed class KubeConfigHookTests : IAsyncLifetime
         Assert.Contains("Unset KUBECONFIG.", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task Without_KUBECONFIG_each_configuration_with_other_contexts_is_saved_once()
     {
         foreach (var contexts in new[] { "work", "work", "aks-baton-a", "aks-baton-b\nhome" })

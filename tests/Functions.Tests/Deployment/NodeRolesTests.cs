@@ -1,6 +1,5 @@
 using Azure;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Functions.Tests.Deployment;
@@ -9,7 +8,7 @@ namespace Baton.Functions.Tests.Deployment;
 [Collection(AzdEnvironment.Collection)]
 public sealed class NodeRolesTests(ModelAccounts storage) : IClassFixture<ModelAccounts>
 {
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_node_accepts_the_containers_and_tables_that_the_template_created()
     {
         var account = storage.NewAccount();
@@ -21,7 +20,7 @@ public sealed class NodeRolesTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.Empty(roles.Rejected);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_node_does_not_join_before_its_roles_apply()
     {
         var account = storage.NewAccount();

@@ -26,7 +26,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_connected_cluster_changes_nothing_and_does_not_call_the_other_region()
     {
         _host.HasResources("vnet-baton-own");
@@ -38,7 +38,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
         Assert.Equal((Peer, "witness"), (_host.Variables[Peered], _host.Variables[Witness]));
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_rebuilt_second_cluster_waits_until_its_old_peering_is_deleted_and_connects_again()
     {
         _host.Script(ReadPeer, Network("/peering", "Disconnected", $"{HookHost.Group["/arm".Length..]}/providers/network"));
@@ -52,7 +52,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
         Assert.NotEqual("witness", _host.Variables[Witness], StringComparer.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_rebuilt_first_cluster_is_peered_again_and_its_other_peerings_stay()
     {
         _host.HasResources("vnet-baton-own");
@@ -66,7 +66,7 @@ public sealed class PeeringHookTests : IAsyncLifetime
         Assert.Equal("witness", _host.Variables[Witness]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task Without_the_first_cluster_the_second_is_provisioned_but_not_created()
     {
         Assert.Contains("Deploy the first cluster", await _host.FailsAsync(service: null, "preprovision"), StringComparison.Ordinal);

@@ -17,7 +17,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_public_cluster_is_not_checked()
     {
         _host.Variables.Remove("BATON_PRIVATE_NETWORK");
@@ -26,7 +26,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Empty(_host.Requests);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task Inside_the_network_a_role_that_does_not_apply_yet_and_an_empty_app_pass()
     {
         _host.Script(ReadSecret, Forbidden("ForbiddenByRbac"));
@@ -35,7 +35,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Equal("", await _host.PassesAsync(service: null, "predeploy"));
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_vaults_public_address_stops_a_deployment_but_not_a_provisioning()
     {
         _host.Script(ReadSecret, Forbidden("ForbiddenByConnection"));
@@ -44,7 +44,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Contains(Outside, await _host.PassesAsync(service: null, "preprovision"), StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_function_apps_public_address_stops_a_deployment()
     {
         _host.Script("GET /api/health", (403, "Ip Forbidden"));
@@ -55,7 +55,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.DoesNotContain(_host.Vault["client-secret"], output, StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task An_endpoint_without_a_route_stops_a_deployment()
     {
         await _host.ToolAsync("curl", "cat >/dev/null; echo 'curl: (28) Connection timed out'; exit 28");
@@ -63,7 +63,7 @@ public sealed class PrivateNetworkHookTests : IAsyncLifetime
         Assert.Contains("Connection timed out", await _host.FailsAsync(service: null, "predeploy"), StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_first_provisioning_says_how_it_will_end()
     {
         _host.Variables.Remove("BATON_KEY_VAULT_URL");

@@ -41,7 +41,7 @@ public sealed class PrivateNetworkTests
     private static readonly string[] StayPublic =
         ["Microsoft.ContainerRegistry/registries", "Microsoft.Insights/components", "Microsoft.OperationalInsights/workspaces"];
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Only_the_registry_and_Azure_Monitor_stay_public()
     {
         var azd = await AzdEnvironment.PrivateSecond.Value;
@@ -54,7 +54,7 @@ public sealed class PrivateNetworkTests
     public void A_resource_of_an_unknown_type_counts_as_public() =>
         Assert.Equal(["Microsoft.Cache/redis"], PublicTypes([JsonNode.Parse("""{"type": "Microsoft.Cache/redis", "properties": {}}""")!]));
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Without_the_setting_nothing_is_closed_and_nothing_is_added()
     {
         string[] open = [.. StayPublic, Accounts, Apps, Environments, Kubernetes, Namespaces, Vaults];
@@ -68,7 +68,7 @@ public sealed class PrivateNetworkTests
             resource => Assert.DoesNotMatch("(?i)private|publicNetworkAccess|networkAcls|premium", resource.ToJsonString()));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Each_closed_service_has_an_endpoint_that_resolves_in_the_clusters_network()
     {
         var infra = (await AzdEnvironment.Private.Value).Main;
@@ -86,7 +86,7 @@ public sealed class PrivateNetworkTests
         Assert.Equal("Premium", Text(Assert.Single(infra.Resources(Namespaces))["sku"]!, "name"));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Endpoints_and_the_operators_machines_have_subnets_that_nothing_else_takes()
     {
         var infra = (await AzdEnvironment.PrivateSecond.Value).Main;
@@ -104,7 +104,7 @@ public sealed class PrivateNetworkTests
         Assert.Equal("Disabled", Text(subnets["nodes"], "privateEndpointNetworkPolicies"));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_gateways_name_resolves_to_their_load_balancer_which_has_both_ports()
     {
         var azd = await AzdEnvironment.PrivateSecond.Value;
@@ -120,7 +120,7 @@ public sealed class PrivateNetworkTests
         Assert.True((bool)Assert.Single(ingress["additionalPortMappings"]!.AsArray())!["external"]!);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Each_cluster_of_a_pair_resolves_the_other_from_its_own_zones()
     {
         var (first, second) = ((await AzdEnvironment.Private.Value).Main, (await AzdEnvironment.PrivateSecond.Value).Main);
@@ -134,7 +134,7 @@ public sealed class PrivateNetworkTests
             link => Assert.Equal(Text(link, "id").Split("/providers/")[0], LinkedNetwork(link).Split("/providers/")[0]));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_cluster_reaches_the_witness_through_an_endpoint_in_its_own_region_and_resource_group()
     {
         var (witness, cluster) = (await AzdEnvironment.PrivateWitness.Value, (await AzdEnvironment.PrivateSecond.Value).Main);
@@ -147,7 +147,7 @@ public sealed class PrivateNetworkTests
         });
     }
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task Once_connected_a_cluster_is_provisioned_without_the_other_two_regions()
     {
         var second = await AzdEnvironment.PrivateSecond.Value;
@@ -157,7 +157,7 @@ public sealed class PrivateNetworkTests
         Assert.DoesNotContain(second.Values["BATON_WITNESS_ID"], again, StringComparison.Ordinal);
     }
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task A_public_cluster_resolves_a_private_second_one_so_that_it_can_move_there()
     {
         var first = await AzdEnvironment.Plain.Value;
@@ -168,21 +168,21 @@ public sealed class PrivateNetworkTests
             second.Resources($"{Zones}/A"), record => Address(record).Contains(Group(first.Main), StringComparison.Ordinal));
     }
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task A_public_second_cluster_for_a_private_one_is_refused() => await AssertRefusedAsync(
         "is the network of a private cluster. Set it to true.", (await AzdEnvironment.Private.Value).SecondAsync());
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Making_a_provisioned_cluster_private_is_refused() => await AssertRefusedAsync(
         "is true, but this cluster was provisioned as public.",
         (await AzdEnvironment.Plain.Value).UpAgainAsync(("BATON_PRIVATE_NETWORK", "true")));
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task Making_a_provisioned_cluster_public_is_refused() => await AssertRefusedAsync(
         "is false, but this cluster was provisioned as private.",
         (await AzdEnvironment.Private.Value).UpAgainAsync(("BATON_PRIVATE_NETWORK", "false")));
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task A_witness_id_that_cannot_be_applied_is_refused()
     {
         var id = Id(await AzdEnvironment.Witness.Value, Accounts);
@@ -193,7 +193,7 @@ public sealed class PrivateNetworkTests
             (await AzdEnvironment.Private.Value).UpAgainAsync(("BATON_WITNESS_ID", "https://witness.invalid/witness/pair.json")));
     }
 
-    [BicepFact(isNightly: true)]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep)]
     public async Task A_private_witness_can_be_opened_again()
     {
         var account = Assert.Single((await AzdEnvironment.WitnessAsync("BATON_PRIVATE_NETWORK", "false")).Resources(Accounts));
@@ -202,7 +202,7 @@ public sealed class PrivateNetworkTests
         Assert.Equal("Allow", Text(account["properties"]!["networkAcls"]!, "defaultAction"));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_manual_prices_what_is_deployed()
     {
         var infra = (await AzdEnvironment.Private.Value).Main;

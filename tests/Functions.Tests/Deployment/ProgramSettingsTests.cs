@@ -20,19 +20,19 @@ public sealed class ProgramSettingsTests
     /// <summary>What the host gives requests and logs to end.</summary>
     private static readonly TimeSpan HostsGrace = TimeSpan.FromSeconds(30);
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_node_in_Azure() => await CheckNodeAsync(await DeployedProgram.NodeAsync(await AzdEnvironment.Full.Value));
 
     [Fact]
     public async Task A_node_elsewhere() => await CheckNodeAsync(await DeployedProgram.ComposedAsync("node"));
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_gateway_in_Azure() => await CheckGatewayAsync(await DeployedProgram.GatewayAsync(await AzdEnvironment.Full.Value));
 
     [Fact]
     public async Task A_gateway_elsewhere() => await CheckGatewayAsync(await DeployedProgram.ComposedAsync("gateway"));
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_node_reads_its_secrets_from_a_folder_as_Kubernetes_mounts_it()
     {
         var folder = Directory.CreateTempSubdirectory("baton-secrets-");

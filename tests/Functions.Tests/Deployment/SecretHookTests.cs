@@ -27,9 +27,7 @@ public sealed class SecretHookTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _host.DisposeAsync();
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_new_cluster_gets_four_secrets_which_a_retry_keeps_although_the_vault_is_still_closed()
     {
         await PassesAsync();
@@ -42,9 +40,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(generated, Secrets, StringComparer.Ordinal);
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_first_provisioning_that_failed_elsewhere_keeps_the_secrets_that_it_wrote()
     {
         HasVault();
@@ -56,7 +52,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.All(Secrets, Assert.NotNull);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_refreshed_environment_gets_the_vaults_secrets_and_issues_a_certificate_from_the_same_CA()
     {
         var (ca, key) = await NewCaAsync();
@@ -70,7 +66,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.NotEmpty(_host.Variables["BATON_TLS_NODE_CERTIFICATE"]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task An_environment_that_lacks_the_clusters_settings_or_id_is_stopped()
     {
         HasCluster();
@@ -81,7 +77,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("Run: azd env refresh");
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task A_failed_check_for_existence_generates_nothing()
     {
         foreach (var response in new[] { (403, "AuthorizationFailed"), (404, "SubscriptionNotFound"), (503, "") })
@@ -96,9 +92,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("azd env set AZURE_SUBSCRIPTION_ID");
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_cluster_on_the_second_page_of_the_resources_is_found()
     {
         HasCluster();
@@ -112,9 +106,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(Old, _host.Variables[Client]);
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_secret_that_cannot_be_read_or_is_gone_is_not_generated()
     {
         HasCluster();
@@ -128,9 +120,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         await StopsAsync("Recover");
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task An_upgrade_from_before_the_gateways_secret_generates_that_one()
     {
         HasCluster();
@@ -144,7 +134,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.NotEmpty(_host.Variables[Variable("gateway")]);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task Secrets_in_azds_configuration_carry_over_unchecked_only_from_outside_a_private_network()
     {
         HasCluster();
@@ -159,9 +149,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(Kinds.Select(Stored), Secrets, StringComparer.Ordinal);
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task The_configuration_still_shares_and_rotates_a_secret_but_never_overrides_the_vault_otherwise()
     {
         await _host.ConfigureAsync(new() { ["clientSecret"] = New });
@@ -178,9 +166,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(New, _host.Variables[Client]);
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task Each_step_of_a_rotation_passes()
     {
         HasCluster();
@@ -194,9 +180,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         }
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_copy_from_before_a_rotation_neither_ends_nor_reverts_it()
     {
         HasCluster();
@@ -211,9 +195,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         Assert.Equal(New, _host.Variables[Client]);
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_secret_that_the_template_cannot_take_is_refused()
     {
         foreach (var value in new[] { "short-value", "a \"quoted\" secret-value" })
@@ -223,9 +205,7 @@ public sealed class SecretHookTests : IAsyncLifetime
         }
     }
 
-    [HookFact(isLong: true)]
-    [Trait("Speed", "Slow")]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Shell)]
     public async Task A_clusters_CA_is_replaced_only_while_it_stays_trusted()
     {
         var (old, next) = (await NewCaAsync(), await NewCaAsync());

@@ -9,7 +9,7 @@ public sealed class WitnessInfraTests
     private const string Accounts = "Microsoft.Storage/storageAccounts";
     private const string Containers = $"{Accounts}/blobServices/containers";
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_account_and_its_resource_group_are_in_the_third_region()
     {
         var witness = await AzdEnvironment.Witness.Value;
@@ -20,21 +20,21 @@ public sealed class WitnessInfraTests
         Assert.StartsWith($"{group["id"]}/", (string?)account["id"], StringComparison.Ordinal);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_region_of_either_cluster_is_refused()
     {
         Assert.Contains("AZURE_LOCATION is East US,", await RefusalAsync("AZURE_LOCATION", "East US"), StringComparison.Ordinal);
         Assert.Contains("AZURE_LOCATION is westus2,", await RefusalAsync("AZURE_LOCATION", "westus2"), StringComparison.Ordinal);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task One_identity_for_both_clusters_is_refused() =>
         Assert.Contains(
             $"are both {AzdEnvironment.FirstPrincipal}",
             await RefusalAsync("BATON_SECOND_PRINCIPAL_ID", AzdEnvironment.FirstPrincipal),
             StringComparison.Ordinal);
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_account_is_zone_redundant_and_takes_only_identities_over_TLS()
     {
         var account = Assert.Single((await AzdEnvironment.Witness.Value).Resources(Accounts));
@@ -47,7 +47,7 @@ public sealed class WitnessInfraTests
         Assert.Equal("TLS1_2", (string?)properties["minimumTlsVersion"]);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Both_control_planes_and_nobody_else_have_the_role_and_only_on_the_container()
     {
         var witness = await AzdEnvironment.Witness.Value;
@@ -66,7 +66,7 @@ public sealed class WitnessInfraTests
     }
 
     // https://learn.microsoft.com/rest/api/storageservices/authorize-with-azure-active-directory lists the action of each operation.
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_role_has_the_actions_of_Get_Blob_and_Put_Blob_and_no_other()
     {
         var permissions = Assert.Single(Role(await AzdEnvironment.Witness.Value)["properties"]!["permissions"]!.AsArray())!;
@@ -78,7 +78,7 @@ public sealed class WitnessInfraTests
             StringComparer.Ordinal);
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task The_URL_is_a_blob_in_the_container_with_the_DNS_suffix_of_a_clusters_account()
     {
         var witness = await AzdEnvironment.Witness.Value;
@@ -93,7 +93,7 @@ public sealed class WitnessInfraTests
             a => Assert.Equal("Standard", (string?)a["properties"]!["dnsEndpointType"] ?? "Standard"));
     }
 
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task A_cluster_outputs_the_identity_with_which_its_control_plane_calls_storage()
     {
         var cluster = (await AzdEnvironment.Full.Value).Main;

@@ -21,7 +21,6 @@ using Baton.Functions.Tables;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
 using Baton.Storage;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

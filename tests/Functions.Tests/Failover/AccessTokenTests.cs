@@ -11,7 +11,6 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topology;
 using Baton.Storage;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

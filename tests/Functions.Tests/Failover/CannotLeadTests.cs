@@ -5,7 +5,6 @@ using Baton.Core.Cluster;
 using Baton.Functions.Nodes;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 

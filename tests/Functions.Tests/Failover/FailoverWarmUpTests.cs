@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Microsoft.Extensions.Hosting;
 
 namespace Baton.Functions.Tests.Failover;

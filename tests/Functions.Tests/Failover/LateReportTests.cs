@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Detection;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Failover;

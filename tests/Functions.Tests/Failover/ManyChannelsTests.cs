@@ -6,7 +6,6 @@ using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Reconcile;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Functions.Tests.Failover;

@@ -4,7 +4,6 @@ using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Functions.Tests.Failover;

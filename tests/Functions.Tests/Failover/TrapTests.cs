@@ -4,7 +4,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Detection;
 using Baton.Functions.Failover;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.Extensions.Time.Testing;
 

@@ -6,7 +6,6 @@ using Baton.Functions.Failover;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Failover;
 

@@ -7,7 +7,6 @@ using Baton.Functions.ForcedPromotion;
 using Baton.Functions.Operations;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.ForcedPromotion;
 

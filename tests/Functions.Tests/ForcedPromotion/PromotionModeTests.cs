@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Mirror;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.ForcedPromotion;
 

@@ -10,7 +10,6 @@ using Baton.Functions.Tests.Reconcile;
 using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Timeline;
 using Baton.Storage.Status;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Functions.Tests.Hooks;

@@ -6,7 +6,6 @@ using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ReplicateConfiguration;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Hooks;

@@ -1,5 +1,4 @@
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Looks;
 

@@ -7,7 +7,6 @@ using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Reconcile;
-using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
 
 namespace Baton.Functions.Tests.Looks;

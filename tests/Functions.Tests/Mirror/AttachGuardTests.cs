@@ -3,7 +3,6 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Mirror;

@@ -2,7 +2,6 @@ using Baton.Core.Drill;
 using Baton.Core.Mirror;
 using Baton.Functions.Mirror;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Mirror;
 

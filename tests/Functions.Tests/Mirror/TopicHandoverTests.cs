@@ -2,7 +2,6 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Mirror;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Mirror;

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Functions.Compat;
 using Baton.Functions.Nodes;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 

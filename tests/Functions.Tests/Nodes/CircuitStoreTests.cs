@@ -1,6 +1,5 @@
 using Baton.Functions.Nodes;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 

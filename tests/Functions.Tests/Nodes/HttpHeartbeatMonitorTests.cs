@@ -1,7 +1,6 @@
 using Baton.Core.Detection;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 

@@ -4,7 +4,6 @@ using Baton.Core.Drill;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Recovery;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 

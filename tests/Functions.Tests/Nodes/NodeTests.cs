@@ -8,7 +8,6 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 

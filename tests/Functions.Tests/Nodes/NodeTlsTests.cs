@@ -2,8 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions.Nodes;
 using Baton.Functions.Tests.Doubles;
-using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Functions.Tests.Nodes;

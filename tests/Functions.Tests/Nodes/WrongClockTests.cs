@@ -4,7 +4,6 @@ using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Baton.Storage;
 using Baton.Storage.Cluster;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Nodes;
 

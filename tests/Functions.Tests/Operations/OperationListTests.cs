@@ -6,7 +6,6 @@ using Baton.Functions.Operations;
 using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Looks;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Operations;
 

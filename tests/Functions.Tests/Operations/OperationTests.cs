@@ -5,7 +5,6 @@ using Baton.Functions.Broadcasts;
 using Baton.Functions.Operations;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 using Microsoft.DurableTask.Client;
 
 namespace Baton.Functions.Tests.Operations;

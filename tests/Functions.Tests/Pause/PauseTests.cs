@@ -5,7 +5,6 @@ using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Looks;
 using Baton.Functions.Tests.Reconcile;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Pause;
 

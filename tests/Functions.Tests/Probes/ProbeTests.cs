@@ -8,7 +8,6 @@ using Baton.Functions.Tables;
 using Baton.Functions.Tests.Deployment;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Probes;
 
@@ -110,7 +109,7 @@ public sealed class ProbeTests(ModelAccounts storage) : IClassFixture<ModelAccou
         Assert.DoesNotContain("durable", response.Problem.Detail, StringComparison.Ordinal);
     }
 
-    [HookFact]
+    [Fact, Needs(Tool.Shell)]
     public async Task The_deployment_check_fails_with_exactly_the_part_that_does_not_run()
     {
         await using var host = await HookHost.StartAsync();

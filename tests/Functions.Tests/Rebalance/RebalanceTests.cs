@@ -8,7 +8,6 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.Recovery;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Rebalance;
 
@@ -67,14 +66,14 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
 
     [Theory]
     [InlineData(nameof(PlanRebalance), true)]
-    [LongInlineData(nameof(MoveCopies), false)]
+    [ExtraData(nameof(MoveCopies), false)]
     [InlineData(nameof(MoveCopies), true)]
     [InlineData(nameof(MoveLeaders), false)]
-    [LongInlineData(nameof(MoveLeaders), true)]
+    [ExtraData(nameof(MoveLeaders), true)]
     [InlineData(nameof(OpenMoved), true)]
-    [LongInlineData(nameof(ConfirmMoved), true)]
+    [ExtraData(nameof(ConfirmMoved), true)]
     [InlineData(nameof(ReportRebalance), true)]
-    [LongInlineData("FinishOperation", false)]
+    [ExtraData("FinishOperation", false)]
     public async Task Lost_at_any_step_the_next_attempt_ends_the_same(string activity, bool after)
     {
         await using var plane = await StartAsync();
@@ -202,7 +201,7 @@ public sealed class RebalanceTests(ModelAccounts storage) : IClassFixture<ModelA
         Assert.True(RebalancePlanner.Plan(state).IsEmpty);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Copies_that_never_come_in_sync_are_waited_for_ten_minutes_and_then_taken_back()
     {
         await using var plane = await StartAsync();

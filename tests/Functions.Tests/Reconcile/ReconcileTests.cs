@@ -9,7 +9,6 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Reconcile;
 

@@ -1,6 +1,5 @@
 using Baton.Functions.Reconcile;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Reconcile;
 

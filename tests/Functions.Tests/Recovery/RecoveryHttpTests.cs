@@ -1,7 +1,6 @@
 using Baton.Core.Recovery;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Recovery;
 

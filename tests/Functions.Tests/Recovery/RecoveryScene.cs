@@ -6,7 +6,6 @@ using Baton.Functions.Nodes;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Recovery;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Recovery;
 

@@ -3,7 +3,6 @@ using Baton.Core.Operations;
 using Baton.Functions.Operations;
 using Baton.Functions.Recovery;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Recovery;
 

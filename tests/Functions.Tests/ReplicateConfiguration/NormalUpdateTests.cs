@@ -9,7 +9,6 @@ using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ReplicateConfiguration;

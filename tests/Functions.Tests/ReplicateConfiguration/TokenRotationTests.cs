@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Functions.Cdc;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.ReplicateConfiguration;

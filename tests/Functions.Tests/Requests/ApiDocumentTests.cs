@@ -2,7 +2,6 @@ using System.Reflection;
 using Baton.Core.Api;
 using Baton.Functions.Hosting;
 using Baton.Functions.Requests;
-using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
 using Microsoft.OpenApi;
 using Microsoft.OpenApi.Reader;

@@ -3,8 +3,6 @@ using Baton.Core.Cluster;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Recovery;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Requests;
 

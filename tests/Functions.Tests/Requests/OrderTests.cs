@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Operations;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Requests;
 

@@ -2,8 +2,6 @@ using System.Text.RegularExpressions;
 using Baton.Core.Api;
 using Baton.Functions.Requests;
 using Baton.Functions.Tests.Doubles;
-using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Functions.Tests.Requests;

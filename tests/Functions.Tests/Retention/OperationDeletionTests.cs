@@ -3,7 +3,6 @@ using Baton.Functions.Operations;
 using Baton.Functions.Retention;
 using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Operation = Baton.Core.Operations.Operation;
 
 namespace Baton.Functions.Tests.Retention;

@@ -16,7 +16,6 @@ using Baton.Functions.Tables;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Looks;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Functions.Tests.Retention;

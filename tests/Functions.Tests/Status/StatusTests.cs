@@ -1,7 +1,6 @@
 using Baton.Core.Status;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Status;
 

@@ -7,7 +7,6 @@ using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Tests.Recovery;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Switchover;
 

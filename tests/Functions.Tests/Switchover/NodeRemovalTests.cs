@@ -9,7 +9,6 @@ using Baton.Functions.Tests.Failover;
 using Baton.Functions.Tests.ForcedPromotion;
 using Baton.Functions.Timeline;
 using Baton.Functions.Topology;
-using Baton.Testing;
 using Microsoft.Azure.Functions.Worker;
 
 namespace Baton.Functions.Tests.Switchover;
@@ -172,7 +171,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.All(state.Channels.Values, c => Assert.Equal("n1", c.Leader));
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Where_its_last_write_never_wins_it_is_given_up_once_the_node_is_a_member_as_before()
     {
         await using var plane = await StartAsync();
@@ -260,7 +259,7 @@ public sealed class NodeRemovalTests(ModelAccounts storage) : IClassFixture<Mode
         Assert.NotNull((await plane.StateAsync()).Nodes["n1"].RemovedAt);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Where_the_copies_do_not_come_in_sync_it_fails_after_ten_minutes_and_the_node_is_a_member_as_before()
     {
         await using var plane = await StartWithCopiesAsync();

@@ -4,7 +4,6 @@ using Baton.Functions.Cdc;
 using Baton.Functions.Switchover;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Switchover;
 

@@ -12,7 +12,6 @@ using Baton.Functions.Hooks;
 using Baton.Functions.Reconcile;
 using Baton.Functions.Recovery;
 using Baton.Functions.Telemetry;
-using Baton.Node.Tests.Status;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Configuration;

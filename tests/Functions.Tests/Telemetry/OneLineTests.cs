@@ -1,7 +1,6 @@
 using Baton.Edge.Hosting;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Timeline;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -5,7 +5,6 @@ using Baton.Functions.Cdc;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topics;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Topics;
 

@@ -6,7 +6,6 @@ using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.Failover;
 using Baton.Functions.Topics;
 using Baton.Functions.Topology;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Topics;
 

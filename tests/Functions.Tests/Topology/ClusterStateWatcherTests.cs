@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topology;
-using Baton.Testing;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Functions.Tests.Topology;

@@ -3,7 +3,6 @@ using Baton.Core.Cluster;
 using Baton.Functions.Channels;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Topics;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Topology;
 

@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Functions.Pause;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Witness;
 

@@ -3,7 +3,6 @@ using Baton.Core.Mirror;
 using Baton.Core.Replication;
 using Baton.Functions.Tests.Doubles;
 using Baton.Functions.Tests.ReplicateConfiguration;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Witness;
 

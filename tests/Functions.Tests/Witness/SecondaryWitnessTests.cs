@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 
 namespace Baton.Functions.Tests.Witness;
 

@@ -7,7 +7,6 @@ using Baton.Core.Witness;
 using Baton.Functions.Mirror;
 using Baton.Functions.ReplicateConfiguration;
 using Baton.Functions.Tests.Doubles;
-using Baton.Testing;
 using Configuration = Baton.Core.Replication.ReplicateConfiguration;
 
 namespace Baton.Functions.Tests.Witness;

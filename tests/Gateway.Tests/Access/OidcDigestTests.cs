@@ -4,7 +4,6 @@ using Baton.Core.Drill;
 using Baton.Edge.Oidc;
 using Baton.Gateway.Status;
 using Baton.Gateway.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Gateway.Tests.Access;
 

@@ -5,7 +5,6 @@ using Baton.Core.Users;
 using Baton.Edge.Hosting;
 using Baton.Edge.Oidc;
 using Baton.Edge.Tls;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,7 +1,6 @@
 using Baton.Gateway.Access;
 using Baton.Gateway.Status;
 using Baton.Gateway.Tests.Harness;
-using Baton.Testing;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Configuration;
 

@@ -3,7 +3,6 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Gateway.Routing;
 using Baton.Gateway.Tests.Harness;
-using Baton.Testing;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;

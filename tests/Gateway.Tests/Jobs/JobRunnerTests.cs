@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Baton.Core.Retries;
 using Baton.Edge.Jobs;
 using Baton.Gateway.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,4 @@
 using Baton.Gateway.Kafka.Connections;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Gateway.Tests.Kafka;
 

@@ -8,8 +8,6 @@ using Baton.Gateway.Kafka.Admin;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

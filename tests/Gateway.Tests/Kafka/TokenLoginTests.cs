@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Gateway.Tests.Harness;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Gateway.Tests.Kafka;

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Gateway.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Gateway.Tests.Processes;
 

@@ -1,5 +1,4 @@
 using Baton.Gateway.Routing;
-using Baton.Testing;
 
 namespace Baton.Gateway.Tests.Routing;
 

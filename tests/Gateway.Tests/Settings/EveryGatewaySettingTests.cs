@@ -1,5 +1,4 @@
 using Baton.Gateway.Tests.Harness;
-using Baton.Node.Tests.Settings;
 
 namespace Baton.Gateway.Tests.Settings;
 

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
 using Baton.Core.Api;
 using Baton.Gateway.Tests.Harness;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Gateway.Tests.Status;
 

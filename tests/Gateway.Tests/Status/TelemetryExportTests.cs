@@ -4,8 +4,6 @@ using Baton.Edge.Metrics;
 using Baton.Edge.Settings;
 using Baton.Edge.Telemetry;
 using Baton.Gateway.Tests.Harness;
-using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -7,8 +7,6 @@ using Baton.Edge.Access;
 using Baton.Edge.Tls;
 using Baton.Gateway.Tests.Harness;
 using Baton.Gateway.Tests.Kafka;
-using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Gateway.Tests.Tls;

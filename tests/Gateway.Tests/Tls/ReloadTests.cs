@@ -1,6 +1,5 @@
 using Baton.Edge.Tls;
 using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 using static Baton.Gateway.Tests.Tls.TrustTests;
 
 namespace Baton.Gateway.Tests.Tls;

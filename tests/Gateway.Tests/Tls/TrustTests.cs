@@ -4,7 +4,6 @@ using Baton.Edge.Connections;
 using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Gateway.Tests.Kafka;
-using Baton.Testing;
 
 namespace Baton.Gateway.Tests.Tls;
 

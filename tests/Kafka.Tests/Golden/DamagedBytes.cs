@@ -11,7 +11,7 @@ internal static class DamagedBytes
     /// <param name="read">Reads them; false where there was nothing to read.</param>
     public static void AreReadOrRefused(byte[][] golden, int rounds, long maxAllocated, Func<byte[], bool> read)
     {
-        var (random, seed) = Seeds.Next();
+        var (random, seed) = (new Random(Seeds.First), Seeds.First);
         var (taken, refused) = (0, 0);
         for (var i = 0; i < rounds; i++)
         {

@@ -1,6 +1,5 @@
 using Baton.Kafka.Messages;
 using Baton.Kafka.Tests.Golden;
-using Baton.Testing;
 
 namespace Baton.Kafka.Tests.Messages;
 

@@ -1,6 +1,5 @@
 using Baton.Kafka.Records;
 using Baton.Kafka.Tests.Golden;
-using Baton.Testing;
 
 namespace Baton.Kafka.Tests.Records;
 

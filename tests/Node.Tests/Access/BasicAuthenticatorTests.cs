@@ -1,8 +1,7 @@
 using Baton.Core.Api;
 using Baton.Core.Users;
 using Baton.Edge.Access;
-using Baton.Testing;
-using static Baton.Node.Tests.Access.TestUsers;
+using static Baton.Testing.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

@@ -3,8 +3,7 @@ using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Testing;
-using static Baton.Node.Tests.Access.TestUsers;
+using static Baton.Testing.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

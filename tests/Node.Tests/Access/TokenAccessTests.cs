@@ -3,9 +3,8 @@ using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Testing;
 using static Baton.Core.Users.AclOperation;
-using static Baton.Node.Tests.Access.TestUsers;
+using static Baton.Testing.TestUsers;
 
 namespace Baton.Node.Tests.Access;
 

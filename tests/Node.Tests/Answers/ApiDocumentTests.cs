@@ -2,7 +2,6 @@ using Baton.Edge.Queries;
 using Baton.Node.Hosting.Access;
 using Baton.Node.Hosting.Status;
 using Baton.Node.Tests.Settings;
-using Baton.Testing;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.Configuration;
 

@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Answers;
 

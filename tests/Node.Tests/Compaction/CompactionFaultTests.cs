@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Compaction;
 

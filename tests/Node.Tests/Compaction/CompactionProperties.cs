@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Compaction;
 

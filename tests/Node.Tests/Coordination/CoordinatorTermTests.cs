@@ -8,7 +8,6 @@ using Baton.Node.Coordination.Store;
 using Baton.Node.Tests.Groups;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using HeartbeatRequest = Baton.Kafka.Messages.HeartbeatRequest;
 using HeartbeatResponse = Baton.Kafka.Messages.HeartbeatResponse;

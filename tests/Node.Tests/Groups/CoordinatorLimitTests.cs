@@ -9,7 +9,6 @@ using Baton.Kafka.Messages;
 using Baton.Node.Coordination.Store;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Testing;
 using static Baton.Node.Tests.Groups.CoordinatorScene;
 
 namespace Baton.Node.Tests.Groups;
@@ -117,7 +116,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         await Eventually.HoldsAsync(() => a.State.Groups["g"].Members.IsEmpty, "the member has expired");
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Full_tables_evict_once_for_many_new_groups_and_producers_and_the_secondary_follows()
     {
         await using var a = await StartAsync(fixture, 1, ("Cluster:Id", "a"), ("Node:SnapshotEveryRecords", "1000000"));

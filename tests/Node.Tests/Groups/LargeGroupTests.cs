@@ -5,7 +5,6 @@ using Baton.Core.Metadata;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using static Baton.Node.Tests.Groups.CoordinatorScene;
 
 namespace Baton.Node.Tests.Groups;
@@ -14,7 +13,7 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
 {
     private const int Offsets = 10_000, BlockBytes = 4 * 1024 * 1024;
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Commits_of_10000_offsets_are_mirrored_and_survive_a_failover_whether_plain_transactional_or_relayed()
     {
         await using var a = await StartAsync(fixture, 2, ("Cluster:Id", "a"));

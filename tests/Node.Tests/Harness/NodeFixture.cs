@@ -2,10 +2,8 @@ using System.Collections.Concurrent;
 using Azure.Data.Tables;
 using Baton.Storage;
 using Baton.Storage.Cluster;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Harness;

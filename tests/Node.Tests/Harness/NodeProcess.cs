@@ -3,7 +3,6 @@ using System.Text;
 using System.Text.Json;
 using Baton.Core.Api;
 using Baton.DevHost.Processes;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Harness;
 

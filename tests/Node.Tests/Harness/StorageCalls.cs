@@ -1,6 +1,5 @@
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Harness;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Harness;
 

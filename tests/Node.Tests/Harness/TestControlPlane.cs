@@ -6,7 +6,6 @@ using Baton.Edge.Queues;
 using Baton.Functions;
 using Baton.Functions.Tables;
 using Baton.Storage;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.DurableTask.Client;
 using Microsoft.Extensions.Configuration;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Runtime.Settings;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;

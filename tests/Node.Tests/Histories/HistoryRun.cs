@@ -3,7 +3,6 @@ using Baton.Core.Broadcasts;
 using Baton.Core.Replication;
 using Baton.Core.Wal;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Histories;
 

@@ -2,13 +2,9 @@ using System.Globalization;
 
 namespace Baton.Node.Tests.Histories;
 
-/// <summary>Which histories are tried: fixed ones, and as many others in every run. A failure names its seed and is made as short as it gets: set <c>BATON_SEED</c> to begin there.</summary>
+/// <summary>Tries histories from <see cref="Seeds.First"/> on. A failure names its seed, and is shrunk.</summary>
 internal static class HistorySeeds
 {
-    private static readonly int First = int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed)
-        ? seed
-        : Random.Shared.Next(1_000_000_000);
-
     /// <summary>Runs histories until one fails, which is then shortened within a number of runs.</summary>
     /// <param name="count">How many histories.</param>
     /// <param name="longest">Their steps at most.</param>
@@ -16,7 +12,7 @@ internal static class HistorySeeds
     /// <param name="run">Runs one.</param>
     public static async Task TryAsync(int count, int longest, int shortenings, Func<IReadOnlyList<HistoryStep>, Task> run)
     {
-        foreach (var seed in Enumerable.Range(1, count / 2).Concat(Enumerable.Range(First, count - (count / 2))))
+        foreach (var seed in Enumerable.Range(Seeds.First, count))
         {
             var history = HistoryStep.History(seed, longest);
             if (await FailureAsync(run, history) is { } failure)

@@ -1,5 +1,4 @@
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Histories;
 

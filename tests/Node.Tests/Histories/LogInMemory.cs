@@ -7,7 +7,6 @@ using Baton.Node.Channels.Recovery;
 using Baton.Node.Readers;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Histories;

@@ -10,7 +10,6 @@ using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using Microsoft.Extensions.Time.Testing;

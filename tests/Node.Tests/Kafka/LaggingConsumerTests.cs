@@ -5,7 +5,6 @@ using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Replicas;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Kafka;

@@ -3,7 +3,6 @@ using Baton.Core.Metadata;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Kafka;
 

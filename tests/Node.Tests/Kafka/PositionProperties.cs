@@ -7,7 +7,6 @@ using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Retention;
 using Baton.Node.Tests.Transactions;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Kafka;

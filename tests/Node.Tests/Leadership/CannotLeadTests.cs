@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Edge.Queues;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;
@@ -105,7 +104,7 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
         Assert.Equal(20, plane.Queue.Reports.Count);
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task Ten_thousand_channels_are_each_reported_once_and_take_no_more_than_a_report_a_heartbeat_besides_the_full_ones()
     {
         // The queue itself: where an answer may come too late, a report is rightly repeated.

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;

@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;

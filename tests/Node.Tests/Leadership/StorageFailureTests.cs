@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Leadership;
 

@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Edge.Bodies;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;

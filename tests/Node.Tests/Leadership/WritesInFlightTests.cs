@@ -5,7 +5,6 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Leadership;

@@ -5,7 +5,6 @@ using Baton.Core.Status;
 using Baton.Edge.Limits;
 using Baton.Edge.Metrics;
 using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

@@ -1,6 +1,5 @@
 using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using static Baton.Node.Tests.Metadata.CatalogueScene;
 
 namespace Baton.Node.Tests.Metadata;

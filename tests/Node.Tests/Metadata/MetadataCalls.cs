@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Baton.Core.Cluster;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Metadata;
 

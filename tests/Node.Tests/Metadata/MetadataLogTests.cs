@@ -1,9 +1,7 @@
 using Baton.Core.Cluster;
 using Baton.Core.Wal;
 using Baton.Node.Tests.Harness;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Node.Tests.Metadata;

@@ -6,7 +6,6 @@ using Baton.Node.Cluster;
 using Baton.Node.Metadata;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;

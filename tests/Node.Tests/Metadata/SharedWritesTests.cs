@@ -7,7 +7,6 @@ using Baton.Node.Coordination.Store;
 using Baton.Node.Tests.Groups;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Metadata;

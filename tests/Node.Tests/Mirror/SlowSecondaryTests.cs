@@ -5,7 +5,6 @@ using Baton.Node.Mirror;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Node.Tests.Mirror.PairScene;
 

@@ -8,7 +8,6 @@ using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Repair;

@@ -10,7 +10,6 @@ using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Baton.Storage.Wal.Repair;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

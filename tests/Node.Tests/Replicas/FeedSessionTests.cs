@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Log.Feed;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
 

@@ -6,7 +6,6 @@ using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

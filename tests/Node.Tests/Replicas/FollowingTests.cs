@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
 

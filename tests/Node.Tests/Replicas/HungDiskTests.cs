@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
@@ -41,7 +40,7 @@ public sealed class HungDiskTests(NodeFixture fixture) : IClassFixture<NodeFixtu
             () => lines.Of<ReplicaStore>().Any(line => line.Contains("responds again", StringComparison.Ordinal)), "the disk is back");
     }
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_follower_whose_write_hangs_is_disconnected_catches_up_afterwards_and_can_stop()
     {
         using var disk = new ModelReplicaDisk();

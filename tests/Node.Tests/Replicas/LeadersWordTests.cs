@@ -1,7 +1,6 @@
 using Baton.Core.Api;
 using Baton.Node.Hosting.Compat;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
 
@@ -88,8 +87,8 @@ public sealed class LeadersWordTests(NodeFixture fixture) : IClassFixture<NodeFi
     [Theory]
     [InlineData(9, 0)]
     [InlineData(2, 1_000_000_000)]
-    [LongInlineData(3, 7)]
-    [LongInlineData(1, 24)]
+    [ExtraData(3, 7)]
+    [ExtraData(1, 24)]
     public async Task A_stream_that_is_none_is_left(byte kind, int length)
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);

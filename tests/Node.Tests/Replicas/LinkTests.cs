@@ -9,7 +9,6 @@ using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Transactions;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Replicas;

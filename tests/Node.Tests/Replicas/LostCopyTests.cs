@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
 
@@ -13,14 +12,14 @@ public sealed class LostCopyTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
     [Theory]
     [InlineData("folder", false)]
-    [LongInlineData("folder", true)]
-    [LongInlineData("first file", false)]
-    [LongInlineData("last file", true)]
-    [LongInlineData("all but the lock", false)]
-    [LongInlineData("replaced", true)]
-    [LongInlineData("cut", false)]
-    [LongInlineData("cut", true)]
-    [LongInlineData("changed", false)]
+    [ExtraData("folder", true)]
+    [ExtraData("first file", false)]
+    [ExtraData("last file", true)]
+    [ExtraData("all but the lock", false)]
+    [ExtraData("replaced", true)]
+    [ExtraData("cut", false)]
+    [ExtraData("cut", true)]
+    [ExtraData("changed", false)]
     [InlineData("changed", true)]
     public async Task A_copy_that_has_lost_records_fetches_them_again(string what, bool written)
     {

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Baton.Core.Api;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Replicas;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
 

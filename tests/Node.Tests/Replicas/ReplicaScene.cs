@@ -4,7 +4,6 @@ using Baton.Core.Wal;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -3,7 +3,6 @@ using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Node.Leadership;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Replicas;
 

@@ -4,7 +4,6 @@ using Baton.Core.Frames;
 using Baton.Core.Replication;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Replication;

@@ -9,7 +9,6 @@ using Baton.Node.Channels;
 using Baton.Node.Runtime.Settings;
 using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Options;

@@ -2,7 +2,6 @@ using Baton.Node.Channels.Recovery;
 using Baton.Node.Runtime.Metrics;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Time.Testing;
 

@@ -3,7 +3,6 @@ using Baton.Edge.Metrics;
 using Baton.Edge.Telemetry;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Telemetry;
 

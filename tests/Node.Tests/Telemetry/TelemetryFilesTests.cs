@@ -62,14 +62,14 @@ public sealed partial class TelemetryFilesTests
         Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => Check(page, expression));
     }
 
-    [PromtoolFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Promtool)]
     public async Task Promtool_takes_the_rules_and_each_alert_fires_when_it_should()
     {
         await PromtoolAsync("check", "rules", PathOf("alerts.yaml"));
         await PromtoolAsync("test", "rules", Path.Combine(PathOf(), "..", "tests", "Node.Tests", "Telemetry", "alerts.test.yaml"));
     }
 
-    [PromtoolFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Promtool)]
     public async Task Promtool_takes_every_expression_of_the_dashboard()
     {
         using var dashboard = JsonDocument.Parse(await File.ReadAllTextAsync(PathOf("grafana", "baton.json")));
@@ -107,7 +107,7 @@ public sealed partial class TelemetryFilesTests
 
     private static async Task PromtoolAsync(params string[] arguments)
     {
-        var start = new ProcessStartInfo(PromtoolFactAttribute.Found!, arguments)
+        var start = new ProcessStartInfo(Tools.Promtool!, arguments)
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

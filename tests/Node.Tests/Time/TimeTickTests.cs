@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Time;
 using Baton.Node.Runtime;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Time;

@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 
 namespace Baton.Node.Tests.Transactions;
 

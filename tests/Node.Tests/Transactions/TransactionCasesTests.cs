@@ -3,7 +3,6 @@ using Baton.Core.Api;
 using Baton.Core.Transactions;
 using Baton.Core.Wal;
 using Baton.Node.Tests.Harness;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Transactions;

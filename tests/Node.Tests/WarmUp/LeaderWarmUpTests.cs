@@ -3,7 +3,6 @@ using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.WarmUp;
-using Baton.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -8,7 +8,6 @@ using Baton.Simulation.Tests.DataPath;
 using Baton.Simulation.Tests.Replicas;
 using Baton.Simulation.Tests.Replication;
 using Baton.Simulation.Tests.Runtime;
-using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -2,7 +2,6 @@ using Baton.Core.Channels;
 using Baton.Core.Wal;
 using Baton.Node.Channels.Recovery;
 using Baton.Simulation.Tests.Clusters;
-using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 

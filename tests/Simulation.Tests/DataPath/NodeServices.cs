@@ -11,13 +11,12 @@ using Baton.Node.Runtime.Settings;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 using Baton.Storage.Replicas;
-using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
-using StorageFault = Baton.Storage.Tests.Wal.Journals.PlantedFault;
+using StorageFault = Baton.Testing.JournalFault;
 
 namespace Baton.Simulation.Tests.DataPath;
 

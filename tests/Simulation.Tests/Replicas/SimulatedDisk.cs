@@ -2,7 +2,6 @@ using Baton.Core.Wal;
 using Baton.Simulation.Tests.Clusters;
 using Baton.Simulation.Tests.Runtime;
 using Baton.Storage.Replicas;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Simulation.Tests.Replicas;

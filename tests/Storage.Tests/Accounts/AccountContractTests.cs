@@ -2,7 +2,6 @@ using Azure;
 using Azure.Core.Pipeline;
 using Azure.Data.Tables;
 using Azure.Storage.Blobs;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Accounts;
 

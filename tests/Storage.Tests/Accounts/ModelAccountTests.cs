@@ -2,7 +2,6 @@ using Azure;
 using Azure.Data.Tables;
 using Azure.Storage.Blobs.Models;
 using Azure.Storage.Blobs.Specialized;
-using Baton.Testing;
 using Microsoft.Extensions.Time.Testing;
 using static Baton.Storage.Tests.Accounts.AccountContractTests;
 

@@ -1,5 +1,4 @@
 using Baton.Storage.Tests.Wal.Interleaving;
-using Baton.Testing;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
 namespace Baton.Storage.Tests.Cache;

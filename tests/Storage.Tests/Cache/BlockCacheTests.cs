@@ -4,7 +4,6 @@ using Baton.Storage.Cache;
 using Baton.Storage.Tests.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
 namespace Baton.Storage.Tests.Cache;
@@ -71,7 +70,7 @@ public sealed class BlockCacheTests
 
     [Theory]
     [InlineData(20)]
-    [LongInlineData(1_000)]
+    [ExtraData(1_000)]
     public async Task Cold_partitions_whose_fetches_overflow_the_cache_are_not_read_twice(int partitions)
     {
         await StoreAsync(partitions, batches: 48, 16 * KiB);

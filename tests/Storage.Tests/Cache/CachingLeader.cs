@@ -5,7 +5,6 @@ using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Cache;
 

@@ -1,6 +1,5 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using static Baton.Storage.Tests.Cache.CachingLeader;
 
 namespace Baton.Storage.Tests.Cache;
@@ -12,7 +11,7 @@ public sealed class SeekTests
 
     [Theory]
     [InlineData(16)]
-    [LongInlineData(256)]
+    [ExtraData(256)]
     public async Task In_sealed_and_open_segments_after_several_failovers(int segmentMiB)
     {
         await using (var first = new CachingLeader(_model, 0, new WalOptions { MaxSegmentBytes = segmentMiB * MiB }))

@@ -2,7 +2,6 @@ using System.Text;
 using Baton.Core.Wal;
 using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Replicas;
@@ -314,7 +313,7 @@ public sealed class ReplicaStoreTests : IDisposable
         Assert.Null(_disk.Find("secret"u8.ToArray()));
     }
 
-    [SmallFileSystemFact]
+    [Fact, Needs(Tool.Tmpfs)]
     public async Task A_fifth_of_a_real_file_system_stays_free()
     {
         using var small = new SmallFileSystem();

@@ -4,7 +4,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Hooks;
 using Baton.Storage.Tables;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Tables;
@@ -30,7 +29,7 @@ public sealed class StateRowHeadroomTests(ITestOutputHelper output)
     [InlineData("mixed", 0, 5_000)]
     public void A_full_cluster_fits_its_row_after_the_worst_growth(string names, int replicationFactor, int atLeast)
     {
-        var first = int.Parse(Environment.GetEnvironmentVariable("BATON_SEED") ?? "1", CultureInfo.InvariantCulture);
+        var first = Seeds.First + 1;
         foreach (var seed in Enumerable.Range(first, Sampled.Count(1, 10)))
         {
             output.WriteLine($"BATON_SEED={seed}");

@@ -1,6 +1,5 @@
 using Azure;
 using Baton.Storage.Retries;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Baton.KilledWriters;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -9,9 +8,7 @@ namespace Baton.Storage.Tests.Wal;
 public sealed class KilledWriterTests(AzuriteStorageFixture azurite, ITestOutputHelper output) : IClassFixture<AzuriteStorageFixture>
 {
     // A failure names its seed: set BATON_SEED to see it again.
-    private static readonly int Seed = int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed)
-        ? seed
-        : Random.Shared.Next(1_000_000);
+    private static readonly int Seed = Seeds.First;
 
     [Theory]
     [InlineData(false)]

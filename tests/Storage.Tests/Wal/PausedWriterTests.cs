@@ -1,7 +1,6 @@
 using Baton.KilledWriters;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 using Baton.WalApp;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -17,8 +16,8 @@ public sealed class PausedWriterTests(AzuriteStorageFixture azurite) : IClassFix
     [Theory]
     [InlineData(2, false)]
     [InlineData(2, true)]
-    [LongInlineData(1_000, false)]
-    [LongInlineData(1_000, true)]
+    [ExtraData(1_000, false)]
+    [ExtraData(1_000, true)]
     public async Task A_writer_stopped_under_load_is_fenced_when_it_goes_on(int segmentBlocks, bool isDirect)
     {
         var seed = Random.Shared.Next(1_000_000);

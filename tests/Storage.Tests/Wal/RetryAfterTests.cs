@@ -1,7 +1,6 @@
 using System.Net;
 using Azure;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 

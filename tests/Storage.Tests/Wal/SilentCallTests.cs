@@ -3,7 +3,6 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Storage.Tests.Wal.Journals;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit.Abstractions;
 
@@ -23,7 +22,7 @@ public sealed class ThousandChannelsTests(StorageFixture fixture, ITestOutputHel
 
     private readonly IReadOnlyList<string> _channels = [.. Enumerable.Range(0, Channels).Select(_ => WalTestExtensions.NewChannel())];
 
-    [LongFact]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_thousand_channels_are_opened_kept_idle_taken_over_and_closed_within_bounds()
     {
         var calls = new CallCounter();

@@ -1,6 +1,5 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;

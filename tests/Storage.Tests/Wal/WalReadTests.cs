@@ -3,7 +3,6 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Azure.Storage.Blobs.Specialized;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal;
@@ -14,7 +13,7 @@ public sealed class WalReadTests(StorageFixture fixture) : IClassFixture<Storage
     private readonly string _channel = WalTestExtensions.NewChannel();
 
     [Theory]
-    [LongInlineData(4 * 1024)]
+    [ExtraData(4 * 1024)]
     [InlineData(100_000)]
     [InlineData(1024 * 1024)]
     public async Task Whatever_the_ranges_the_same_is_read_from_any_lsn(int rangeBytes)

@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 

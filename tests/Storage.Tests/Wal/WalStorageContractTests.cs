@@ -2,7 +2,6 @@ using System.Text.Json;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -1,5 +1,4 @@
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal;
 

@@ -12,7 +12,7 @@ using Baton.Core.Users;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Gateways.Http.HttpScenario;
-using static Baton.Node.Tests.Access.TestUsers;
+using static Baton.Testing.TestUsers;
 
 namespace Baton.Cluster.Tests.Gateways.Http;
 

@@ -4,7 +4,6 @@ using Baton.Core.Api;
 using Baton.Core.Status;
 using Baton.Edge.Jobs;
 using Baton.Gateway.Status;
-using Baton.Node.Tests.Status;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Gateways.Http.HttpScenario;
 using static Baton.Cluster.Tests.Interception.ResponseFaults;

@@ -4,8 +4,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Gateway.Routing;
-using Baton.Node.Tests.Access;
-using Baton.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using static Baton.Cluster.Tests.Interception.ResponseFaults;
@@ -15,8 +13,7 @@ namespace Baton.Cluster.Tests.Gateways.Http;
 /// <summary>Clients without producer ids see no error, and each of their writes takes effect once, where its response says.</summary>
 public sealed class RandomFaultTests
 {
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task Each_clients_appends_are_in_order_while_attempts_fail_and_the_leader_moves_or_dies() =>
         HttpScenario.RunAsync(nodes: 2, ["Gateway:AttemptTimeoutMs=150"], async s =>
         {
@@ -59,8 +56,7 @@ public sealed class RandomFaultTests
         });
 
     // Two writes with the same producer id and sequence would show as one that is missing, or as a 409.
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public Task First_appends_later_ones_and_commands_are_not_mixed_up_while_gateways_restart_and_topics_are_recreated() =>
         TestCluster.RunAsync(new() { Nodes = 2, Gateways = 3, Settings = ["Gateway:HoldMs=60000"] }, async cluster =>
         {

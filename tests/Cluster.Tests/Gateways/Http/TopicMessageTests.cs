@@ -7,7 +7,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Core.Api;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Node.Tests.Access;
 
 namespace Baton.Cluster.Tests.Gateways.Http;
 

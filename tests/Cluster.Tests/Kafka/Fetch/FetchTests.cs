@@ -6,7 +6,6 @@ using Baton.Cluster.Tests.Scenarios;
 using Baton.Edge.Fetch;
 using Baton.Gateway.Forwarding;
 using Baton.Kafka;
-using Baton.Testing;
 using static Baton.Cluster.Tests.Kafka.RecordCalls;
 
 namespace Baton.Cluster.Tests.Kafka.Fetch;

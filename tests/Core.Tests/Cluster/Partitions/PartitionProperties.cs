@@ -1,5 +1,4 @@
 using System.Globalization;
-using Baton.Testing;
 
 namespace Baton.Core.Tests.Cluster.Partitions;
 
@@ -12,8 +11,7 @@ public sealed class PartitionProperties
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(2);
 
     /// <summary>A failure names its seed: set <c>BATON_SEED</c> to begin there.</summary>
-    private static readonly int FirstSeed =
-        int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var seed) ? seed : 1;
+    private static readonly int FirstSeed = Seeds.First + 1;
 
     [Fact]
     public void Only_the_silent_are_reported_the_dead_are_in_time_and_a_channel_changes_hands_once_a_cooldown()

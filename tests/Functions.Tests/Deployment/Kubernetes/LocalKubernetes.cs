@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using Baton.DevHost.Clusters;
 using Baton.DevHost.Processes;
-using Baton.DevHost.Tests.EndToEnd;
 
 namespace Baton.Functions.Tests.Deployment.Kubernetes;
 
@@ -101,7 +100,7 @@ internal sealed class LocalKubernetes : IAsyncDisposable
 
     private void Start(string program, params string[] arguments)
     {
-        string[] command = ["-c", UntilStdinCloses, "sh", KubernetesFactAttribute.Find(program)!, .. arguments];
+        string[] command = ["-c", UntilStdinCloses, "sh", Tools.Kubernetes(program)!, .. arguments];
         _servers.Add(ChildProcess.Start(new ChildProcessStart(program, "sh", command, _folder)));
     }
 
@@ -109,7 +108,7 @@ internal sealed class LocalKubernetes : IAsyncDisposable
     {
         string[] local = [KubeConfig, "--cache-dir=cache", "--request-timeout=30s"];
         await using var kubectl = ChildProcess.Start(
-            new ChildProcessStart("kubectl", KubernetesFactAttribute.Find("kubectl")!, [.. local, .. arguments], _folder));
+            new ChildProcessStart("kubectl", Tools.Kubernetes("kubectl")!, [.. local, .. arguments], _folder));
         await kubectl.WaitForExitAsync(CancellationToken.None);
         return (kubectl.ExitCode == 0, kubectl.LastLines());
     }

@@ -36,7 +36,7 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
 
     Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
 
-    [KubernetesFact]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep, Tool.Kubernetes)]
     public async Task Each_machine_takes_a_node_beside_all_system_pods_and_so_does_the_one_that_replaces_it()
     {
         await StartAsync();
@@ -55,7 +55,7 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
         await DeployAsync();
     }
 
-    [KubernetesFact]
+    [Fact, Tier(Tier.Nightly), Needs(Tool.Bicep, Tool.Kubernetes)]
     public async Task A_node_displaces_an_ordinary_pod_that_fills_its_machine()
     {
         await StartAsync();
@@ -67,7 +67,7 @@ public sealed class NodeSchedulingTests : IAsyncLifetime, IAsyncDisposable
     }
 
     // https://learn.microsoft.com/azure/aks/control-kubeconfig-access: with that integration, azd's user would need a role for it.
-    [BicepFact]
+    [Fact, Tier(Tier.Gate), Needs(Tool.Bicep)]
     public async Task Azd_may_create_the_priority_class_because_the_cluster_has_local_accounts_and_no_Entra_ID_integration()
     {
         var main = (await AzdEnvironment.Plain.Value).Main;

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Text;
 using Baton.Core.Wal;
 using Baton.DevHost.Clusters;
-using Baton.Gateway.Tests.Kafka;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 using Baton.Kafka.Records;

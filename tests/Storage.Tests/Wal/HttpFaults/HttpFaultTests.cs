@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Globalization;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.HttpFaults;
@@ -49,7 +48,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
             return scenario.RunAsync(isDirect, _ => calls++ % 8 == first ? HttpFault.Hangs : null, Short);
         });
 
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [MemberData(nameof(Faults))]
     public Task Whichever_single_call_fails_each_record_is_there_once(HttpFault fault, bool isDirect) =>
         AtEveryCallAsync(fault, isDirect, fault == HttpFault.Hangs ? Short : Long);
@@ -60,7 +59,7 @@ public sealed class HttpFaultTests(ITestOutputHelper output)
     public async Task Whatever_fails_at_random_each_record_is_there_once(bool isDirect)
     {
         var runs = Sampled.Count(8, all: 100);
-        var seed = int.TryParse(Environment.GetEnvironmentVariable("BATON_SEED"), CultureInfo.InvariantCulture, out var given) ? given : Random.Shared.Next(1_000_000);
+        var seed = Seeds.First;
         var faults = 0;
         await ManyAsync(Enumerable.Range(seed, runs), run => $"seed {run}", async (scenario, run) =>
         {

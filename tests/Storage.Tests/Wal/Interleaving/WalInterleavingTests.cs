@@ -1,5 +1,4 @@
 using System.Globalization;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal.Interleaving;
 

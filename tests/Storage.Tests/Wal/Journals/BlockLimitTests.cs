@@ -3,7 +3,6 @@ using System.Text;
 using Baton.DevHost.Chaos;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;

@@ -2,7 +2,6 @@ using Baton.Core.Wal;
 using Baton.Storage.Tests.Cache;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -16,7 +15,7 @@ public sealed class FlushCostTests(ITestOutputHelper output)
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     // One node carries its third of the load and of the partitions.
-    [LongTheory]
+    [Theory, Tier(Tier.Nightly)]
     [InlineData(1)]
     [InlineData(3)]
     public async Task At_100_MB_a_second_5_000_partitions_cost_at_most_one_and_a_half_times_the_writes_of_10(int nodes)

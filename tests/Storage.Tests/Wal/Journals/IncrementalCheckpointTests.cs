@@ -3,7 +3,6 @@ using Baton.Core.Wal;
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
-using Baton.Testing;
 using Xunit.Abstractions;
 
 namespace Baton.Storage.Tests.Wal.Journals;
@@ -23,8 +22,8 @@ public sealed class IncrementalCheckpointTests
     [Theory]
     [InlineData(34, 100, 34, 800)]
     [InlineData(334, 0, 2, 600)]
-    [LongInlineData(334, 100, 34, 6_000)]
-    [LongInlineData(1_000, 0, 2, 6_000)]
+    [ExtraData(334, 100, 34, 6_000)]
+    [ExtraData(1_000, 0, 2, 6_000)]
     public async Task Whenever_an_aged_leader_dies_its_successor_reads_at_most_50_blocks(int channels, int paceMs, int batches, int rounds)
     {
         await using var leader = new AgedLeader(_storage, paceMs);

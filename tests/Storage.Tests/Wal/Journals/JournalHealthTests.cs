@@ -1,6 +1,5 @@
 using Baton.Storage.Tests.Wal.Interleaving;
 using Baton.Storage.Wal;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Baton.Testing;
 
 namespace Baton.Storage.Tests.Wal.Journals;
 
@@ -11,7 +10,7 @@ public sealed class JournalInterleavingTests
 {
     private const int MaxSeedsToFindAFault = 3_000;
 
-    public static TheoryData<PlantedFault> Faults => [.. Enum.GetValues<PlantedFault>().Where(f => f != PlantedFault.None)];
+    public static TheoryData<JournalFault> Faults => [.. Enum.GetValues<JournalFault>().Where(f => f != JournalFault.None)];
 
     [Fact]
     public void Whatever_the_order_of_the_calls_acknowledged_records_stay_and_fenced_ones_never_appear()
@@ -20,13 +19,12 @@ public sealed class JournalInterleavingTests
         Run(int.TryParse(given, CultureInfo.InvariantCulture, out var wanted) ? wanted : Sampled.Count(100, all: 2_000));
     }
 
-    [LongFact]
-    [Trait("Gate", "true")]
+    [Fact, Tier(Tier.Gate)]
     public void Four_hundred_schedules_keep_acknowledged_records_and_show_no_fenced_one() => Run(400);
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void The_model_finds_a_planted_fault(PlantedFault fault) =>
+    public void The_model_finds_a_planted_fault(JournalFault fault) =>
         Assert.Contains(
             Enumerable.Range(0, MaxSeedsToFindAFault),
             seed => Record.Exception(new JournalSchedule(seed, fault).Execute) is not (null or TimeoutException));

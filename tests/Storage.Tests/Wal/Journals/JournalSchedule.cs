@@ -5,7 +5,7 @@ using Baton.Storage.Wal.Journals;
 namespace Baton.Storage.Tests.Wal.Journals;
 
 /// <summary>One schedule of nodes with journals on the storage model, with calls lost and delayed and callers killed.</summary>
-internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFault.None)
+internal sealed class JournalSchedule(int seed, JournalFault fault = JournalFault.None)
 {
     private const int FaultsPerRun = 6;
 
@@ -49,7 +49,7 @@ internal sealed class JournalSchedule(int seed, PlantedFault fault = PlantedFaul
     };
 
     private void Start(string actor, Func<IWalStorage, Task> script) =>
-        _model.Start(actor, storage => script(fault == PlantedFault.None ? storage : new FaultyStorage(storage, fault)));
+        _model.Start(actor, storage => script(fault == JournalFault.None ? storage : new FaultyStorage(storage, fault)));
 
     private void Schedule(Queue<Action> starts)
     {
