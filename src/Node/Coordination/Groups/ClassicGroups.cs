@@ -26,6 +26,9 @@ internal sealed partial class ClassicGroups(
     TimeProvider time,
     ILogger<ClassicGroups> log)
 {
+    /// <summary>A membership with more subscriptions and assignments than this is compressed on a thread of its own.</summary>
+    private const int OwnThreadBytes = 1024 * 1024;
+
     /// <summary>
     /// After a forced promotion, how long a new member waits for the mirrored members that have not been heard yet. Those that live send
     /// a heartbeat every 3 s by default.
@@ -236,8 +239,9 @@ internal sealed partial class ClassicGroups(
         }
 
         // This is called under the group's lock, and a large group would keep a pool thread for longer than a ping may take.
-        var stored = await Task.Factory.StartNew(
-            change.Membership.CompressIfLarge, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+        var bytes = members.Sum(m => m.Assignment.Length + m.Protocols.Sum(p => (long)p.Metadata.Length));
+        var thread = bytes > OwnThreadBytes ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
+        var stored = await Task.Factory.StartNew(change.Membership.CompressIfLarge, CancellationToken.None, thread, TaskScheduler.Default)
             .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         change = change with { Membership = stored };
         monitor.Observe(GroupCaps.Members(settings.Value.GroupMaxSize), members.Count);
