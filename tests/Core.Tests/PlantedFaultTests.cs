@@ -1,0 +1,39 @@
+namespace Baton.Core.Tests;
+
+/// <summary>The faults in <c>tests/PlantedFaults</c> run only at night. This tells whoever changes their code at once.</summary>
+public sealed class PlantedFaultTests
+{
+    // With the edits so far, in the runner's order: one fault may remove or repeat the text that another looks for.
+    private readonly Dictionary<string, string> _sources = new(StringComparer.Ordinal);
+
+    [Fact]
+    public void Every_planted_fault_applies_exactly_once_behind_its_own_switch()
+    {
+        var faults = Directory.GetFiles(Path.Combine(DocsPage.Root, "tests", "PlantedFaults", "faults"));
+
+        Assert.NotEmpty(faults);
+        Assert.All(faults.Order(StringComparer.Ordinal), Apply);
+    }
+
+    private void Apply(string fault)
+    {
+        var (name, files) = (Path.GetFileNameWithoutExtension(fault), File.ReadAllText(fault).ReplaceLineEndings("\n").Split("\nfile: "));
+        Assert.NotEmpty(files[1..]);
+        foreach (var edits in files[1..].Select(file => file.Split("\nfind: ")))
+        {
+            Assert.All(edits[1..], edit => Edit(name, edits[0].Trim(), edit.Split('\n')));
+        }
+    }
+
+    private void Edit(string name, string path, string[] lines)
+    {
+        var find = lines[0];
+        var values = lines[1..].Select(line => line.Split(": ", 2)).ToLookup(line => line[0], line => line[^1], StringComparer.Ordinal);
+        var code = string.Join(' ', [.. values["prepend"], .. values["replace"].DefaultIfEmpty(find), .. values["append"]]);
+        var parts = (_sources.GetValueOrDefault(path) ?? File.ReadAllText(Path.Combine(DocsPage.Root, path))).Split(find);
+
+        Assert.True(parts.Length == 2, $"Update the fault {name}. {path} has this {parts.Length - 1} times: {find}");
+        Assert.Contains($"Planted.Is(\"{name}\")", code, StringComparison.Ordinal);
+        _sources[path] = string.Join(code, parts);
+    }
+}
