@@ -42,7 +42,7 @@ internal static class Program
         foreach (var plan in Enumerable.Range(0, count).Select(i => LifePlan.Draw(first + (i * step))))
         {
             var watch = Stopwatch.StartNew();
-            void Report(string summary) => Console.WriteLine($"{plan.Seed} {plan.Shape}: {summary}, in {watch.Elapsed.TotalSeconds:F0} s");
+            void Report(object summary) => Console.WriteLine($"{plan.Seed} {plan.Shape}: {summary}, in {watch.Elapsed.TotalSeconds:F0} s");
             if (await FailedLife.OfAsync(plan, Report) is { } failed)
             {
                 failures++;

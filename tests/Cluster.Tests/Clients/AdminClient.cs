@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Kafka.Messages;
 
@@ -8,7 +9,7 @@ namespace Baton.Cluster.Tests.Clients;
 internal sealed class AdminClient(KafkaClient client)
 {
     private const int TimeoutMs = 20_000;
-    private const sbyte ScramSha256 = 1;
+    private const sbyte ScramSha256 = 1, Deny = 2, Allow = 3;
     private const int ScramIterations = 4_096;
 
     public KafkaClient Client => client;
@@ -49,6 +50,29 @@ internal sealed class AdminClient(KafkaClient client)
             : new AlterUserScramCredentialsRequest([], [new(user, ScramSha256, ScramIterations, salt, Salt(password, salt))]);
         var altered = (await client.CallControllerAsync<AlterUserScramCredentialsResponse>(request)).Results[0];
         return Check(altered.Error, altered.ErrorMessage, KafkaError.ResourceNotFound);
+    });
+
+    public Task CreateAclsAsync(IEnumerable<Acl> acls) => client.RetryAsync(async () =>
+    {
+        var creations = acls.Select(a => new AclCreation(
+            (sbyte)a.Resource, a.Name, (sbyte)a.Pattern, $"User:{a.User}", Acl.Wildcard, (sbyte)a.Operation, a.Deny ? Deny : Allow));
+        var created = await client.CallControllerAsync<CreateAclsResponse>(new CreateAclsRequest([.. creations]));
+        return created.Results.All(result => Check(result.Error, result.ErrorMessage));
+    });
+
+    public Task DeleteAclsAsync(IEnumerable<Acl> acls) => client.RetryAsync(async () =>
+    {
+        var filters = acls.Select(a => new AclFilter(
+            (sbyte)a.Resource, a.Name, (sbyte)a.Pattern, $"User:{a.User}", Acl.Wildcard, (sbyte)a.Operation, a.Deny ? Deny : Allow));
+        var deleted = await client.CallControllerAsync<DeleteAclsResponse>(new DeleteAclsRequest([.. filters]));
+        return deleted.Results.All(result => Check(result.Error, result.ErrorMessage));
+    });
+
+    public Task DeleteRecordsAsync(Partition partition, long before) => client.InsistAsync(async () =>
+    {
+        var leader = await client.LeaderAsync(partition.Topic, partition.Index);
+        var request = new DeleteRecordsRequest([new(partition.Topic, [new(partition.Index, before)])], TimeoutMs);
+        return (await leader.CallAsync<DeleteRecordsResponse>(request, client.RequestTimeout)).Topics[0].Partitions[0].Error;
     });
 
     private static byte[] Salt(string password, byte[] salt) =>

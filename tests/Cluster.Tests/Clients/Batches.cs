@@ -8,7 +8,16 @@ using Baton.Kafka.Records;
 namespace Baton.Cluster.Tests.Clients;
 
 /// <summary>A message at its offset. Its value identifies it, or the message that it repeats.</summary>
-internal readonly record struct Message(long Offset, string Key, string Value);
+internal readonly record struct Message(long Offset, string Key, string Value)
+{
+    /// <summary>A header. A message that has it also has a <see cref="Timestamp"/> of its own, and may be a tombstone.</summary>
+    public string? Id { get; init; }
+
+    public long? Timestamp { get; init; }
+
+    /// <summary>Its record has no value, and <see cref="Value"/> is its <see cref="Id"/>.</summary>
+    public bool IsTombstone { get; init; }
+}
 
 /// <summary>A producer's id and epoch.</summary>
 [StructLayout(LayoutKind.Auto)]
@@ -19,11 +28,16 @@ internal static class Batches
 {
     private const int ChecksumAt = 17, AttributesAt = 21, ProducerAt = 43, EpochAt = 51, SequenceAt = 53;
     private const short Transactional = 0x10;
+    private const string IdHeader = "id";
 
     public static byte[] Write(IEnumerable<Message> messages, DateTimeOffset now, ProducerId? producer, int sequence, bool isTransactional)
     {
         var records = messages.Select((message, index) => new KafkaRecord(
-            index, now.ToUnixTimeMilliseconds(), Encoding.UTF8.GetBytes(message.Key), Encoding.UTF8.GetBytes(message.Value), []));
+            index,
+            message.Timestamp ?? now.ToUnixTimeMilliseconds(),
+            Encoding.UTF8.GetBytes(message.Key),
+            message.IsTombstone ? default(ReadOnlyMemory<byte>?) : Encoding.UTF8.GetBytes(message.Value),
+            message.Id is null ? [] : [new(IdHeader, Encoding.UTF8.GetBytes(message.Id))]));
         return Write([.. records], producer, sequence, isTransactional);
     }
 
@@ -64,7 +78,7 @@ internal static class Batches
             }
             else if (!batch.IsControl && !(batch.IsTransactional && aborted.Contains(batch.ProducerId)))
             {
-                messages.AddRange(records.Where(r => r.Offset >= from).Select(r => new Message(r.Offset, Text(r.Key), Text(r.Value))));
+                messages.AddRange(records.Where(r => r.Offset >= from).Select(MessageOf));
             }
 
             position = Math.Max(position, last + 1);
@@ -73,6 +87,15 @@ internal static class Batches
 
         return messages;
     }
+
+    public static Message MessageOf(KafkaRecord record) => record.Headers is [{ Key: IdHeader, Value: var id }]
+        ? new(record.Offset, Text(record.Key), Text(record.Value ?? id))
+        {
+            Id = Text(id),
+            Timestamp = record.Timestamp,
+            IsTombstone = record.Value is null,
+        }
+        : new(record.Offset, Text(record.Key), Text(record.Value));
 
     private static bool IsAbortMarker(KafkaRecord record) => BinaryPrimitives.ReadInt16BigEndian(record.Key!.Value.Span[2..]) == 0;
 

@@ -14,26 +14,39 @@ internal readonly record struct Partition(Guid TopicId, string Topic, int Index)
 }
 
 /// <summary>What one fetch has returned for a partition.</summary>
-internal sealed record Polled(Partition Partition, Region From, List<Message> Messages, long LogStart, long StableEnd);
+internal sealed record Polled(Partition Partition, Region From, List<Message> Messages, long LogStart, long StableEnd)
+{
+    /// <summary>The consumer's position before and after.</summary>
+    public (long From, long To) Range { get; init; }
 
-/// <summary>A <c>read_committed</c> consumer that assigns its own partitions, and resets to the earliest offset.</summary>
+    public long HighWatermark { get; init; }
+}
+
+/// <summary>A consumer that assigns its own partitions, and resets to the earliest offset.</summary>
 internal sealed class Consumer(KafkaClient client)
 {
-    private const sbyte ReadCommitted = 1;
+    private const sbyte ReadUncommitted = 0, ReadCommitted = 1;
     private const int MaxBytes = 1024 * 1024;
 
     public Dictionary<Partition, long> Positions { get; } = [];
 
+    public bool ReadsUncommitted { get; init; }
+
+    public int MaxPartitionBytes { get; init; } = MaxBytes;
+
     /// <summary>All committed messages of a partition.</summary>
-    public static async Task<Polled> ReadAllAsync(KafkaClient client, Partition partition)
+    /// <param name="client">The reader.</param>
+    /// <param name="partition">The partition.</param>
+    /// <param name="endOf">Gets the first response, and returns an offset to wait for.</param>
+    public static async Task<Polled> ReadAllAsync(KafkaClient client, Partition partition, Func<Polled, long>? endOf = null)
     {
         var consumer = new Consumer(client);
         var all = await client.RetryAsync(async () => (await consumer.PollAsync([partition], TimeSpan.Zero))[0]);
-        while (consumer.Positions[partition] < all.StableEnd)
+        for (var end = Math.Max(all.StableEnd, endOf?.Invoke(all) ?? 0); all.Range.To < end;)
         {
             var more = await client.RetryAsync(async () => (await consumer.PollAsync([partition], TimeSpan.FromSeconds(1)))[0]);
             all.Messages.AddRange(more.Messages);
-            all = all with { LogStart = more.LogStart };
+            all = all with { LogStart = more.LogStart, Range = (all.Range.From, more.Range.To) };
         }
 
         return all;
@@ -44,12 +57,14 @@ internal sealed class Consumer(KafkaClient client)
     public async Task<List<Polled>> PollAsync(IReadOnlyList<Partition> partitions, TimeSpan wait)
     {
         var leader = await client.LeaderAsync(partitions[0].Topic, partitions[0].Index);
+        var positions = partitions.ToDictionary(p => p, Positions.GetValueOrDefault);
         FetchTopic[] topics =
         [
             .. partitions.GroupBy(p => p.TopicId).Select(topic => new FetchTopic(
-                "", topic.Key, [.. topic.Select(p => new FetchPartition(p.Index, -1, Positions.GetValueOrDefault(p), -1, -1, MaxBytes))])),
+                "", topic.Key, [.. topic.Select(p => new FetchPartition(p.Index, -1, positions[p], -1, -1, MaxPartitionBytes))])),
         ];
-        var request = new FetchRequest(-1, (int)wait.TotalMilliseconds, 1, MaxBytes, ReadCommitted, 0, -1, topics, [], "");
+        var isolation = ReadsUncommitted ? ReadUncommitted : ReadCommitted;
+        var request = new FetchRequest(-1, (int)wait.TotalMilliseconds, 1, MaxBytes, isolation, 0, -1, topics, [], "");
         var response = await leader.CallAsync<FetchResponse>(request, client.RequestTimeout);
         var (polled, error) = (new List<Polled>(), response.Error);
         foreach (var (topic, fetched) in response.Topics.SelectMany(t => t.Partitions.Select(p => (t, p))))
@@ -57,11 +72,15 @@ internal sealed class Consumer(KafkaClient client)
             var partition = partitions.First(p => p.TopicId == topic.TopicId && p.Index == fetched.Index);
             if (fetched.Error == KafkaError.None)
             {
-                var position = Positions.GetValueOrDefault(partition);
+                var position = positions[partition];
                 var messages = Batches.ReadCommitted(fetched, ref position);
                 Positions[partition] = position;
                 var region = client.Cluster.RegionAt(leader.Host);
-                polled.Add(new Polled(partition, region, messages, fetched.LogStartOffset, fetched.LastStableOffset));
+                polled.Add(new Polled(partition, region, messages, fetched.LogStartOffset, fetched.LastStableOffset)
+                {
+                    Range = (positions[partition], position),
+                    HighWatermark = fetched.HighWatermark,
+                });
                 continue;
             }
 

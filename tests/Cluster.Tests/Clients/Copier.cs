@@ -1,4 +1,3 @@
-using Baton.Kafka;
 using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Clients;
@@ -43,19 +42,15 @@ internal sealed class Copier(KafkaClient client, string input, string output)
         client.Process.Kill();
     }
 
-    private static KafkaError FirstError(IReadOnlyList<PartitionErrors> topics) => topics
-        .SelectMany(topic => topic.Partitions.Select(partition => partition.Error))
-        .FirstOrDefault(error => error is not (KafkaError.None or KafkaError.OperationNotAttempted));
-
-    // Returns after an abort.
+    // Returns after an abort, or when its producer needs a new epoch.
     private async Task CopyAsync()
     {
-        var (producer, id) = await Producer.InitAsync(client, client.Name);
+        var producer = await TransactionalProducer.InitAsync(client, client.Name);
         var partitions = await _member.JoinAsync();
         var offsets = await _member.FetchOffsetsAsync(partitions);
         var consumer = new Consumer(client);
         Array.ForEach(partitions, partition => consumer.Positions[partition] = Math.Max(0, offsets[partition.Index]));
-        while (!_isStopping)
+        while (!_isStopping && !producer.NeedsNewEpoch)
         {
             await Task.WhenAll(_member.HeartbeatAsync(), client.Process.SleepAsync(PollWait));
             var polled = partitions.Length == 0 ? [] : await client.RetryAsync(() => consumer.PollAsync(partitions, TimeSpan.Zero));
@@ -66,10 +61,11 @@ internal sealed class Copier(KafkaClient client, string input, string output)
             }
 
             var commits = client.Cluster.Random.Next(10) > 0;
-            await WriteAsync(producer, id, polled);
-            await AddOffsetsAsync(id, [.. polled.Select(p => new TxnOffsetCommitPartition(p.Partition.Index, p.Messages[^1].Offset + 1))]);
-            var end = new EndTxnRequest(client.Name, id.Id, id.Epoch, commits);
-            await client.InsistAsync(async () => (await CallAsync<EndTxnResponse>(end)).Error);
+            await producer.AddPartitionsAsync(new TopicPartitions(output, [.. polled.Select(p => p.Partition.Index)]));
+            await Task.WhenAll(polled.Select(p => producer.SendAsync(output, p.Partition.Index, p.Messages)));
+            var ends = polled.Select(p => new TxnOffsetCommitPartition(p.Partition.Index, p.Messages[^1].Offset + 1));
+            await producer.SendOffsetsAsync(_member.Metadata, input, [.. ends]);
+            await producer.EndAsync(commits);
             if (!commits)
             {
                 return;
@@ -78,24 +74,4 @@ internal sealed class Copier(KafkaClient client, string input, string output)
             OnCommit(polled);
         }
     }
-
-    private async Task WriteAsync(Producer producer, ProducerId id, List<Polled> polled)
-    {
-        var add = new AddPartitionsToTxnRequest(client.Name, id.Id, id.Epoch, [new(output, [.. polled.Select(p => p.Partition.Index)])]);
-        await client.InsistAsync(async () => FirstError((await CallAsync<AddPartitionsToTxnResponse>(add)).Topics));
-        await Task.WhenAll(polled.Select(p => producer.SendAsync(output, p.Partition.Index, p.Messages)));
-    }
-
-    private async Task AddOffsetsAsync(ProducerId id, TxnOffsetCommitPartition[] offsets)
-    {
-        var add = new AddOffsetsToTxnRequest(client.Name, id.Id, id.Epoch, Group);
-        await client.InsistAsync(async () => (await CallAsync<AddOffsetsToTxnResponse>(add)).Error);
-        var commit = new TxnOffsetCommitRequest(
-            client.Name, Group, id.Id, id.Epoch, _member.Generation, _member.Id, null, [new(input, offsets)]);
-        await client.InsistAsync(async () =>
-            FirstError((await client.CallCoordinatorAsync<TxnOffsetCommitResponse>(KafkaClient.GroupKey, Group, commit)).Topics));
-    }
-
-    private Task<TResponse> CallAsync<TResponse>(object request) =>
-        client.CallCoordinatorAsync<TResponse>(KafkaClient.TransactionKey, client.Name, request);
 }

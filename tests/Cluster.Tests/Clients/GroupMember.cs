@@ -5,6 +5,9 @@ using Baton.Kafka.Messages;
 
 namespace Baton.Cluster.Tests.Clients;
 
+/// <summary>Who commits. The defaults are those of a consumer that assigns its own partitions.</summary>
+internal sealed record GroupMetadata(string Group, int Generation = -1, string MemberId = "", string? InstanceId = null);
+
 /// <summary>A group member that consumes one topic. With the classic protocol, the leader deals the partitions out in turn.</summary>
 internal sealed partial class GroupMember(KafkaClient client, string group, string topic)
 {
@@ -22,6 +25,8 @@ internal sealed partial class GroupMember(KafkaClient client, string group, stri
     public string Id { get; private set; } = "";
 
     public int Generation { get; private set; } = -1;
+
+    public GroupMetadata Metadata => new(group, Generation, Id, InstanceId);
 
     /// <summary>Joins or rejoins, and returns its partitions.</summary>
     /// <exception cref="KafkaException">The group has moved on, and the member must join again.</exception>
@@ -59,14 +64,18 @@ internal sealed partial class GroupMember(KafkaClient client, string group, stri
         : CallAsync<LeaveGroupResponse>(new LeaveGroupRequest(group, "", [new(Id, null)]));
 
     /// <summary>The stable committed offsets; -1 where there is none.</summary>
-    public Task<Dictionary<int, long>> FetchOffsetsAsync(IEnumerable<Partition> partitions) => client.RetryAsync(async () =>
+    public async Task<Dictionary<int, long>> FetchOffsetsAsync(IEnumerable<Partition> partitions) =>
+        (await FetchCommitsAsync(partitions.Select(p => p.Index))).ToDictionary(offset => offset.Index, offset => offset.Offset);
+
+    /// <summary>The same with their metadata.</summary>
+    public Task<List<FetchedOffset>> FetchCommitsAsync(IEnumerable<int> partitions) => client.RetryAsync(async () =>
     {
-        TopicPartitions[] wanted = [new(topic, [.. partitions.Select(p => p.Index)])];
+        TopicPartitions[] wanted = [new(topic, [.. partitions])];
         var response = await CallAsync<OffsetFetchResponse>(new OffsetFetchRequest("", null, [new(group, wanted)], RequireStable: true));
         KafkaException.ThrowIf(response.Groups[0].Error);
         var offsets = response.Groups[0].Topics.SelectMany(t => t.Partitions).ToList();
         offsets.ForEach(offset => KafkaException.ThrowIf(offset.Error));
-        return offsets.ToDictionary(offset => offset.Index, offset => offset.Offset);
+        return offsets;
     });
 
     private async Task<JoinGroupResponse> JoinOnceAsync()

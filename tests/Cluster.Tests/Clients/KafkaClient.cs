@@ -41,6 +41,10 @@ internal sealed class KafkaException(KafkaError error, string? detail = null) : 
         or KafkaError.CoordinatorNotAvailable or KafkaError.NotCoordinator or KafkaError.NotController or KafkaError.UnknownTopicId
         or KafkaError.ConcurrentTransactions or KafkaError.UnstableOffsetCommit or KafkaError.OperationNotAttempted;
 
+    public static KafkaError FirstOf(IReadOnlyList<PartitionErrors> topics) => topics
+        .SelectMany(topic => topic.Partitions.Select(partition => partition.Error))
+        .FirstOrDefault(code => code is not (KafkaError.None or KafkaError.OperationNotAttempted));
+
     public static void ThrowIf(KafkaError error)
     {
         if (error != KafkaError.None)
@@ -75,6 +79,9 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     public bool IsPinned => options.PinnedTo is not null;
 
     public TimeSpan RequestTimeout => options.RequestTimeout;
+
+    /// <summary>How many requests it has given up without a response. Each may still arrive.</summary>
+    public int LostResponses { get; private set; }
 
     private Region? OnlyRegion => options.PinnedTo ?? options.PointedAt?.Invoke();
 
@@ -146,6 +153,7 @@ internal sealed class KafkaClient(TestCluster cluster, string name, ClientOption
     /// <summary>Waits, and has the next attempt ask for metadata.</summary>
     public async Task BackOffAsync(Exception failure, int failures)
     {
+        LostResponses += failure is KafkaException ? 0 : 1;
         if (failure.Message != _lastFailure || failures == 0)
         {
             cluster.Log.Write(name, _lastFailure = failure.Message);

@@ -7,7 +7,11 @@ namespace Baton.Cluster.Tests.Clients;
 /// <summary>A delivery report.</summary>
 /// <param name="Offset">Of the batch's first message; -1 for a duplicate whose offset the broker no longer knows.</param>
 /// <param name="By">The region that acknowledged it.</param>
-internal readonly record struct Delivery(long Offset, Region By);
+internal readonly record struct Delivery(long Offset, Region By)
+{
+    /// <summary>How often the batch was sent, if its producer counts that.</summary>
+    public int? Attempts { get; init; }
+}
 
 /// <summary>
 /// A producer that retries without end. An idempotent one has five batches of a partition in flight, and a plain one has one. After a
@@ -23,9 +27,10 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
     private int MaxInFlight => id is null ? 1 : 5;
 
     /// <summary>An idempotent producer, or with <paramref name="transactionalId"/> a transactional one.</summary>
-    public static async Task<(Producer Producer, ProducerId Id)> InitAsync(KafkaClient client, string? transactionalId = null)
+    public static async Task<(Producer Producer, ProducerId Id)> InitAsync(
+        KafkaClient client, string? transactionalId = null, int transactionTimeoutMs = 30_000)
     {
-        var request = new InitProducerIdRequest(transactionalId, TransactionTimeoutMs: 30_000);
+        var request = new InitProducerIdRequest(transactionalId, transactionTimeoutMs);
         var id = await client.RetryAsync(async () =>
         {
             var response = transactionalId is null
@@ -105,6 +110,7 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
         var timeout = client.RequestTimeout;
         var request = new ProduceRequest(
             transactionalId, Acks: -1, (int)timeout.TotalMilliseconds, [new(lane.Topic, [new(lane.Partition, batch.Bytes)])]);
+        batch.Attempts++;
         var result = (await leader.CallAsync<ProduceResponse>(request, timeout)).Topics[0].Partitions[0];
         if (result.Error != KafkaError.None)
         {
@@ -112,12 +118,14 @@ internal sealed class Producer(KafkaClient client, ProducerId? id, string? trans
         }
 
         lane.Pending.Remove(batch);
-        batch.Report.SetResult(new Delivery(result.BaseOffset, client.Cluster.RegionAt(leader.Host)));
+        batch.Report.SetResult(new Delivery(result.BaseOffset, client.Cluster.RegionAt(leader.Host)) { Attempts = batch.Attempts });
     }
 
     private sealed class Batch(byte[] bytes)
     {
         public byte[] Bytes => bytes;
+
+        public int Attempts { get; set; }
 
         public TaskCompletionSource<Delivery> Report { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }

@@ -6,7 +6,7 @@ using Baton.Kafka;
 namespace Baton.Cluster.Tests.Life;
 
 /// <summary>The applications that run through a whole life. Whatever they are told goes into the ledger.</summary>
-internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics topics)
+internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics topics, Pace pace)
 {
     private const int MaxBacklog = 8, MaxMembers = 3;
 
@@ -14,15 +14,16 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     private static readonly ClientOptions Librdkafka = new() { Software = "librdkafka", RequestTimeout = TimeSpan.FromSeconds(60) };
 
     private readonly List<KafkaClient> _steady = [];
-    private readonly List<Consumer> _consumers = [];
     private readonly List<Copier> _members = [];
-
-    /// <summary>For each application that must keep up: when the newest order that it has finished was sent.</summary>
-    private readonly Dictionary<string, TimeSpan> _progress = new(StringComparer.Ordinal);
-    private TaskCompletionSource _nextRush = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private TimeSpan _rushUntil;
-    private int _started;
+    private int _started, _replays;
     private bool _usesConsumerProtocol;
+
+    public Commits Commits { get; } = new(cluster, ledger);
+
+    public Payments Payments { get; } = new(cluster, ledger, topics, pace);
+
+    /// <summary>The input of each transaction of the copier whose commit was acknowledged.</summary>
+    public List<(Polled Input, TimeSpan At)> Copied { get; } = [];
 
     public void Start()
     {
@@ -31,11 +32,19 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         clock.Watch(ProduceAsync(Steady("java", Java), isIdempotent: true));
         clock.Watch(ProduceAsync(Steady("librdkafka", Librdkafka), isIdempotent: true));
         clock.Watch(ConsumeAsync(Steady("consumer", Java)));
+        clock.Watch(ConsumeAsync(Steady("uncommitted", Librdkafka), readsUncommitted: true));
+        foreach (var client in new[] { Steady("billing", Java), Steady("shipping", Java with { UsesConsumerProtocol = true }) })
+        {
+            clock.Watch(new GroupConsumer(client, ledger, Commits, pace, polled => NoteProgress(client.Name, polled)).RunAsync());
+        }
+
+        clock.Watch(Payments.RunAsync(Steady("payer", Java)));
+        clock.Watch(HttpClients.ProduceAsync(Steady("http", Java), ledger, topics, pace));
         clock.Watch(RunBatchJobsAsync());
-        var unnamed = new UnnamedProducers(cluster, ledger, topics, BetweenSendsAsync, NoteProgress);
+        var unnamed = new UnnamedProducers(cluster, ledger, topics, pace.WaitAsync, NoteProgress);
         clock.Watch(unnamed.RunKafkajsAsync(Steady("kafkajs", UnnamedProducers.Options)));
         clock.Watch(unnamed.RunSensorAsync(Steady("sensor", UnnamedProducers.Options with { RequestTimeout = Java.RequestTimeout })));
-        _progress["copier"] = cluster.Now;
+        pace.Track("copier");
         AddMember();
 
         // Clients that do not notice a promotion: only they try a cluster that is no longer the primary.
@@ -47,31 +56,35 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         }
     }
 
-    /// <summary>Those that have finished no order that was sent after <paramref name="time"/>.</summary>
-    public List<string> Behind(TimeSpan time) => [.. _progress.Where(entry => entry.Value < time).Select(entry => entry.Key)];
-
-    /// <summary>Has the producers write twenty times as fast for a while, so that an event meets requests in flight.</summary>
-    public void Rush(TimeSpan duration)
+    /// <summary>A job commits once to a group of its own, so that no later commit hides a loss.</summary>
+    public async Task CommitOnceAsync(TimeSpan delay)
     {
-        _rushUntil = cluster.Now + duration;
-        _nextRush.SetResult();
-        _nextRush = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        var client = new KafkaClient(cluster, $"report{_started++}", Java with { PointedAt = () => ledger.Acknowledging });
+        await Task.WhenAll(Commits.FetchAsync(client, client.Name), client.Process.SleepAsync(delay));
+        await Commits.CommitAsync(client, new GroupMetadata(client.Name), (0, _started), (1, 0));
+        client.Process.Kill();
     }
 
-    public void AddMember()
+    public bool AddMember()
     {
-        if (_members.Count < MaxMembers)
+        if (_members.Count == MaxMembers)
         {
-            StartMember($"copier{_started++}");
+            return false;
         }
+
+        StartMember($"copier{_started++}");
+        return true;
     }
 
-    public void StopMember(int choice)
+    public bool StopMember(int choice)
     {
-        if (_members.Count > 1)
+        if (_members.Count == 1)
         {
-            TakeMember(choice).Stop();
+            return false;
         }
+
+        TakeMember(choice).Stop();
+        return true;
     }
 
     /// <summary>Its replacement has the same transactional id, or a new one, so that its transaction has to time out.</summary>
@@ -93,11 +106,11 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     public void PauseClient(int choice, TimeSpan duration) =>
         (choice == 0 ? _members[0].Client : _steady[choice % _steady.Count]).Process.Pause(duration);
 
-    public void Replay() => _consumers.ForEach(consumer => consumer.Positions.Clear());
+    public void Replay() => _replays++;
 
     private KafkaClient Steady(string name, ClientOptions options)
     {
-        _progress[name] = cluster.Now;
+        pace.Track(name);
         _steady.Add(new KafkaClient(cluster, name, options));
         return _steady[^1];
     }
@@ -112,8 +125,14 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     private void StartMember(string name)
     {
         var client = new KafkaClient(cluster, name, Java with { UsesConsumerProtocol = _usesConsumerProtocol });
-        _members.Add(new Copier(client, Topics.Orders, Topics.Copy) { OnCommit = polled => NoteProgress("copier", polled) });
+        _members.Add(new Copier(client, Topics.Orders, Topics.Copy) { OnCommit = NoteCopied });
         cluster.Clock.Watch(_members[^1].RunAsync());
+    }
+
+    private void NoteCopied(IReadOnlyList<Polled> input)
+    {
+        Copied.AddRange(input.Select(polled => (polled, cluster.Now)));
+        NoteProgress("copier", input);
     }
 
     private void NoteProgress(string application, IEnumerable<Polled> polled)
@@ -126,21 +145,10 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
 
     private void NoteProgress(string application, Sent sent)
     {
-        if (sent.Topic == Topics.Orders && _progress.TryGetValue(application, out var before) && sent.At > before)
+        if (sent.Topic == Topics.Orders)
         {
-            _progress[application] = sent.At;
+            pace.Finished(application, sent.At);
         }
-    }
-
-    private Task ThinkAsync(KafkaClient client, int maxMs) =>
-        client.Process.SleepAsync(TimeSpan.FromMilliseconds(cluster.Random.Next(maxMs)));
-
-    private async Task BetweenSendsAsync(KafkaClient client)
-    {
-        await Task.WhenAny(ThinkAsync(client, cluster.Now < _rushUntil ? 150 : 3_000), _nextRush.Task);
-
-        // A client that is paused does not notice the rush.
-        await client.Process.SleepAsync(TimeSpan.FromMilliseconds(1));
     }
 
     private async Task ProduceAsync(KafkaClient client, bool isIdempotent)
@@ -152,11 +160,11 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
             var name = $"{client.Name}.{_started++}";
             while (!producer.HasFailed)
             {
-                await BetweenSendsAsync(client);
-                var (topic, index) = client.IsPinned ? (Topics.Orders, 0) : topics.PickPartition();
+                await pace.WaitAsync(client);
+                var (topic, index) = client.IsPinned || pace.IsAwaited(client.Name) ? (Topics.Orders, 0) : topics.PickPartition();
                 if (producer.Backlog(topic, index) < MaxBacklog && !producer.HasFailed)
                 {
-                    cluster.Clock.Watch(SendAsync(client, producer, ledger.Send(name, isIdempotent, topic, index)));
+                    cluster.Clock.Watch(SendAsync(client, producer, ledger.SendBatch(name, isIdempotent, topic, index)));
                 }
             }
         }
@@ -167,7 +175,7 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
     {
         while (cluster.Test.IsAlive)
         {
-            await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(cluster.Random.Next(6_000)));
+            await cluster.AdvanceAsync(TimeSpan.FromMilliseconds(cluster.Random.Next(12_000)));
             var client = new KafkaClient(cluster, $"job{_started++}", cluster.Random.Next(2) == 0 ? Java : Librdkafka);
             cluster.Clock.Watch(RunBatchJobAsync(client));
             cluster.Clock.Schedule(TimeSpan.FromSeconds(90), client.Process.Kill);
@@ -186,20 +194,20 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         var sends = new List<Task>();
         while (sends.Count < 3 && !producer.HasFailed)
         {
-            sends.Add(SendAsync(client, producer, ledger.Send(client.Name, isIdempotent: true, topic, index)));
-            await ThinkAsync(client, 4_000);
+            sends.Add(SendAsync(client, producer, ledger.SendBatch(client.Name, isIdempotent: true, topic, index)));
+            await client.Process.SleepAsync(TimeSpan.FromMilliseconds(cluster.Random.Next(4_000)));
         }
 
         await Task.WhenAll(sends);
         client.Process.Kill();
     }
 
-    private async Task SendAsync(KafkaClient client, Producer producer, Sent sent)
+    private async Task SendAsync(KafkaClient client, Producer producer, Sent[] batch)
     {
-        var report = ledger.Expect(sent, topics);
+        var sent = batch[0];
         try
         {
-            report(await producer.SendAsync(sent.Topic, sent.Index, sent.Message));
+            await ledger.ProduceAsync(producer, batch, topics);
             NoteProgress(client.Name, sent);
         }
         catch (KafkaException e) when (e.Error != KafkaError.OutOfOrderSequenceNumber || !ledger.HasLoss)
@@ -212,20 +220,27 @@ internal sealed class Applications(TestCluster cluster, Ledger ledger, Topics to
         }
     }
 
-    private async Task ConsumeAsync(KafkaClient client)
+    private async Task ConsumeAsync(KafkaClient client, bool readsUncommitted = false)
     {
-        var consumer = new Consumer(client);
-        _consumers.Add(consumer);
-        while (client.Process.IsAlive)
+        // A replay takes several fetches, which begin and end inside transactions.
+        var consumer = new Consumer(client) { ReadsUncommitted = readsUncommitted, MaxPartitionBytes = 4_096 };
+        for (var replays = 0; client.Process.IsAlive;)
         {
+            if (replays < _replays)
+            {
+                replays = _replays;
+                consumer.Positions.Clear();
+            }
+
             try
             {
                 var all = (await client.MetadataAsync()).Topics.OrderBy(t => t.Name != Topics.Orders).SelectMany(Partition.Of).ToList();
+                all.RemoveAll(p => readsUncommitted && p.Topic is Topics.Copy or Topics.Payments or Topics.Balances);
                 KafkaException.ThrowIf(all.Count == 0 ? KafkaError.UnknownTopicOrPartition : KafkaError.None);
                 var polled = await consumer.PollAsync(all, TimeSpan.FromMilliseconds(500));
                 polled.ForEach(ledger.Read);
                 NoteProgress(client.Name, polled);
-                await ThinkAsync(client, 1_000);
+                await (polled.Exists(p => p.Messages.Count > 0 && p.Range.To < p.StableEnd) ? Task.CompletedTask : pace.WaitAsync(client));
                 if (cluster.Random.Next(20) == 0)
                 {
                     client.ForgetMetadata();

@@ -9,7 +9,7 @@ namespace Baton.Cluster.Tests.Life;
 internal sealed record FailedLife(LifePlan Plan, ViolationException Violation, IReadOnlyList<string> Log)
 {
     /// <summary>Null if the life keeps every promise.</summary>
-    public static async Task<FailedLife?> OfAsync(LifePlan plan, Action<string>? onPass = null)
+    public static async Task<FailedLife?> OfAsync(LifePlan plan, Action<LifeSummary>? onPass = null)
     {
         var log = new List<string>();
         try

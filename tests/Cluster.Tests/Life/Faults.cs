@@ -1,6 +1,8 @@
 using Baton.Cluster.Tests.Clusters;
+using Baton.Cluster.Tests.Interception;
 using Baton.Cluster.Tests.Platform;
 using Baton.Cluster.Tests.Runtime;
+using Baton.Storage.Cluster;
 
 namespace Baton.Cluster.Tests.Life;
 
@@ -25,10 +27,12 @@ internal static class Faults
             EventKind.IsolateNode => () => node.Isolate(duration),
             EventKind.CutNodeFromStorage => () => Cut(p => p.Host == node.Host, p => p.Host == region.Storage.Host),
             EventKind.CutNodeFromPeers => () => Cut(p => p.Host == node.Host, p => region.Nodes.Any(n => n != node && n.Host == p.Host)),
+            EventKind.ReplaceLiveLeader => () => HideFailover(cluster, region.BusiestNode, gateway, duration),
             EventKind.StorageOutage => () => network.Isolate(p => p.Host == region.Storage.Host, duration),
             EventKind.FlakyStorage => () => MakeFlaky(cluster, region.Storage, duration),
             EventKind.QueueOutage => () => network.Isolate(p => p.Host == region.Queues.Host, duration),
             EventKind.LoseRegion => () => region.Lose(duration, isSilent: fault.Choice % 2 == 1),
+            EventKind.LoseRegionAfterCommit => () => region.Lose(duration, isSilent: false),
             EventKind.PauseRegion => () => region.Pause(duration),
             EventKind.IsolateRegion => () => region.Isolate(duration),
             EventKind.CutRegionsApart => () => Cut(p => p.Region == cluster.A.Id, p => p.Region == cluster.B.Id),
@@ -41,10 +45,50 @@ internal static class Faults
             network.Cut((from, to) => (one(from) && other(to)) || (other(from) && one(to)), duration);
     }
 
+    /// <summary>The secondary gets nothing, no metadata, or no records, by <paramref name="choice"/>.</summary>
+    public static void StallMirroring(TestCluster cluster, Region primary, int choice, TimeSpan duration)
+    {
+        if (choice % 3 == 0)
+        {
+            cluster.Network.Cut((from, to) => from.Region == primary.Id && to.Region == cluster.PeerOf(primary).Id, duration);
+            return;
+        }
+
+        var route = choice % 3 == 1 ? "POST /mirror/metadata" : "POST /mirror/fetch";
+        foreach (var node in primary.Nodes)
+        {
+            var tap = Tap.Intercept(node, route, ResponseFaults.LoseRequestAsync);
+            cluster.Clock.Schedule(duration, tap.Remove);
+        }
+    }
+
+    // The node and one gateway keep each other, their clients and the logs. Only the fence in storage can tell them of the new leader.
+    private static void HideFailover(TestCluster cluster, Server node, Server gateway, TimeSpan duration)
+    {
+        var region = node.Region;
+        cluster.Network.Cut((from, to) => IsServer(from) && IsServer(to) && IsStale(from) != IsStale(to), duration);
+        AddStorageFaults(cluster, region.Storage, duration, (caller, request) => IsStale(caller)
+            && request.RequestUri!.AbsolutePath.Split('/', '(').Any(part => part is TableNames.ClusterState or TableNames.Nodes)
+                ? StorageFault.Throttled
+                : StorageFault.None);
+
+        bool IsServer(VirtualProcess process) => process.Region == region.Id && process.Host != region.Storage.Host;
+
+        bool IsStale(VirtualProcess process) => process.Host == node.Host || process.Host == gateway.Host;
+    }
+
     private static void MakeFlaky(TestCluster cluster, StorageService storage, TimeSpan duration)
     {
-        var (until, faults) = (cluster.Now + duration, Enum.GetValues<StorageFault>());
-        storage.Faults = (_, _) =>
-            cluster.Now < until && cluster.Random.Next(6) == 0 ? faults[cluster.Random.Next(faults.Length)] : StorageFault.None;
+        var faults = Enum.GetValues<StorageFault>();
+        AddStorageFaults(cluster, storage, duration, (_, _) =>
+            cluster.Random.Next(6) == 0 ? faults[cluster.Random.Next(faults.Length)] : StorageFault.None);
+    }
+
+    private static void AddStorageFaults(
+        TestCluster cluster, StorageService storage, TimeSpan duration, Func<VirtualProcess, HttpRequestMessage, StorageFault> faults)
+    {
+        var (until, earlier) = (cluster.Now + duration, storage.Faults);
+        storage.Faults = (caller, request) =>
+            cluster.Now < until && faults(caller, request) is not StorageFault.None and var fault ? fault : earlier(caller, request);
     }
 }

@@ -16,15 +16,26 @@ internal sealed record Sent(Message Message, string Topic, int Index, string? Id
 /// <summary>A cluster has told a client that a message is at an offset, in an acknowledgement or in a fetch.</summary>
 internal sealed record Fact(Message Message, string How, Region By, TimeSpan At)
 {
+    /// <summary>A coordinator has said it, which may be in another cluster than the one that took the message.</summary>
+    public bool IsCommit { get; init; }
+
     public override string ToString() => $"{Message.Value}@{Message.Offset}, {How} by {By} at {At.TotalSeconds:F3} s";
 }
 
 /// <summary>Plain lists of what applications sent and were told, and the checks against them.</summary>
-internal sealed class Ledger(TestCluster cluster)
+internal sealed partial class Ledger(TestCluster cluster)
 {
+    /// <summary>Below every timeout of a gateway, so that it has left no other attempt of the batch behind.</summary>
+    private static readonly TimeSpan PromptAck = TimeSpan.FromMilliseconds(200);
+
+    private readonly Dictionary<string, string> _hidden = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, int> _attempts = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, Partition> _onlyIn = new(StringComparer.Ordinal);
+    private readonly Dictionary<(string Topic, int Index), string> _lastNewKey = [];
+    private readonly List<(Polled Polled, TimeSpan At)> _polls = [];
     private readonly Dictionary<string, Sent> _sent = new(StringComparer.Ordinal);
     private readonly Dictionary<(Partition, long Offset), Fact> _byOffset = [];
-    private readonly Dictionary<Partition, List<Fact>> _facts = [];
+    private readonly Dictionary<Partition, Dictionary<(Message, Region, bool IsCommit), Fact>> _facts = [];
     private readonly Dictionary<Partition, Fact> _highestAck = [];
     private readonly Dictionary<Region, TimeSpan> _lostSince = [];
     private readonly HashSet<Region> _stalePrimaries = [];
@@ -48,8 +59,40 @@ internal sealed class Ledger(TestCluster cluster)
         return _sent[message.Value] = new Sent(message, topic, index, isIdempotent ? producer : null, number, cluster.Now);
     }
 
+    /// <summary>
+    /// One to three messages with a header and a timestamp. Each overwrites a common key, has a key of its own, or deletes such a key.
+    /// </summary>
+    public Sent[] SendBatch(string producer, bool isIdempotent, string topic, int index) =>
+    [
+        .. Enumerable.Range(0, Math.Max(1, cluster.Random.Next(4))).Select(_ =>
+        {
+            var sent = Send(producer, isIdempotent, topic, index);
+            var timestamp = cluster.Test.GetUtcNow().ToUnixTimeMilliseconds() - cluster.Random.Next(1_000);
+            var message = sent.Message with { Id = sent.Message.Value, Timestamp = timestamp };
+            message = cluster.Random.Next(6) switch
+            {
+                0 or 1 => message with { Key = _lastNewKey[(topic, index)] = $"once{sent.Number}" },
+                2 => message with { Key = _lastNewKey.GetValueOrDefault((topic, index), message.Key), IsTombstone = true },
+                _ => message,
+            };
+            return _sent[message.Value] = sent with { Message = message };
+        }),
+    ];
+
     public Sent this[Message message] => _sent.GetValueOrDefault(message.Value)
-        ?? throw new ViolationException(Promise.NothingLost, $"nobody has sent {message}");
+        ?? throw new ViolationException(Promise.NothingExposed, $"nobody has sent {message}");
+
+    /// <summary>No committed reader may get the message, until <see cref="Reveal"/>.</summary>
+    public void Hide(Message message, string reason) => _hidden[message.Value] = reason;
+
+    public void Reveal(Message message) => _hidden.Remove(message.Value);
+
+    /// <summary>The commit of the message's transaction was acknowledged.</summary>
+    public void Commit(Partition partition, Message message) =>
+        Record(partition, new Fact(message, "committed", Acknowledging, cluster.Now) { IsCommit = true });
+
+    /// <summary>Whether a promotion may have lost what a coordinator said at that time.</summary>
+    public bool MayBeLost(TimeSpan at) => at >= _securedUntil && _lostSince.Values.Any(since => at >= since);
 
     /// <summary>Call it when a message is handed to its producer. It returns what takes the delivery report.</summary>
     public Action<Delivery> Expect(Sent sent, Topics topics)
@@ -60,17 +103,32 @@ internal sealed class Ledger(TestCluster cluster)
         return delivery => Acknowledge(sent, topics.TenureOf(sent.Topic) == tenure ? partition : null, delivery, earlier);
     }
 
+    /// <summary>Sends one batch, and records its acknowledgement.</summary>
+    public async Task ProduceAsync(Producer producer, Sent[] batch, Topics topics)
+    {
+        var reports = Array.ConvertAll(batch, sent => Expect(sent, topics));
+        var delivery = await producer.SendAsync(batch[0].Topic, batch[0].Index, Array.ConvertAll(batch, sent => sent.Message));
+        foreach (var (place, report) in reports.Index())
+        {
+            report(delivery with { Offset = delivery.Offset < 0 ? -1 : delivery.Offset + place });
+        }
+    }
+
     public void Read(Polled polled)
     {
+        var previous = -1L;
         foreach (var message in polled.Messages)
         {
-            var topic = polled.Partition.Topic == Topics.Copy ? Topics.Orders : polled.Partition.Topic;
-            if (this[message] is var sent && (sent.Topic, sent.Index) != (topic, polled.Partition.Index))
-            {
-                throw new ViolationException(Promise.NothingLost, $"{polled.Partition} has {message}, which was sent to another: {sent}");
-            }
-
+            CheckReadable(polled, message);
+            previous = message.Offset > previous
+                ? message.Offset
+                : throw new ViolationException(Promise.OnceInOrder, $"a fetch of {polled.Partition} has {message} after offset {previous}");
             Record(polled.Partition, new Fact(message, "read", polled.From, cluster.Now));
+        }
+
+        if (polled.Range.To > polled.Range.From)
+        {
+            _polls.Add((polled, cluster.Now));
         }
     }
 
@@ -84,32 +142,12 @@ internal sealed class Ledger(TestCluster cluster)
         _stalePrimaries.Add(region);
     }
 
-    /// <summary>Compares a partition's whole log with what clients were told before <paramref name="until"/>.</summary>
-    public void Audit(Polled log, TimeSpan until)
-    {
-        Read(log);
-        CheckOrder(log);
-        var offsets = log.Messages.ToLookup(message => message.Value, message => message.Offset, StringComparer.Ordinal);
-        var facts = _facts.GetValueOrDefault(log.Partition, []);
-        var missing = facts
-            .Where(fact => fact.At < until && !offsets[fact.Message.Value].Any(at => at == fact.Message.Offset || fact.Message.Offset < 0))
-            .ToHashSet();
-        if (missing.FirstOrDefault(fact => !IsExcused(fact) && !IsCleanedUp(fact.Message, log)) is { } lost)
-        {
-            var elsewhere = string.Join(", ", offsets[lost.Message.Value]);
-            throw new ViolationException(
-                Promise.NothingLost, $"{log.Partition} lacks {lost}. It starts at {log.LogStart}, and has that value at [{elsewhere}]");
-        }
-
-        facts.RemoveAll(missing.Contains);
-    }
-
     /// <summary>Forgets what may have been lost of a topic that cannot be audited now.</summary>
     public void WriteOff(Guid topicId)
     {
-        foreach (var (_, facts) in _facts.Where(entry => entry.Key.TopicId == topicId))
+        foreach (var (partition, facts) in _facts.Where(entry => entry.Key.TopicId == topicId))
         {
-            facts.RemoveAll(IsExcused);
+            Forget(partition, [.. facts.Values.Where(IsExcused)]);
         }
     }
 
@@ -120,6 +158,21 @@ internal sealed class Ledger(TestCluster cluster)
         _lostSince.Clear();
         _stalePrimaries.Clear();
         _highestAck.Clear();
+        _polls.Clear();
+    }
+
+    private void CheckReadable(Polled polled, Message message)
+    {
+        var (partition, sent) = (polled.Partition, this[message]);
+        var isCopy = partition.Topic == Topics.Copy;
+        var wrong = (sent.Topic, sent.Index) != (isCopy ? Topics.Orders : partition.Topic, partition.Index) ? $"went elsewhere: {sent}"
+            : !isCopy && _onlyIn.TryGetValue(message.Value, out var only) && only != partition ? $"went to {only}"
+            : sent.Message != message with { Offset = -1 } ? $"was sent as {sent.Message}"
+            : _hidden.GetValueOrDefault(message.Value);
+        if (wrong is not null)
+        {
+            throw new ViolationException(Promise.NothingExposed, $"{partition} at {polled.From} has {message}, which {wrong}");
+        }
     }
 
     private Fact? HighestAck(Partition? partition) => partition is { } known ? _highestAck.GetValueOrDefault(known) : null;
@@ -137,6 +190,16 @@ internal sealed class Ledger(TestCluster cluster)
             return;
         }
 
+        if (delivery.Attempts is { } attempts)
+        {
+            _attempts[sent.Message.Value] = attempts;
+        }
+
+        if (delivery.Attempts == 1 && cluster.Now - sent.At < PromptAck)
+        {
+            _onlyIn[sent.Message.Value] = known;
+        }
+
         var fact = Record(known, new Fact(sent.Message with { Offset = delivery.Offset }, "acknowledged", delivery.By, cluster.Now));
         if (delivery.Offset >= 0 && delivery.Offset <= earlier?.Message.Offset && !_stalePrimaries.Contains(fact.By))
         {
@@ -149,14 +212,9 @@ internal sealed class Ledger(TestCluster cluster)
         }
     }
 
-    private bool IsExcused(Fact fact) => fact.At >= _securedUntil && _lostSince.TryGetValue(fact.By, out var since) && fact.At >= since;
+    private bool IsExcused(Fact fact) => fact.IsCommit ? MayBeLost(fact.At) : IsExcused(fact.By, fact.At);
 
-    private bool IsCleanedUp(Message message, Polled log) => log.Partition.Topic switch
-    {
-        Topics.Expiring => message.Offset < log.LogStart && cluster.Now - this[message].At >= Topics.Retention,
-        Topics.Compacted => log.Messages.Exists(later => later.Offset > message.Offset && later.Key == message.Key),
-        _ => false,
-    };
+    private bool IsExcused(Region by, TimeSpan at) => at >= _securedUntil && _lostSince.TryGetValue(by, out var since) && at >= since;
 
     private Fact Record(Partition partition, Fact fact)
     {
@@ -167,34 +225,14 @@ internal sealed class Ledger(TestCluster cluster)
             {
                 throw new ViolationException(Promise.OneMessagePerOffset, $"{partition}: {first}, and {fact}");
             }
-
-            if (first.By == fact.By)
-            {
-                return fact;
-            }
         }
 
+        // A fact that was written off counts again when it is told again.
         _facts.TryAdd(partition, []);
-        _facts[partition].Add(fact);
+        _facts[partition].TryAdd((fact.Message, fact.By, fact.IsCommit), fact);
         return fact;
     }
 
-    private void CheckOrder(Polled log)
-    {
-        var last = new Dictionary<string, Message>(StringComparer.Ordinal);
-        foreach (var message in log.Messages)
-        {
-            if (this[message].IdempotentProducer is not { } producer)
-            {
-                continue;
-            }
-
-            if (last.TryGetValue(producer, out var before) && this[before].Number >= this[message].Number)
-            {
-                throw new ViolationException(Promise.OnceInOrder, $"{log.Partition} has {message} after {before}");
-            }
-
-            last[producer] = message;
-        }
-    }
+    private void Forget(Partition partition, List<Fact> facts) =>
+        facts.ForEach(fact => _facts[partition].Remove((fact.Message, fact.By, fact.IsCommit)));
 }

@@ -29,9 +29,12 @@ internal enum EventKind
     RecreateTopic,
     RestoreTopic,
     ChangeUser,
+    ChangeRights,
     AddMember,
     StopMember,
     KillMember,
+    ZombieMembers,
+    AbandonTransaction,
     RestartStaticMembers,
     SwitchGroupProtocol,
     ConnectionStorm,
@@ -53,6 +56,9 @@ internal enum EventKind
     IsolateNode,
     CutNodeFromStorage,
     CutNodeFromPeers,
+
+    /// <summary>The busiest node is replaced without hearing of it, and still reaches its logs and clients.</summary>
+    ReplaceLiveLeader,
     StorageOutage,
     FlakyStorage,
     QueueOutage,
@@ -63,6 +69,9 @@ internal enum EventKind
     // These need a pair.
     CutRegionsApart,
     CutWitness,
+
+    /// <summary>Mirroring stalls, applications write and commit, and then the region is lost.</summary>
+    LoseRegionAfterCommit,
     Switchover,
     Detach,
     Reattach,
@@ -98,7 +107,7 @@ internal sealed record LifeEvent(int Number, EventKind Kind, bool AtSecondary, i
 /// <summary>Everything that a seed decides before a life begins.</summary>
 internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Settings, IReadOnlyList<LifeEvent> Events)
 {
-    /// <summary>How many events are drawn. A <see cref="EventKind.Settle"/> follows them.</summary>
+    /// <summary>How many events are drawn. Zombie members come before them, and a <see cref="EventKind.Settle"/> after.</summary>
     public const int Length = 18;
 
     /// <summary>How many procedures end a life that has them.</summary>
@@ -106,14 +115,23 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
 
     public static EventKind[] Procedures { get; } = [.. Enum.GetValues<EventKind>().Where(kind => kind > EventKind.Reattach)];
 
-    public static EventKind[] RegionFaults { get; } = [EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion];
+    public static EventKind[] RegionFaults { get; } =
+        [EventKind.LoseRegion, EventKind.PauseRegion, EventKind.IsolateRegion, EventKind.LoseRegionAfterCommit];
+
+    /// <summary>With the defaults, no life writes enough for a snapshot, a flush of the journal or a second segment.</summary>
+    public static string[] SmallLogs { get; } = ["Node:SnapshotEveryRecords=100", "Wal:FlushAfterMs=20000", "Wal:MaxSegmentBlocks=200"];
 
     /// <summary>
     /// Draws the events, and has them happen twice. Each life has only a few kinds of events, so that those meet each other often.
-    /// Every other life of a pair ends with procedures.
+    /// Every other life of a pair ends with procedures. The first seeds are the <see cref="FixedLives"/>.
     /// </summary>
     public static LifePlan Draw(int seed)
     {
+        if (seed < FixedLives.All.Count)
+        {
+            return FixedLives.All[seed];
+        }
+
         var random = new Random(seed);
         var shape = (Shape)(seed % 4);
         var possible = Enum.GetValues<EventKind>().Except(Procedures)
@@ -130,8 +148,10 @@ internal sealed record LifePlan(int Seed, Shape Shape, IReadOnlyList<string> Set
             .Select(_ => random.Next(2) == 0 ? routine[random.Next(routine.Length)] : disturbances[random.Next(disturbances.Count)])
             .Select(kind => DrawEvent(random, kind))
             .ToList();
+        events.Insert(0, DrawEvent(random, EventKind.ZombieMembers));
         events.Add(new LifeEvent(0, EventKind.Settle, false, 0, TimeSpan.Zero, TimeSpan.Zero));
         string[] settings = random.Next(4) == 0 ? ["Placement:LeaderPolicy=Spread"] : [];
+        settings = random.Next(2) == 0 ? [.. settings, .. SmallLogs] : settings;
         var ending = shape != Shape.OneRegion && seed / 4 % 2 == 1 ? DrawProcedures(random, shape, routine) : [];
         return new(seed, shape, settings, [.. events.Concat(events).Concat(ending).Select((drawn, n) => drawn with { Number = n })]);
     }

@@ -1,17 +1,24 @@
-using Baton.Cluster.Tests.Clients;
 using Baton.Cluster.Tests.Clusters;
 using Baton.Cluster.Tests.Runtime;
 using Microsoft.Extensions.Logging;
 
 namespace Baton.Cluster.Tests.Life;
 
+/// <summary>A life that kept every promise.</summary>
+/// <param name="Length">In virtual time.</param>
+/// <param name="Facts">How many the ledger holds.</param>
+/// <param name="Skipped">The events that did not apply when their time came, or had no effect.</param>
+internal sealed record LifeSummary(TimeSpan Length, int Facts, IReadOnlyList<LifeEvent> Skipped)
+{
+    public override string ToString() =>
+        $"{Length.TotalMinutes:F1} minutes, {Facts} facts, skipped [{string.Join(',', Skipped.Select(e => e.Number))}]";
+}
+
 /// <summary>One life: its events happen to a <see cref="TestCluster"/> while applications use it.</summary>
-internal sealed class LifeRun
+internal sealed partial class LifeRun
 {
     /// <summary>The source of the log's line for each event.</summary>
     public const string EventMark = "EVENT";
-
-    private const int StormClients = 50;
 
     /// <summary>Longer than every timeout that a recovery may have to wait for, the timer's five minutes among them.</summary>
     private static readonly TimeSpan RecoveryTimeout = TimeSpan.FromMinutes(8);
@@ -19,20 +26,24 @@ internal sealed class LifeRun
     /// <summary>Longer than a client's own timeouts, which status cannot see.</summary>
     private static readonly TimeSpan UnexplainedStall = TimeSpan.FromSeconds(100);
 
-    /// <summary>As in Kafka, Metadata responses may be behind a change for a moment.</summary>
-    private static readonly TimeSpan MetadataLag = TimeSpan.FromSeconds(30);
-
     private static readonly TimeSpan StallThreshold = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
 
     private readonly TestCluster _cluster;
     private readonly Ledger _ledger;
+    private readonly Pace _pace;
     private readonly Topics _topics;
     private readonly Users _users;
     private readonly Applications _applications;
     private readonly PairOperator? _pair;
     private readonly StaticMembers _staticMembers;
     private readonly Importer _importer;
+    private readonly Rights _rights;
+    private readonly Retries _retries;
+    private readonly Zombies _zombies;
+    private readonly Auditor _auditor;
+    private readonly List<Task> _running = [];
+    private readonly List<LifeEvent> _skipped = [];
 
     // Each does one thing at a time, beside the others and beside the faults.
     private Task _administrator = Task.CompletedTask, _operator = Task.CompletedTask, _deployer = Task.CompletedTask;
@@ -41,19 +52,21 @@ internal sealed class LifeRun
 
     private LifeRun(TestCluster cluster, Shape shape)
     {
-        (_cluster, _ledger) = (cluster, new Ledger(cluster));
+        (_cluster, _ledger, _pace) = (cluster, new Ledger(cluster), new Pace(cluster));
         (_topics, _users) = (new Topics(cluster, _ledger), new Users(cluster, _ledger));
-        _applications = new Applications(cluster, _ledger, _topics);
+        _applications = new Applications(cluster, _ledger, _topics, _pace);
         _staticMembers = new StaticMembers(cluster);
         _importer = new Importer(cluster, _ledger);
+        (_rights, _retries) = (new Rights(cluster, _ledger, _topics, _pace), new Retries(cluster, _ledger, _topics));
+        _zombies = new Zombies(cluster, _ledger);
+        _auditor = new Auditor(cluster, _ledger, _topics, _applications, _importer);
         _pair = shape == Shape.OneRegion ? null : new PairOperator(cluster, shape, _ledger);
     }
 
-    /// <summary>Returns a line about it.</summary>
     /// <exception cref="ViolationException">A promise was broken.</exception>
-    public static async Task<string> RunAsync(LifePlan plan, Action<string> log, LogLevel level = LogLevel.Information)
+    public static async Task<LifeSummary> RunAsync(LifePlan plan, Action<string> log, LogLevel level = LogLevel.Information)
     {
-        var summary = "";
+        LifeSummary? summary = null;
         var cluster = new ClusterPlan
         {
             Seed = plan.Seed,
@@ -64,10 +77,10 @@ internal sealed class LifeRun
             LogLevel = level,
         };
         await TestCluster.RunAsync(cluster, async started => summary = await new LifeRun(started, plan.Shape).LiveAsync(plan.Events));
-        return summary;
+        return summary!;
     }
 
-    private async Task<string> LiveAsync(IReadOnlyList<LifeEvent> events)
+    private async Task<LifeSummary> LiveAsync(IReadOnlyList<LifeEvent> events)
     {
         await WithinDeadlineAsync(SetUpAsync());
         _cluster.Clock.Watch(WatchStatusAsync());
@@ -87,43 +100,16 @@ internal sealed class LifeRun
             await SettleAsync();
         }
 
-        return $"{_cluster.Now.TotalMinutes:F1} minutes, {_ledger.Count} facts";
+        return new LifeSummary(_cluster.Now, _ledger.Count, _skipped);
     }
 
     private async Task SetUpAsync()
     {
         await UntilHealthyAsync();
         await _topics.SetUpAsync();
-        await _staticMembers.SetUpAsync();
+        await Task.WhenAll(_staticMembers.SetUpAsync(), _rights.SetUpAsync());
         _applications.Start();
         await CheckAsync();
-    }
-
-    private async Task StartAsync(LifeEvent next)
-    {
-        _applications.Rush(TimeSpan.FromSeconds(1));
-        _importer.Step();
-        await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
-        var region = next.AtSecondary && _pair is not null ? _cluster.PeerOf(_ledger.Acknowledging) : _ledger.Acknowledging;
-        Action start = next.Kind switch
-        {
-            <= EventKind.RestoreTopic => () => Enqueue(ref _administrator, () => _topics.ChangeAsync(next)),
-            EventKind.ChangeUser => () => Enqueue(ref _administrator, () => _users.ChangeAsync(next)),
-            EventKind.AddMember => _applications.AddMember,
-            EventKind.StopMember => () => _applications.StopMember(next.Choice),
-            EventKind.KillMember => () => _applications.KillMember(next.Choice),
-            EventKind.RestartStaticMembers => () => Enqueue(ref _administrator, _staticMembers.RestartAsync),
-            EventKind.SwitchGroupProtocol => () => _applications.SwitchGroupProtocol(next.Choice),
-            EventKind.ConnectionStorm => () => Enqueue(ref _administrator, () => ConnectAllAsync(next)),
-            EventKind.Replay => _applications.Replay,
-            EventKind.RollingRestart => () => Enqueue(ref _deployer, () => RestartAsync(region)),
-            EventKind.Switchover => () => Enqueue(ref _operator, _pair!.SwitchOverAsync),
-            EventKind.Detach => () => Enqueue(ref _operator, _pair!.DetachAsync),
-            EventKind.Reattach => () => Enqueue(ref _operator, _pair!.RepairAsync),
-            _ => () => Break(region, next),
-        };
-        start();
-        await _cluster.AdvanceAsync(next.Wait);
     }
 
     // An override is safe only while the other cluster is down, so no fault may keep the two apart when that one returns.
@@ -138,59 +124,10 @@ internal sealed class LifeRun
             _waitingFor = "the commands of the operator, and a rolling restart";
             await Task.WhenAll(_operator, _deployer);
             var primary = await UntilHealthyAsync();
-            _applications.Rush(TimeSpan.FromSeconds(1));
-            await _cluster.AdvanceAsync(TimeSpan.FromMilliseconds(200));
+            _pace.Rush();
+            await _cluster.AdvanceAsync(Lead);
             _waitingFor = $"the procedure {procedure.Kind}";
             await _pair!.RunProcedureAsync(procedure, primary);
-        }
-    }
-
-    private void Break(Region region, LifeEvent fault)
-    {
-        var end = _cluster.Now + fault.Duration;
-        _faultsUntil = end > _faultsUntil ? end : _faultsUntil;
-        if (fault.Kind is EventKind.PauseClient or EventKind.PauseGateway or EventKind.KillGateway)
-        {
-            _unseenFaultsUntil = _faultsUntil;
-        }
-
-        if (fault.Kind == EventKind.PauseClient)
-        {
-            _applications.PauseClient(fault.Choice, fault.Duration);
-            return;
-        }
-
-        Faults.Inject(_cluster, region, fault);
-        if (LifePlan.RegionFaults.Contains(fault.Kind) && _pair is not null)
-        {
-            Enqueue(ref _operator, () => _pair.PromoteAsync(region, end));
-        }
-    }
-
-    /// <summary>Many new clients look a topic up at once, and each must find it.</summary>
-    private Task ConnectAllAsync(LifeEvent storm) => Task.WhenAll(Enumerable.Range(0, StormClients).Select(async number =>
-    {
-        var client = new KafkaClient(_cluster, $"storm{storm.Number}.{number}", new ClientOptions());
-        await client.RetryAsync(() => client.TopicAsync(Topics.Orders));
-        client.Process.Kill();
-    }));
-
-    private static async Task RestartAsync(Region region)
-    {
-        foreach (var server in region.Servers)
-        {
-            await server.RestartAsync();
-        }
-    }
-
-    private void Enqueue(ref Task person, Func<Task> work)
-    {
-        _cluster.Clock.Watch(person = AfterAsync(person));
-
-        async Task AfterAsync(Task earlier)
-        {
-            await earlier;
-            await work();
         }
     }
 
@@ -216,14 +153,14 @@ internal sealed class LifeRun
         _waitingFor = "the commands of the operator, and a rolling restart";
         await Task.WhenAll(_operator, _deployer);
         await UntilHealthyAsync();
-        _waitingFor = "the administrator's requests";
-        await _administrator;
+        _waitingFor = "the administrator's requests, and the clients of events";
+        await Task.WhenAll(_running);
 
-        var mark = _cluster.Now;
-        while (_applications.Behind(mark) is [_, ..] behind)
+        var mark = _pace.Mark();
+        while (_pace.Behind(mark) is [_, ..] behind)
         {
             _waitingFor = $"the applications {string.Join(", ", behind)}";
-            await _cluster.AdvanceAsync(PollInterval);
+            await _cluster.AdvanceAsync(Lead);
         }
 
         var primary = await UntilHealthyAsync();
@@ -233,8 +170,11 @@ internal sealed class LifeRun
             await _cluster.AdvanceAsync(PollInterval);
         }
 
-        _waitingFor = "the audit";
-        await AuditAsync(primary, mark);
+        _waitingFor = "the audit of retries, passwords and rights";
+        await Task.WhenAll(_retries.AuditAsync(primary), _users.AuditAsync(), _rights.AuditAsync(primary));
+        _waitingFor = "the audit of logs and offsets";
+        await _auditor.AuditAsync(primary, mark);
+        _ledger.Secure(mark);
         _cluster.Log.Write("AUDIT", $"passed at {primary}");
     }
 
@@ -267,54 +207,12 @@ internal sealed class LifeRun
         return true;
     }
 
-    private async Task AuditAsync(Region primary, TimeSpan mark)
-    {
-        var client = new KafkaClient(_cluster, "auditor", new ClientOptions { PinnedTo = primary });
-        var present = (await client.RetryAsync(client.MetadataAsync)).Topics;
-        for (var deadline = _cluster.Now + MetadataLag; _topics.Compare(present) is { } difference;)
-        {
-            if (_cluster.Now > deadline)
-            {
-                throw new ViolationException(Promise.NothingLost, difference);
-            }
-
-            await client.BackOffAsync(new IOException(difference), failures: 5);
-            present = (await client.RetryAsync(client.MetadataAsync)).Topics;
-        }
-
-        _topics.Learn(present);
-
-        // The copy first, so that it is a beginning of its input.
-        var logs = new Dictionary<(string Topic, int Index), Polled>();
-        foreach (var partition in present.OrderBy(topic => topic.Name != Topics.Copy).SelectMany(Partition.Of))
-        {
-            _ledger.Audit(logs[(partition.Topic, partition.Index)] = await Consumer.ReadAllAsync(client, partition), mark);
-        }
-
-        foreach (var copy in logs.Values.Where(log => log.Partition.Topic == Topics.Copy))
-        {
-            var input = logs[(Topics.Orders, copy.Partition.Index)].Messages;
-            var wrong = Enumerable.Range(0, copy.Messages.Count)
-                .FirstOrDefault(i => copy.Messages[i].Value != input.ElementAtOrDefault(i).Value, -1);
-            if (wrong >= 0)
-            {
-                throw new ViolationException(
-                    Promise.OnceInOrder, $"{copy.Partition} has {copy.Messages[wrong]} for {input.ElementAtOrDefault(wrong)}");
-            }
-        }
-
-        await _importer.AuditAsync(primary, logs);
-        await _users.AuditAsync();
-        _ledger.Secure(mark);
-        client.Process.Kill();
-    }
-
     private async Task WatchStatusAsync()
     {
         for (var explainedAt = _cluster.Now; _cluster.Test.IsAlive;)
         {
             await _cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-            var stuck = _applications.Behind(_cluster.Now - StallThreshold);
+            var stuck = _pace.Behind(_cluster.Now - StallThreshold);
             if (stuck.Count == 0 || _cluster.Now < _unseenFaultsUntil || !await IsAllWellAsync())
             {
                 explainedAt = _cluster.Now;

@@ -1,36 +1,44 @@
-using System.Globalization;
 using Baton.Cluster.Tests.Runtime;
 
 namespace Baton.Cluster.Tests.Life;
 
-/// <summary>Lives of each shape. <c>BATON_SEED</c> moves the first seed.</summary>
+/// <summary>Lives of each shape. <c>BATON_SEED</c> chooses the nightly ones.</summary>
 public sealed class LifeTests
 {
     /// <summary>A test that runs for too long counts as hung. The program's <c>run</c> tries more.</summary>
     private const int MaxShrinkLives = 8;
 
-    private static readonly int FirstSeed = Seeds.First;
+    /// <summary>A multiple of eight, so that each night has every shape equally often, with and without procedures.</summary>
+    private const int LivesPerNight = 40;
 
-    public static TheoryData<int> NightlySeeds { get; } = [.. Enumerable.Range(4, 60)];
+    public static TheoryData<int> FixedSeeds { get; } = [.. FixedLives.All.Select(life => life.Seed)];
+
+    public static TheoryData<int> NightlyLives { get; } = [.. Enumerable.Range(0, LivesPerNight)];
 
     [Theory]
     [InlineData(0)]
-    [InlineData(3)]
-    public Task The_beginning_of_a_life_keeps_every_promise(int seed) =>
-        AssertKeptAsync(LifePlan.Draw(FirstSeed + seed).Only([0, 1, 2, 3]));
+    [InlineData(2)]
+    public Task A_life_keeps_every_promise_until_its_first_audit(int seed)
+    {
+        var life = FixedLives.All[seed];
+        return AssertKeptAsync(life with { Events = [.. life.Events.TakeWhile(next => next.Kind != EventKind.Settle)] });
+    }
+
+    [Fact]
+    public void The_fixed_lives_have_every_kind_of_event() =>
+        Assert.Empty(Enum.GetValues<EventKind>().Except(FixedLives.All.SelectMany(life => life.Events).Select(next => next.Kind)));
 
     [Theory, Tier(Tier.Gate)]
-    [InlineData(0)]
-    [InlineData(1)]
-    [InlineData(2)]
-    [InlineData(3)]
-    public Task A_life_of_each_shape_keeps_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed));
+    [MemberData(nameof(FixedSeeds))]
+    public Task A_fixed_life_keeps_every_promise_and_skips_no_event(int seed) =>
+        AssertKeptAsync(FixedLives.All[seed], summary => Assert.Empty(summary.Skipped));
 
     [Theory, Tier(Tier.Nightly)]
-    [MemberData(nameof(NightlySeeds))]
-    public Task Many_lives_keep_every_promise(int seed) => AssertKeptAsync(LifePlan.Draw(FirstSeed + seed));
+    [MemberData(nameof(NightlyLives))]
+    public Task Many_lives_keep_every_promise(int number) =>
+        AssertKeptAsync(LifePlan.Draw((int)((((Seeds.First + 1L) * LivesPerNight) + number) & int.MaxValue)));
 
-    [Fact, Tier(Tier.Gate)]
+    [Fact, Tier(Tier.Nightly)]
     public async Task A_life_that_loses_messages_fails_and_is_reported_with_the_one_event_that_it_needs()
     {
         // The applications expect their messages to stay. Only the long wait lets this retention take one.
@@ -73,18 +81,6 @@ public sealed class LifeTests
         return AssertKeptAsync(new LifePlan(0, (Shape)shape, [], [idle, cut, idle with { Number = 2 }, loss]));
     }
 
-    [Fact, Tier(Tier.Gate)]
-    public Task An_override_and_a_rotated_secret_keep_every_promise() =>
-        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.OverrideWitness, EventKind.RotateSecretWithoutPeer));
-
-    [Fact, Tier(Tier.Gate)]
-    public Task A_take_back_keeps_every_promise() =>
-        AssertKeptAsync(Procedures(Shape.Witness, atSecondary: false, EventKind.TakeBack));
-
-    [Fact, Tier(Tier.Gate)]
-    public Task A_secret_that_is_rotated_after_a_promotion_keeps_every_promise() =>
-        AssertKeptAsync(Procedures(Shape.Asynchronous, atSecondary: false, EventKind.RotateSecretWithoutPeer));
-
     [Theory, Tier(Tier.Nightly)]
     [InlineData(1, false)]
     [InlineData(1, true)]
@@ -96,11 +92,11 @@ public sealed class LifeTests
         AssertKeptAsync(Procedures((Shape)shape, atSecondary, [EventKind.Switchover, .. LifePlan.Procedures]));
 
     private static LifePlan Procedures(Shape shape, bool atSecondary, params EventKind[] kinds) => new(
-        FirstSeed, shape, [], [.. kinds.Select((kind, n) => new LifeEvent(n, kind, atSecondary, n, TimeSpan.FromSeconds(5), default))]);
+        Seeds.First, shape, [], [.. kinds.Select((kind, n) => new LifeEvent(n, kind, atSecondary, n, TimeSpan.FromSeconds(5), default))]);
 
-    private static async Task AssertKeptAsync(LifePlan plan)
+    private static async Task AssertKeptAsync(LifePlan plan, Action<LifeSummary>? onPass = null)
     {
-        if (await FailedLife.OfAsync(plan) is { } failed)
+        if (await FailedLife.OfAsync(plan, onPass) is { } failed)
         {
             Assert.Fail(await (await failed.ShrinkAsync(MaxShrinkLives)).ReportAsync());
         }

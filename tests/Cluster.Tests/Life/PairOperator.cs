@@ -44,22 +44,23 @@ internal sealed partial class PairOperator(TestCluster cluster, Shape shape, Led
         }
     }
 
-    public async Task SwitchOverAsync()
+    public async Task<bool> SwitchOverAsync() => await FindPrimaryAsync() is var (primary, _, _)
+        && (await Baton.RunAsync($"switchover {cluster.PeerOf(primary)} -c {primary} --yes")).Succeeded;
+
+    public async Task<bool> DetachAsync()
     {
-        if (await FindPrimaryAsync() is var (primary, _, _))
+        if (await FindPrimaryAsync() is not var (primary, _, _))
         {
-            await Baton.RunAsync($"switchover {cluster.PeerOf(primary)} -c {primary} --yes");
+            return false;
         }
+
+        _isManual = true;
+        return (await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes")).Succeeded;
     }
 
-    public async Task DetachAsync()
-    {
-        if (await FindPrimaryAsync() is var (primary, _, _))
-        {
-            _isManual = true;
-            await Baton.RunAsync($"detach {cluster.PeerOf(primary)} --read-only -c {primary} --yes");
-        }
-    }
+    /// <summary>Takes one step of <see cref="RepairAsync"/>. Returns whether one was needed, and the pair is attached after it.</summary>
+    public async Task<bool> ReattachAsync() =>
+        await RepairAsync() is null && await FindPrimaryAsync() is (_, { Role: ClusterRole.Primary }, { Role: ClusterRole.Secondary });
 
     /// <summary>Takes the next steps towards a protected pair. Returns its primary once nothing is left to do.</summary>
     public async Task<Region?> RepairAsync()

@@ -28,7 +28,8 @@ internal sealed class StaticMembers(TestCluster cluster)
         }
     }
 
-    public async Task RestartAsync()
+    /// <summary>Returns whether there are any.</summary>
+    public async Task<bool> RestartAsync()
     {
         // The members send no heartbeats.
         for (var pod = 0; pod < _assignments.Length && cluster.Now < SessionTimeout / 2; pod++)
@@ -39,6 +40,8 @@ internal sealed class StaticMembers(TestCluster cluster)
                 throw new ViolationException(Promise.StaticMembership, $"pod{pod} had {_assignments[pod]}, and now has {assignment}");
             }
         }
+
+        return _assignments.Length > 0;
     }
 
     private KafkaClient NewClient(int pod) => new(cluster, $"pod{pod}.{_starts++}", new ClientOptions());

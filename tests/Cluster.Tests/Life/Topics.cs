@@ -16,12 +16,19 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     /// <summary>The input and the output of the exactly-once application. They stay as they are.</summary>
     public const string Orders = "orders", Copy = "copy";
 
+    /// <summary>Only transactions write these. The second is compacted.</summary>
+    public const string Payments = "payments", Balances = "balances";
+
+    /// <summary>Each audit deletes its older records.</summary>
+    public const string Queue = "queue";
+
     /// <summary>These come and go.</summary>
     public const string Kept = "kept", Expiring = "expiring", Compacted = "compacted";
 
     private const int MaxPartitions = 12;
 
     private static readonly string[] Changing = [Kept, Expiring, Compacted];
+    private static readonly string[] Written = [Orders, Orders, Queue, .. Changing];
 
     private readonly AdminClient _admin = new(new KafkaClient(cluster, "admin", new() { PointedAt = () => ledger.Acknowledging }));
     private readonly Dictionary<string, Tenure> _tenures = new(StringComparer.Ordinal);
@@ -36,7 +43,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     public async Task SetUpAsync()
     {
-        foreach (var name in (string[])[Orders, Copy, .. Changing])
+        foreach (var name in (string[])[Orders, Copy, Payments, Balances, Queue, .. Changing])
         {
             await CreateAsync(name);
         }
@@ -45,21 +52,26 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
     /// <summary>Producers do not know which topics exist at present.</summary>
     public (string Topic, int Index) PickPartition()
     {
-        var topic = cluster.Random.Next(3) == 0 ? Orders : Changing[cluster.Random.Next(Changing.Length)];
+        var topic = Written[cluster.Random.Next(Written.Length)];
         return (topic, cluster.Random.Next(_partitions[topic]));
     }
 
     public Tenure? TenureOf(string name) => IsInDoubt(name) ? null : _tenures.GetValueOrDefault(name);
 
-    public async Task ChangeAsync(LifeEvent change)
+    /// <summary>Of a topic that stays.</summary>
+    public Partition PartitionOf(string name, int index) => new(_tenures[name].TopicId, name, index);
+
+    /// <summary>Returns whether the change was made.</summary>
+    public async Task<bool> ChangeAsync(LifeEvent change)
     {
         var name = Changing[change.Choice % Changing.Length];
         if (IsInDoubt(name))
         {
-            return;
+            return false;
         }
 
         _changed.Add(name);
+        var existed = _tenures.ContainsKey(name);
         if (change.Kind is not EventKind.CreateOrGrowTopic && _tenures.Remove(name, out var tenure))
         {
             _roleChangesAtDeletion[name] = ledger.RoleChanges;
@@ -73,6 +85,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
             EventKind.RestoreTopic => RestoreAsync(name),
             _ => _tenures.ContainsKey(name) ? GrowAsync(name) : CreateAsync(name),
         });
+        return change.Kind == EventKind.DeleteTopic ? existed : _tenures.ContainsKey(name);
     }
 
     /// <summary>How the topics differ from those that the administrator has left; null if they do not.</summary>
@@ -114,7 +127,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
         // No life fills a default segment, so the ledger excuses no missing change here.
         Kept => ["cleanup.policy=compact"],
-        Compacted => ["cleanup.policy=compact", "max.compaction.lag.ms=20000"],
+        Compacted or Balances => ["cleanup.policy=compact", "max.compaction.lag.ms=20000"],
         _ => [],
     };
 
@@ -135,7 +148,7 @@ internal sealed class Topics(TestCluster cluster, Ledger ledger)
 
     private async Task CreateAsync(string name)
     {
-        _partitions.TryAdd(name, name is Orders or Copy ? 2 : 1);
+        _partitions.TryAdd(name, name is Orders or Copy or Payments ? 2 : 1);
         if (await _admin.CreateTopicAsync(name, _partitions[name], ConfigsOf(name)) is { } id)
         {
             _tenures[name] = new Tenure(id);

@@ -6,6 +6,18 @@ internal enum Promise
     /// <summary>What was acknowledged or read is there, in the topic that it was sent to.</summary>
     NothingLost,
 
+    /// <summary>Nobody reads what was not sent so, what was denied or deleted, or what belongs to a transaction without a commit.</summary>
+    NothingExposed,
+
+    /// <summary>A transaction is there in all its partitions, or in none.</summary>
+    WholeTransactions,
+
+    /// <summary>A group has the offsets that it committed last.</summary>
+    CommittedOffsets,
+
+    /// <summary>A producer or a group member that was replaced can neither write nor commit.</summary>
+    ZombiesAreFenced,
+
     /// <summary>An idempotent producer's messages, and an exactly-once application's output, are there once and in order.</summary>
     OnceInOrder,
 
@@ -23,6 +35,9 @@ internal enum Promise
 
     /// <summary>A user logs in with the present password, and with no other.</summary>
     PresentPasswords,
+
+    /// <summary>A user may do what the present ACLs allow, and nothing else.</summary>
+    PresentRights,
 
     /// <summary>A rolling restart of static members moves no partition.</summary>
     StaticMembership,

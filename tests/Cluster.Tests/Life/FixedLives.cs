@@ -1,0 +1,64 @@
+using static Baton.Cluster.Tests.Life.EventKind;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>The lives of the first seeds. Together they have every kind of event, each at a time when it applies.</summary>
+internal static class FixedLives
+{
+    private const string Spread = "Placement:LeaderPolicy=Spread";
+
+    public static IReadOnlyList<LifePlan> All { get; } =
+    [
+        Life(0, Shape.OneRegion, LifePlan.SmallLogs,
+        [
+            Event(ZombieMembers), Event(AbandonTransaction), Event(ChangeUser), Event(AddMember),
+            Event(KillNode, lasts: 5, wait: 8), Event(ChangeUser), Event(ChangeRights), Event(RestartStaticMembers),
+            Event(ReplaceLiveLeader, lasts: 8, wait: 12), Event(Settle),
+            Event(RestoreTopic, wait: 3), Event(CreateOrGrowTopic, choice: 2), Event(KillMember), Event(ChangeUser, choice: 4),
+            Event(FlakyStorage, lasts: 15, wait: 8), Event(KillNode, lasts: 3, wait: 10), Event(KillGateway, lasts: 3),
+            Event(RecreateTopic, wait: 3), Event(PauseNode, lasts: 5, wait: 8), Event(AbandonTransaction),
+            Event(KillAllNodes, lasts: 2, wait: 8), Event(Replay), Event(RestartStaticMembers),
+        ]),
+        Life(1, Shape.Asynchronous, LifePlan.SmallLogs,
+        [
+            Event(ChangeUser), Event(RecreateTopic, wait: 2), Event(ChangeUser),
+            Event(CutRegionsApart, lasts: 2, wait: 0), Event(EventKind.Switchover, wait: 5), Event(Settle),
+            Event(LoseRegionAfterCommit, lasts: 15, choice: 1), Event(Settle),
+            Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
+            Event(CutRegionsApart, lasts: 26), Event(IsolateRegion, lasts: 20), Event(Replay),
+        ]),
+        Life(2, Shape.Rpo0, [],
+        [
+            Event(LoseRegionAfterCommit, lasts: 15), Event(Settle),
+            Event(LoseRegionAfterCommit, lasts: 15, choice: 2), Event(Settle),
+            Event(CutRegionsApart, lasts: 30), Event(KillGateway, lasts: 1, wait: 2), Event(KillGateway, lasts: 1, wait: 2, choice: 1),
+            Event(KillNode, lasts: 5, wait: 3), Event(LoseRegion, lasts: 18),
+        ]),
+        Life(3, Shape.Witness, [],
+        [
+            Event(CutWitness, lasts: 3, wait: 4), Event(ZombieMembers), Event(PauseRegion, lasts: 24, wait: 5), Event(RecreateTopic),
+            Event(Settle), Event(CutRegionsApart, lasts: 35, wait: 18), Event(LoseRegion, lasts: 18),
+        ]),
+        Life(4, Shape.OneRegion, [Spread],
+        [
+            Event(AddMember, wait: 4), Event(PauseClient, lasts: 20), Event(KillNodeAndControlPlane, lasts: 8, choice: 1),
+            Event(ConnectionStorm, wait: 10), Event(IsolateNode, lasts: 5, wait: 6), Event(SwitchGroupProtocol, choice: 1),
+            Event(CutNodeFromStorage, lasts: 6, wait: 4), Event(PauseGateway, lasts: 12), Event(CutNodeFromPeers, lasts: 5, wait: 6),
+            Event(StorageOutage, lasts: 4, wait: 5), Event(QueueOutage, lasts: 3), Event(PauseControlPlane, lasts: 3, wait: 4),
+            Event(KillControlPlane, lasts: 2, wait: 5), Event(ReplaceLiveLeader, lasts: 8, wait: 10, choice: 1), Event(StopMember),
+            Event(RollingRestart),
+        ]),
+        Life(5, Shape.Asynchronous, [Spread],
+        [
+            Event(Detach, wait: 3), Event(DeleteTopic), Event(Reattach), Event(RotateSecretWithoutPeer), Event(RotateSecret),
+        ]),
+        Life(6, Shape.Witness, [], [Event(OverrideWitness, lasts: 5), Event(TakeBack, lasts: 5)]),
+    ];
+
+    private static LifePlan Life(int seed, Shape shape, string[] settings, LifeEvent[] events) =>
+        new(seed, shape, settings, [.. events.Select((next, number) => next with { Number = number })]);
+
+    /// <summary>An event at the primary. The times are seconds.</summary>
+    private static LifeEvent Event(EventKind kind, int lasts = 0, int wait = 1, int choice = 0) =>
+        new(0, kind, AtSecondary: false, choice, TimeSpan.FromSeconds(lasts), TimeSpan.FromSeconds(wait));
+}

@@ -1,0 +1,82 @@
+using System.Text;
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Clusters;
+using Baton.Core.Api;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <summary>A producer and a reader that use the HTTP API.</summary>
+internal static class HttpClients
+{
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan Backoff = TimeSpan.FromSeconds(2);
+
+    public static string PathOf(string topic, int index) => $"topics/{topic}/partitions/{index}/messages";
+
+    public static ProduceMessagesRequest RequestOf(Message message) =>
+        new([new(Encoding.UTF8.GetBytes(message.Value), Encoding.UTF8.GetBytes(message.Key))]);
+
+    /// <summary>Sends one order at a time with a producer id, and repeats it at the primary until it is acknowledged.</summary>
+    public static async Task ProduceAsync(KafkaClient client, Ledger ledger, Topics topics, Pace pace)
+    {
+        for (var sequence = 1; client.Process.IsAlive; sequence++)
+        {
+            var sent = ledger.Send("http", isIdempotent: true, Topics.Orders, 1);
+            var (report, request) = (ledger.Expect(sent, topics), RequestOf(sent.Message) with { Producer = new("http", sequence) });
+
+            // Every fourth takes its first acknowledgement for lost.
+            for (var acks = sequence % 4 == 0 ? 2 : 1; acks > 0; await pace.WaitAsync(client))
+            {
+                var region = ledger.Acknowledging;
+                if (await TryAsync<ProducedMessages>(region, PathOf(sent.Topic, sent.Index), request) is { } produced)
+                {
+                    report(new Delivery(produced.FirstOffset, region));
+                    pace.Finished(client.Name, sent.At);
+                    acks--;
+                }
+            }
+        }
+    }
+
+    /// <summary>Reads the offsets of a log again, of a topic that is never cleaned up.</summary>
+    public static async Task<Polled> ReadAsync(Polled log)
+    {
+        var (messages, position) = (new List<Message>(), log.Range.From);
+        while (log.Messages.Count > 0 && position <= log.Messages[^1].Offset)
+        {
+            var path = $"{PathOf(log.Partition.Topic, log.Partition.Index)}?offset={position}&waitMs=1000";
+            if (await TryAsync<MessagePage>(log.From, path) is not { } page)
+            {
+                await log.From.Client.Cluster.AdvanceAsync(Backoff);
+                continue;
+            }
+
+            messages.AddRange(page.Messages.Select(MessageOf));
+            position = page.NextOffset;
+        }
+
+        return log with { Messages = messages, Range = (log.Range.From, position) };
+    }
+
+    private static Message MessageOf(TopicMessage message) => Batches.MessageOf(new(
+        message.Offset,
+        message.Timestamp.ToUnixTimeMilliseconds(),
+        message.Key,
+        message.Value is null ? default(ReadOnlyMemory<byte>?) : message.Value,
+        [.. message.Headers.Select(header => new Baton.Kafka.Records.RecordHeader(header.Key, header.Value))]));
+
+    private static async Task<T?> TryAsync<T>(Region region, string path, object? body = null)
+        where T : class
+    {
+        var cluster = region.Client.Cluster;
+        try
+        {
+            return (await region.Client.CallAsync<T>(region.Address, path, body).WaitAsync(RequestTimeout, cluster.Test)).Value;
+        }
+        catch (Exception e) when (e is HttpRequestException or TimeoutException or OperationCanceledException)
+        {
+            cluster.Log.Write("http", $"{path} at {region}: {e.Message}");
+            return null;
+        }
+    }
+}

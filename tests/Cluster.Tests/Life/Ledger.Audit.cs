@@ -1,0 +1,114 @@
+using Baton.Cluster.Tests.Clients;
+using Baton.Cluster.Tests.Runtime;
+
+namespace Baton.Cluster.Tests.Life;
+
+/// <content>The checks of a partition's whole log.</content>
+internal sealed partial class Ledger
+{
+    /// <summary>Well above the retention and the compaction lag of the topics, so that an audit seldom has to wait for a cleanup.</summary>
+    private static readonly TimeSpan CleanupTime = TimeSpan.FromSeconds(50);
+
+    /// <summary>The offset of the last DeleteRecords for <see cref="Topics.Queue"/>.</summary>
+    public long DeletedBefore { get; set; }
+
+    /// <summary>Compares a log with what clients were told before <paramref name="until"/>.</summary>
+    public void Audit(Polled log, TimeSpan until)
+    {
+        Read(log);
+        CheckOrder(log);
+        CheckCopies(log);
+        CheckNothingLost(log, until);
+        CheckNothingSkipped(log);
+    }
+
+    /// <summary>A message that retention, compaction or DeleteRecords should have removed by <paramref name="time"/>.</summary>
+    public Message? FindOverdue(Polled log, TimeSpan time)
+    {
+        var old = log.Messages.FindAll(m => _byOffset.GetValueOrDefault((log.Partition, m.Offset))?.At < time - CleanupTime);
+        var overdue = log.Partition.Topic switch
+        {
+            Topics.Expiring => old,
+            Topics.Compacted or Topics.Balances => old.FindAll(message => IsReplaced(message, old)),
+            Topics.Queue => log.Messages.FindAll(message => message.Offset < DeletedBefore),
+            _ => [],
+        };
+        return overdue.Count > 0 ? overdue[0] : null;
+    }
+
+    private static bool IsReplaced(Message message, List<Message> log) =>
+        log.Exists(later => later.Offset > message.Offset && later.Key == message.Key);
+
+    private bool IsCleanedUp(Message message, Polled log, long start) => log.Partition.Topic switch
+    {
+        Topics.Expiring => message.Offset < start && cluster.Now - this[message].At >= Topics.Retention,
+        Topics.Compacted or Topics.Balances => IsReplaced(message, log.Messages),
+        Topics.Queue => message.Offset < DeletedBefore,
+        _ => false,
+    };
+
+    private void CheckNothingLost(Polled log, TimeSpan until)
+    {
+        var offsets = log.Messages.ToLookup(message => message.Value, message => message.Offset, StringComparer.Ordinal);
+        var missing = _facts.GetValueOrDefault(log.Partition, []).Values
+            .Where(fact => fact.At < until && !offsets[fact.Message.Value].Any(at => at == fact.Message.Offset || fact.Message.Offset < 0))
+            .ToList();
+        if (missing.Find(fact => !IsExcused(fact) && !IsCleanedUp(fact.Message, log, log.LogStart)) is { } lost)
+        {
+            var elsewhere = string.Join(", ", offsets[lost.Message.Value]);
+            throw new ViolationException(
+                Promise.NothingLost,
+                $"{log.Partition} at {log.From} lacks {lost}. It starts at {log.LogStart}, and has that value at [{elsewhere}]");
+        }
+
+        Forget(log.Partition, missing);
+    }
+
+    // The logs of an audit are polls too, so this also compares the two clusters.
+    private void CheckNothingSkipped(Polled log)
+    {
+        foreach (var (poll, at) in _polls.Where(p => p.Polled.Partition == log.Partition && !IsExcused(p.Polled.From, p.At)))
+        {
+            var skipped = log.Messages.Where(m => m.Offset >= poll.Range.From && m.Offset < poll.Range.To).Except(poll.Messages)
+                .Where(m => !IsCleanedUp(m, log, poll.LogStart)).ToList();
+            if (skipped.Count > 0)
+            {
+                throw new ViolationException(
+                    Promise.NothingLost,
+                    $"{log.Partition} at {log.From} has {skipped[0]}. A fetch of {poll.Range} from {poll.From} "
+                    + $"at {at.TotalSeconds:F3} s left it out");
+            }
+        }
+    }
+
+    // Without idempotence only a client's own retry may write a message again, and never a gateway's.
+    private void CheckCopies(Polled log)
+    {
+        foreach (var (value, copies) in log.Messages.CountBy(message => message.Value, StringComparer.Ordinal))
+        {
+            if (_attempts.TryGetValue(value, out var attempts) && copies > attempts)
+            {
+                throw new ViolationException(Promise.OnceInOrder, $"{log.Partition} has {value} {copies} times, from {attempts} attempts");
+            }
+        }
+    }
+
+    private void CheckOrder(Polled log)
+    {
+        var last = new Dictionary<string, Message>(StringComparer.Ordinal);
+        foreach (var message in log.Messages)
+        {
+            if (this[message].IdempotentProducer is not { } producer)
+            {
+                continue;
+            }
+
+            if (last.TryGetValue(producer, out var before) && this[before].Number >= this[message].Number)
+            {
+                throw new ViolationException(Promise.OnceInOrder, $"{log.Partition} has {message} after {before}");
+            }
+
+            last[producer] = message;
+        }
+    }
+}
