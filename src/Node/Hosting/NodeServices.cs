@@ -289,6 +289,7 @@ internal static class NodeServices
 
     private static void AddCoordination(IServiceCollection services)
     {
+        services.AddSingleton(TaskScheduler.Default);
         services.AddJobs<Coordinators>();
         services.AddSingleton<IProblemSource>(s => s.GetRequiredService<Coordinators>());
         services.AddSingleton<NewChannelCheck>();

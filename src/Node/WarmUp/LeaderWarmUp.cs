@@ -1,4 +1,5 @@
 using Baton.Core.Time;
+using Baton.Edge.Hosting;
 using Baton.Edge.Jobs;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
@@ -12,8 +13,11 @@ namespace Baton.Node.WarmUp;
 /// code, and ReadyToRun leaves generic code across assemblies to the JIT compiler. Without this, clients wait for that in a failover.
 /// </summary>
 internal sealed partial class LeaderWarmUp(
-    MetadataLeader metadata, ChannelTable channels, IOptions<NodeSettings> settings, TimeProvider time, ILogger<LeaderWarmUp> log)
-    : IJobSource
+    MetadataLeader metadata,
+    ChannelTable channels,
+    IOptions<NodeSettings> settings,
+    [FromKeyedServices(MachineTime.Key)] TimeProvider time,
+    ILogger<LeaderWarmUp> log) : IJobSource
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
@@ -44,7 +48,7 @@ internal sealed partial class LeaderWarmUp(
         {
             var began = time.GetTimestamp();
             using var limit = new Deadline(Timeout, time, run.Token);
-            await using var node = new ScratchNode(log);
+            await using var node = new ScratchNode(log, time);
             await new WarmUpLoad(node, limit.Token).RunAsync();
             LogDone(log, (long)time.GetElapsedTime(began).TotalMilliseconds);
         }

@@ -27,17 +27,16 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
     private static readonly LinkPeer Peer = new(Id, new Uri("http://node.invalid"));
 
     private readonly string _secret = Guid.NewGuid().ToString("N");
-#pragma warning disable RS0030 // The scratch node is apart from the real one's services.
-    private readonly LinkClient _link = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5), TimeProvider.System);
-#pragma warning restore RS0030
+    private readonly LinkClient _link;
     private readonly CancellationTokenSource _stop = new();
     private readonly WebApplication _app;
     private readonly Task _linked;
 
     /// <summary>Creates it. <paramref name="log"/> gets its entries at the level Debug.</summary>
-    public ScratchNode(ILogger log)
+    public ScratchNode(ILogger log, TimeProvider time)
     {
-        _app = Build(log);
+        _link = new(TimeSpan.FromMinutes(1), TimeSpan.FromMinutes(5), time);
+        _app = Build(log, time);
         Channels.UseJournal(true);
         _app.Services.GetRequiredService<HeardStanding>().Hear(null);
         _linked = RunLinkAsync(((IApplicationBuilder)_app).Build());
@@ -77,18 +76,18 @@ internal sealed class ScratchNode : ILinks, IAsyncDisposable
         }
     }
 
-    private WebApplication Build(ILogger log)
+    private WebApplication Build(ILogger log, TimeProvider time)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = AppContext.BaseDirectory });
         var services = builder.Services;
         builder.WebHost.UseKestrelCore();
         builder.Logging.AddProvider(new DebugLog(log));
         OneLineLogs.Add(services);
-        NodeServices.Add(services.AddRoutingCore());
+        NodeServices.Add(services.AddRoutingCore().AddKeyedSingleton(MachineTime.Key, time));
         builder.AddOutage();
         services.AddTlsTrust(builder.Configuration);
         services.AddOptionalQueues(builder.Configuration);
-        services.AddSingleton<ScratchStorage>().AddSingleton(s => s.GetRequiredService<ScratchStorage>().Open());
+        services.AddSingleton<ScratchStorage>().AddSingleton(s => s.GetRequiredService<ScratchStorage>().Open(time));
         services.Configure<NodeSettings>(node => (node.Id, node.OpenWaitMs, node.SlowReadMs) = (Id, 60_000, 60_000));
         services.Configure<ClusterSettings>(cluster => (cluster.Id, cluster.Secret) = (Id, _secret));
         services.Configure<ControlPlaneSettings>(plane => (plane.Url, plane.Key) = (Peer.Endpoint, _secret));

@@ -20,17 +20,15 @@ internal sealed class ScratchStorage : HttpMessageHandler
     private readonly Dictionary<string, List<byte>> _blobs = new(StringComparer.Ordinal);
     private readonly HashSet<string> _sealed = new(StringComparer.Ordinal);
 
-    public BatonStorage Open()
+    public BatonStorage Open(TimeProvider time)
     {
         var transport = new HttpClientTransport(this);
         var options = new StorageOptions
         {
             ConnectionString = "AccountName=scratch;AccountKey=AAAA;BlobEndpoint=http://blob.invalid;TableEndpoint=http://table.invalid",
         };
-#pragma warning disable RS0030 // The scratch node is apart from the real one's services.
         return BatonStorage.Open(
-            options, tables => tables.Transport = transport, blobs => blobs.Transport = transport, hedgeTime: TimeProvider.System);
-#pragma warning restore RS0030
+            options, tables => tables.Transport = transport, blobs => blobs.Transport = transport, hedgeTime: time);
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)

@@ -24,6 +24,7 @@ internal sealed partial class ClassicGroups(
     LimitMonitor monitor,
     IOptions<MetadataSettings> settings,
     TimeProvider time,
+    TaskScheduler scheduler,
     ILogger<ClassicGroups> log)
 {
     /// <summary>A membership with more subscriptions and assignments than this is compressed on a thread of its own.</summary>
@@ -241,7 +242,7 @@ internal sealed partial class ClassicGroups(
         // This is called under the group's lock, and a large group would keep a pool thread for longer than a ping may take.
         var bytes = members.Sum(m => m.Assignment.Length + m.Protocols.Sum(p => (long)p.Metadata.Length));
         var thread = bytes > OwnThreadBytes ? TaskCreationOptions.LongRunning : TaskCreationOptions.None;
-        var stored = await Task.Factory.StartNew(change.Membership.CompressIfLarge, CancellationToken.None, thread, TaskScheduler.Default)
+        var stored = await Task.Factory.StartNew(change.Membership.CompressIfLarge, CancellationToken.None, thread, scheduler)
             .ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         change = change with { Membership = stored };
         monitor.Observe(GroupCaps.Members(settings.Value.GroupMaxSize), members.Count);
