@@ -14,7 +14,7 @@ public sealed class BasicAuthenticatorTests
     [InlineData("jürgen")]
     public async Task A_correct_password_is_derived_once_however_it_is_encoded_and_needs_no_refresh(string name)
     {
-        using var authenticator = new BasicAuthenticator(TimeProvider.System);
+        using var authenticator = new BasicAuthenticator(TestMachine.Time);
         var headers = Enumerable.Range(0, 50).Select(i => Basic(name).Insert(10, new string(' ', i)));
 
         var users = await Task.WhenAll(headers.Select(header => Task.Run(async () =>
@@ -27,7 +27,7 @@ public sealed class BasicAuthenticatorTests
     [Fact]
     public async Task A_cached_password_is_accepted_during_a_rotation_and_rejected_after_it()
     {
-        using var authenticator = new BasicAuthenticator(TimeProvider.System);
+        using var authenticator = new BasicAuthenticator(TestMachine.Time);
         var rotated = Users.Users["alice"].Verifiers[0].RotatedTo("new"u8);
         var during = new UserDirectory([new User("alice", [rotated])], []);
         var after = new UserDirectory([new User("alice", [rotated with { Previous = null }])], []);
@@ -45,7 +45,7 @@ public sealed class BasicAuthenticatorTests
     [Fact]
     public async Task A_repeated_wrong_password_is_derived_once_and_is_accepted_as_soon_as_a_refresh_has_it()
     {
-        using var authenticator = new BasicAuthenticator(TimeProvider.System);
+        using var authenticator = new BasicAuthenticator(TestMachine.Time);
         for (var i = 0; i < 5; i++)
         {
             await FailsAsync(LoginAsync(authenticator, Basic("bob"), Users), ApiErrorCode.Unauthorized);
@@ -63,14 +63,14 @@ public sealed class BasicAuthenticatorTests
     [InlineData("nobody")]
     public async Task A_rejection_has_the_same_text_and_time_whether_or_not_the_user_exists(string name)
     {
-        var time = new ObservedTime();
-        using var authenticator = new BasicAuthenticator(time);
+        using var authenticator = new BasicAuthenticator(TestMachine.Time);
 
         var login = LoginAsync(authenticator, Basic(name, "wrong"), Users);
 
-        Assert.Equal(BasicAuthenticator.FailureTime, await time.NextWaitAsync());
+        await TestMachine.AdvanceAsync(BasicAuthenticator.FailureTime - TimeSpan.FromMilliseconds(1));
         Assert.False(login.IsCompleted);
-        time.Advance(BasicAuthenticator.FailureTime);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
+        Assert.True(login.IsCompleted);
         Assert.Equal("the user name or password is wrong", (await FailsAsync(login, ApiErrorCode.Unauthorized)).Message);
         Assert.Equal(1, authenticator.Checked);
     }
@@ -78,8 +78,7 @@ public sealed class BasicAuthenticatorTests
     [Fact]
     public async Task Wrong_passwords_wait_in_a_bounded_queue_that_does_not_delay_cached_ones()
     {
-        var time = new ObservedTime();
-        using var authenticator = new BasicAuthenticator(time);
+        using var authenticator = new BasicAuthenticator(TestMachine.Time);
         using var disconnect = new CancellationTokenSource();
         await LoginAsync(authenticator, Basic("alice"), Users);
         var first = LoginAsync(authenticator, Basic("alice", "first"), Users, disconnect.Token);
@@ -92,8 +91,9 @@ public sealed class BasicAuthenticatorTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
 
         Assert.Equal(2, authenticator.Checked);
+        await TestMachine.UntilIdleAsync();
         Assert.False(first.IsCompleted);
-        time.Advance(BasicAuthenticator.FailureTime);
+        await TestMachine.AdvanceAsync(BasicAuthenticator.FailureTime);
         await FailsAsync(first, ApiErrorCode.Unauthorized);
     }
 
@@ -105,7 +105,7 @@ public sealed class BasicAuthenticatorTests
     [InlineData("Basic /zph")] // not UTF-8
     public async Task Malformed_credentials_are_rejected_without_a_check(string header)
     {
-        using var authenticator = new BasicAuthenticator(TimeProvider.System);
+        using var authenticator = new BasicAuthenticator(TestMachine.Time);
 
         await FailsAsync(LoginAsync(authenticator, header, Users), ApiErrorCode.Unauthorized);
         await FailsAsync(LoginAsync(authenticator, Basic("alice", new string('x', 5_000)), Users), ApiErrorCode.Unauthorized);

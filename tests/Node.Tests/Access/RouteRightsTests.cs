@@ -194,6 +194,7 @@ public sealed class RouteRightsTests(NodeFixture fixture) : IClassFixture<NodeFi
             scene.Leader,
             [new CreateTopic("t"), new CreateConsumerGroup("g"), new CreateAcls(Acls), .. Everyone.Select(user => Put(user))]);
         await scene.Leader.AppendAsync("t-0", "first");
+        await scene.Leader.HeartbeatsAsync(1);
         return scene;
     }
 

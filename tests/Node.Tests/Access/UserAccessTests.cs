@@ -224,7 +224,7 @@ public sealed class UserAccessTests(NodeFixture fixture) : IClassFixture<NodeFix
             foreach (var user in new[] { Alice, "bob" })
             {
                 appended.Add((await TestNode.OkAsync<AppendResponse>(AppendAsync(node, "t-0", user, Stamped))).FirstLsn);
-                using var http = new HttpClient { BaseAddress = node.Client.BaseAddress };
+                using var http = TestMachine.NewClient(node.Client.BaseAddress);
                 http.DefaultRequestHeaders.Add("Authorization", Basic(user));
                 await TestNode.OkAsync<MetadataCommandsResponse>(
                     CatalogueScene.SendAsync(node, "p;7", http, new CreateConsumerGroup(user)));

@@ -8,8 +8,6 @@ public sealed class BodyBudgetTests
 {
     private const int Small = BodyLimits.SmallBytes;
 
-    private readonly ObservedTime _time = new();
-
     [Fact]
     public async Task Small_bodies_find_room_whatever_the_large_ones_take()
     {
@@ -38,9 +36,10 @@ public sealed class BodyBudgetTests
         await TakeAsync(budget, 4 * Small);
         budget.TakeSmall(Small);
         var growing = budget.GrowAsync(Small, 2 * Small, CancellationToken.None).AsTask();
+        await TestMachine.UntilIdleAsync();
         Assert.False(growing.IsCompleted);
         budget.GiveBack(4 * Small);
-        await growing.WaitAsync(TimeSpan.FromSeconds(60));
+        await growing.AtOnceAsync();
         Assert.Equal(6 * Small, budget.TakenBytes);
     }
 
@@ -51,16 +50,17 @@ public sealed class BodyBudgetTests
         await TakeAsync(budget, 4 * Small);
         await TakeAsync(budget, 4 * Small);
         var growing = budget.GrowAsync(4 * Small, 8 * Small, CancellationToken.None).AsTask();
+        await TestMachine.UntilIdleAsync();
         Assert.False(growing.IsCompleted);
-        Assert.True(_time.AdvanceToNextTimer());
         Assert.Equal(ApiErrorCode.Overloaded, (await Assert.ThrowsAsync<ApiException>(() => growing)).Error.Code);
         Assert.Equal(8 * Small, budget.TakenBytes);
 
         // It does not count as one that waits any more.
         var other = budget.GrowAsync(4 * Small, 8 * Small, CancellationToken.None).AsTask();
+        await TestMachine.UntilIdleAsync();
         Assert.False(other.IsCompleted);
         budget.GiveBack(4 * Small);
-        await other.WaitAsync(TimeSpan.FromSeconds(60));
+        await other.AtOnceAsync();
     }
 
     [Fact]
@@ -70,9 +70,11 @@ public sealed class BodyBudgetTests
         await TakeAsync(budget, 4 * Small);
         await TakeAsync(budget, 4 * Small);
         var first = budget.GrowAsync(4 * Small, 8 * Small, CancellationToken.None).AsTask();
-        await Assert.ThrowsAsync<ApiException>(() => budget.GrowAsync(4 * Small, 8 * Small, CancellationToken.None).AsTask());
+        var last = budget.GrowAsync(4 * Small, 8 * Small, CancellationToken.None).AsTask();
+        await TestMachine.UntilIdleAsync();
+        Assert.IsType<ApiException>(last.Exception?.InnerException);
         budget.GiveBack(4 * Small);
-        await first.WaitAsync(TimeSpan.FromSeconds(60));
+        await first.AtOnceAsync();
         Assert.Equal(8 * Small, budget.TakenBytes);
     }
 
@@ -120,7 +122,7 @@ public sealed class BodyBudgetTests
             }
 
             return whole;
-        }))).WaitAsync(TimeSpan.FromSeconds(120));
+        }))).AtOnceAsync();
         Assert.NotEqual(0, whole.Sum());
         Assert.Equal(0, budget.TakenBytes);
     }
@@ -131,5 +133,5 @@ public sealed class BodyBudgetTests
         await budget.GrowAsync(Small, bytes, CancellationToken.None);
     }
 
-    private BodyBudget Of(long bytes) => new(bytes, "Node:MaxRequestBytesInFlight", _time);
+    private static BodyBudget Of(long bytes) => new(bytes, "Node:MaxRequestBytesInFlight", TestMachine.Time);
 }

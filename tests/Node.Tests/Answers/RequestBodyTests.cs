@@ -4,7 +4,6 @@ using System.Text;
 using Baton.Core.Api;
 using Baton.Edge.Bodies;
 using Baton.Node.Hosting.ChannelApi;
-using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -15,7 +14,7 @@ public sealed class RequestBodyTests
 {
     private const string Json = """{"messages":[{"payload":"aGVsbG8=","key":"é€"}]}""";
 
-    private readonly BodyBudget _budget = new(BodyLimits.BodyBytes, "Node:MaxRequestBytesInFlight", TimeProvider.System);
+    private readonly BodyBudget _budget = new(BodyLimits.BodyBytes, "Node:MaxRequestBytesInFlight", TestMachine.Time);
 
     [Theory]
     [InlineData("application/json", "utf-8", false, false)]

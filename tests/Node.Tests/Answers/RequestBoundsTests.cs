@@ -117,8 +117,9 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.StartAsync(fixture, plane);
-        using var patience = new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromSeconds(60) };
-        using var patient = new HttpClient(patience) { BaseAddress = node.Client.BaseAddress };
+        using var handler = TestMachine.NewHandler();
+        handler.Expect100ContinueTimeout = Timeout.InfiniteTimeSpan;
+        using var patient = new HttpClient(handler) { BaseAddress = node.Client.BaseAddress };
         patient.DefaultRequestHeaders.Authorization = node.Client.DefaultRequestHeaders.Authorization;
         patient.DefaultRequestHeaders.ExpectContinue = true;
         using var body = new SlowBody([], "application/json", announced: BodyLimits.BodyBytes + 1);
@@ -127,6 +128,7 @@ public sealed class RequestBoundsTests(NodeFixture fixture) : IClassFixture<Node
     }
 
     [Fact]
+    [RealTime("Kestrel measures a body's rate on its own thread and clock")]
     public async Task A_body_that_stops_coming_loses_its_place_and_its_sender_is_told()
     {
         await using var plane = await TestControlPlane.StartAsync(fixture);

@@ -201,6 +201,6 @@ public sealed class ProduceTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     {
         var responses = Task.WhenAll(_calls[^count..]);
         _calls.RemoveRange(_calls.Count - count, count);
-        return Array.ConvertAll(await responses.WaitAsync(TimeSpan.FromMinutes(2)), r => ProduceMessages.ReadResponse(r.Span));
+        return Array.ConvertAll(await responses, r => ProduceMessages.ReadResponse(r.Span));
     }
 }

@@ -4,7 +4,6 @@ using Baton.Core.Metadata;
 using Baton.Core.Users;
 using Baton.Functions.Tables;
 using Baton.Node.Cluster;
-using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Storage.Status;

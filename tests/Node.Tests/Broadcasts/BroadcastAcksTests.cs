@@ -9,7 +9,6 @@ using Baton.Edge.Settings;
 using Baton.Node.Cluster;
 using Baton.Node.PChannels.Broadcasts;
 using Baton.Node.Runtime.Settings;
-using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
@@ -128,7 +127,7 @@ public sealed class BroadcastAcksTests
         private int _underWay;
 
         public Scene() => _client = new ControlPlaneClient(
-            new PeerClient(this, TimeProvider.System),
+            new PeerClient(this, TestMachine.Time),
             Options.Create(new NodeSettings { Id = "node-1", ControlPlaneTimeoutMs = 60_000 }),
             Options.Create(new ClusterSettings { Id = "a", Secret = "secret-of-the-test" }),
             Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" }),
@@ -146,7 +145,7 @@ public sealed class BroadcastAcksTests
 
         public BroadcastAcks Channel(string name)
         {
-            var acks = new BroadcastAcks(name, _client, _turns, TimeProvider.System, Random.Shared, NullLogger.Instance);
+            var acks = new BroadcastAcks(name, _client, _turns, TestMachine.Time, new SeededRandom(), NullLogger.Instance);
             _channels.Add(acks);
             return acks;
         }

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text;
 using Baton.Core.Api;
 using Baton.Core.Replication;
@@ -131,6 +130,7 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
         var forced = pair.ForceAsync(node);
         await Eventually.HoldsAsync(async () => (await node.StatusAsync(channel)).ReplicateRole == ClusterRole.Standalone, "the configuration is in force");
         await Eventually.HoldsAsync(() => plane.Acks.Rejected > 0, "an ack is refused");
+        await TestMachine.UntilIdleAsync();
         Assert.False(forced.IsCompleted);
         plane.Acks.IsDown = false;
         await TestNode.OkAsync<ControlResponse>(forced);
@@ -150,17 +150,8 @@ public sealed class ForcedConfigurationTests(NodeFixture fixture) : IClassFixtur
         await TestNode.ProblemAsync(pair.ForceAsync(node), ApiErrorCode.Unavailable);
         plane.Acks.IsDown = false;
         await Eventually.HoldsAsync(() => !plane.Acks.IsEmpty, "the ack arrives");
-        ControlResponse? again = null;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                // The time that an ack may take is little on a machine that is busy with something else: repeated until it was enough.
-                using var answer = await pair.ForceAsync(node);
-                again = answer.IsSuccessStatusCode ? await answer.Content.ReadFromJsonAsync<ControlResponse>(BatonJson.Options) : null;
-                return again is not null;
-            },
-            "the repeat is answered");
-        Assert.True(again!.Duplicate);
+        var again = await TestNode.OkAsync<ControlResponse>(pair.ForceAsync(node));
+        Assert.True(again.Duplicate);
         Assert.Equal(3, again.Ack.Lsn);
     }
 

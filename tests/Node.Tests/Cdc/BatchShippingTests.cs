@@ -39,6 +39,7 @@ public sealed class BatchShippingTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await CdcScene.SetAsync(fixture, ShippingTests.Trimming);
         await scene.ReplicateAsync();
+        await scene.StandsAsync(CdcPhase.Shipping);
         await TrimAsync(scene);
         await scene.Source.StopAsync();
 
@@ -94,6 +95,7 @@ public sealed class BatchShippingTests(NodeFixture fixture) : IClassFixture<Node
         for (var i = 0; i < mostBatches && await ShippingTests.FirstAsync(scene) == 1; i++)
         {
             await AppendBatchAsync(scene, 2);
+            await TestMachine.UntilIdleAsync();
         }
 
         await Eventually.HoldsAsync(async () => await ShippingTests.FirstAsync(scene) > 1, "the beginning is deleted");

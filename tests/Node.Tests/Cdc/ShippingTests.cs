@@ -5,7 +5,6 @@ using Baton.Functions.Cdc;
 using Baton.Node.Channels;
 using Baton.Node.PChannels.Cdc;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Status;
 using Microsoft.AspNetCore.Http;
 
 namespace Baton.Node.Tests.Cdc;
@@ -126,6 +125,7 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         var around = (CdcSurroundings)services.GetService(typeof(CdcSurroundings))!;
         await led.PChannel!.Cdc.FollowAsync([], around);
         await led.PChannel!.Cdc.FollowAsync([scene.TaskAs(CdcTaskState.Running).ToView(withToken: true)], around);
+        await TestMachine.UntilIdleAsync();
         Assert.Empty(led.PChannel!.Cdc.Progress());
     }
 
@@ -135,7 +135,8 @@ public sealed class ShippingTests(NodeFixture fixture) : IClassFixture<NodeFixtu
         await using var scene = await CdcScene.SetAsync(fixture);
         await scene.ConfigureTargetAsync(scene.ToB);
         var config = (await scene.ConfigureSourceAsync(scene.ToB)).Ack.Lsn;
-        var beyond = new ReadMessage(1_000, TimeTicks.FromInstant(DateTimeOffset.UtcNow), WalRecordType.Message, null, null, [1], null, null, null);
+        var now = TimeTicks.FromInstant(TestMachine.Time.GetUtcNow());
+        var beyond = new ReadMessage(1_000, now, WalRecordType.Message, null, null, [1], null, null, null);
         await TestNode.OkAsync<ReplicateResponse>(scene.Target.PostAsync(
             $"channels/{scene.TargetChannel}/replicate", new ReplicateRequest("a", scene.SourceChannel, [beyond]), scene.Target.Control));
 

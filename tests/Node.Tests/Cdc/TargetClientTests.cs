@@ -15,9 +15,9 @@ namespace Baton.Node.Tests.Cdc;
 /// <summary>What a sender makes of what a target answers, and whom it asks next.</summary>
 public sealed class TargetClientTests
 {
-    private static readonly Connector Direct = new(new TcpTransport(), TlsTrust.Public, TimeProvider.System);
-
     private const string Token = "token-that-nobody-may-see";
+
+    private static Connector Direct => new(TestMachine.Transport, TlsTrust.Public, TestMachine.Time);
 
     [Theory]
     [InlineData(400, "wrong", TargetOutcome.Wrong)]
@@ -129,7 +129,7 @@ public sealed class TargetClientTests
     [InlineData("http://127.0.0.1:1", "a\r\nb", "wrong")]
     public async Task An_address_or_token_that_does_not_do_is_said(string uri, string token, string kind)
     {
-        using var http = new TargetHttp(Options.Create(new CdcSettings()), Direct, TimeProvider.System);
+        using var http = new TargetHttp(Options.Create(new CdcSettings()), Direct, TestMachine.Time);
         var answer = await new TargetClient(http, Cluster.Task(uri) with { Token = token }, "a", TimeSpan.FromSeconds(30))
             .ReplicateAsync([], null, CancellationToken.None);
         Assert.Equal(kind, answer.Kind);
@@ -143,7 +143,7 @@ public sealed class TargetClientTests
     private sealed class Cluster : IAsyncDisposable
     {
         private readonly WebApplication _app;
-        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), Direct, TimeProvider.System);
+        private readonly TargetHttp _http = new(Options.Create(new CdcSettings()), Direct, TestMachine.Time);
         private TargetClient? _client;
 
         private Cluster(WebApplication app) => _app = app;
@@ -163,6 +163,7 @@ public sealed class TargetClientTests
         {
             var builder = WebApplication.CreateSlimBuilder();
             builder.Logging.ClearProviders();
+            builder.Services.AddTestMachine();
             builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
             var app = builder.Build();
             var cluster = new Cluster(app);

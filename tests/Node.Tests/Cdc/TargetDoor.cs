@@ -26,7 +26,7 @@ internal enum Fate
 internal sealed class TargetDoor : IAsyncDisposable
 {
     private readonly WebApplication _app;
-    private readonly HttpClient _http = new();
+    private readonly HttpClient _http = TestMachine.NewClient();
 
     private TargetDoor(WebApplication app) => _app = app;
 
@@ -48,6 +48,7 @@ internal sealed class TargetDoor : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
+        builder.Services.AddTestMachine();
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
         var app = builder.Build();
         var door = new TargetDoor(app);

@@ -4,7 +4,6 @@ using Baton.Core.Cluster;
 using Baton.Node.Channels;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Status;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Channels;
@@ -64,13 +63,9 @@ public sealed class DeletedChannelTests(NodeFixture fixture) : IClassFixture<Nod
         Delete();
 
         await Eventually.HoldsAsync(async () => !await HasSeriesAsync(), "its series are gone");
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                GC.Collect();
-                return !follower.IsAlive;
-            },
-            "nothing refers to its follower");
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(1));
+        GC.Collect();
+        Assert.False(follower.IsAlive);
     }
 
     [Fact]

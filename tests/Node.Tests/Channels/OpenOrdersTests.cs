@@ -1,13 +1,12 @@
 using System.Collections.Concurrent;
 using Baton.Node.Channels;
-using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Channels;
 
 /// <summary>How many channels are opened at a time, and in which order. An opening here lasts until the test ends it.</summary>
 public sealed class OpenOrdersTests
 {
-    private readonly TermWaits _waits = new(100, TimeProvider.System);
+    private readonly TermWaits _waits = new(100, TestMachine.Time);
     private readonly ConcurrentQueue<(string Channel, long Term)> _begun = new();
     private readonly ConcurrentDictionary<string, TaskCompletionSource> _ends = new(StringComparer.Ordinal);
 
@@ -83,6 +82,7 @@ public sealed class OpenOrdersTests
         await BegunAsync("a");
         var called = orders.RunAsync(() => Task.FromResult(orders.UnderWay));
         var failing = orders.RunAsync<int>(() => throw new InvalidDataException("as told"));
+        await TestMachine.UntilIdleAsync();
         Assert.False(called.IsCompleted);
         End("a");
 

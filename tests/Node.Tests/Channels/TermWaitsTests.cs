@@ -1,5 +1,4 @@
 using Baton.Node.Channels;
-using Baton.Node.Tests.Harness;
 
 namespace Baton.Node.Tests.Channels;
 
@@ -7,7 +6,7 @@ namespace Baton.Node.Tests.Channels;
 public sealed class TermWaitsTests
 {
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(5);
-    private readonly TermWaits _waits = new(2, TimeProvider.System);
+    private readonly TermWaits _waits = new(2, TestMachine.Time);
 
     [Fact]
     public async Task The_term_or_a_higher_one_ends_it_and_a_lower_does_not()
@@ -15,9 +14,11 @@ public sealed class TermWaitsTests
         var (third, fifth) = (WaitAsync("a", 3), WaitAsync("a", 5));
         _waits.Settled("a", 2);
         _waits.Settled("b", 9);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal((false, false, 2), (third.IsCompleted, fifth.IsCompleted, _waits.Count));
         _waits.Settled("a", 4);
         await third;
+        await TestMachine.UntilIdleAsync();
         Assert.False(fifth.IsCompleted);
         Assert.True(_waits.IsAwaited("a"));
         _waits.Settled("a", 5);
@@ -29,19 +30,21 @@ public sealed class TermWaitsTests
     public async Task One_too_many_does_not_wait_at_all()
     {
         var waiting = new[] { WaitAsync("a", 1), WaitAsync("b", 1) };
-        await WaitAsync("c", 1).WaitAsync(TimeSpan.FromSeconds(60));
+        await WaitAsync("c", 1).AtOnceAsync();
         Assert.False(_waits.IsAwaited("c"));
+        await TestMachine.UntilIdleAsync();
         Assert.DoesNotContain(waiting, w => w.IsCompleted);
         _waits.Settled("a", 1);
         await waiting[0];
         var again = WaitAsync("c", 1);
+        await TestMachine.UntilIdleAsync();
         Assert.False(again.IsCompleted);
     }
 
     [Fact]
     public async Task What_is_settled_before_anybody_could_see_the_wait_is_not_waited_for()
     {
-        await _waits.WaitAsync("a", 1, Long, () => true, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+        await _waits.WaitAsync("a", 1, Long, () => true, CancellationToken.None).AtOnceAsync();
         await _waits.WaitAsync("a", 1, TimeSpan.Zero, () => throw new InvalidOperationException("it does not wait"), CancellationToken.None);
         Assert.Equal(0, _waits.Count);
     }
@@ -49,7 +52,8 @@ public sealed class TermWaitsTests
     [Fact]
     public async Task Its_time_and_its_caller_end_it_and_leave_nothing_behind()
     {
-        await _waits.WaitAsync("a", 1, TimeSpan.FromMilliseconds(20), () => false, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
+        await _waits.WaitAsync("a", 1, TimeSpan.FromMilliseconds(20), () => false, CancellationToken.None)
+            .WaitAsync(TimeSpan.FromMilliseconds(21), TestMachine.Time);
         using var gone = new CancellationTokenSource();
         var waiting = _waits.WaitAsync("a", 1, Long, () => false, gone.Token);
         await gone.CancelAsync();

@@ -68,7 +68,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
     {
         await using var scene = await Scene.StartAsync(fixture, "node-2");
         var store = scene.Node.Services.GetRequiredService<WalStore>();
-        var heartbeat = new NodeBeat(DateTimeOffset.UtcNow, []);
+        var heartbeat = new NodeBeat(TestMachine.Time.GetUtcNow(), []);
         scene.Plane.Assign("node-1", term: 1, MetadataChannel.Name);
         scene.Plane.Assign("node-2", term: 1, NodeFixture.NewChannel());
 
@@ -93,7 +93,8 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         await using var plane = await TestControlPlane.StartAsync(fixture);
         var storage = BatonStorage.Open(
             new StorageOptions { ConnectionString = plane.Account },
-            tables => tables.AddPolicy(new TableHangs(table, callsAtOnce), HttpPipelinePosition.PerCall));
+            tables => tables.AddPolicy(new TableHangs(table, callsAtOnce), HttpPipelinePosition.PerCall),
+            setup: TestMachine.Connect);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", builder => builder.Services.AddSingleton(storage));
 
         // The row that the join writes has no load.
@@ -192,7 +193,7 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
         await using var scene = await Scene.StartAsync(fixture, "node-2", "node-3");
         foreach (var silent in new[] { "node-2", "node-3" })
         {
-            await NodeRow.WriteAsync(scene.Plane.NodeTable, silent, new(DateTimeOffset.UtcNow, []), default);
+            await NodeRow.WriteAsync(scene.Plane.NodeTable, silent, new(TestMachine.Time.GetUtcNow(), []), default);
         }
 
         scene.Plane.Assign(leader, term: 1, MetadataChannel.Name);
@@ -228,7 +229,8 @@ public sealed class ClusterTablesTests(NodeFixture fixture) : IClassFixture<Node
             if (message.Request.Uri.Path.Contains(table, StringComparison.Ordinal) && Volatile.Read(ref _hanging) < callsAtOnce)
             {
                 Interlocked.Increment(ref _hanging);
-                await Task.Delay(Timeout.Infinite, message.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, message.CancellationToken)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 Interlocked.Decrement(ref _hanging);
                 message.CancellationToken.ThrowIfCancellationRequested();
             }

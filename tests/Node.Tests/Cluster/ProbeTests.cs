@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Baton.Core.Api;
 using Baton.Core.Detection;
 using Baton.Node.Leadership;
@@ -19,18 +18,14 @@ public sealed class ProbeTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     [InlineData(0, "node=silent&incarnation=1", ProbeResult.Unknown)]
     public async Task It_says_whether_it_reaches_a_node_of_its_cluster(int pingTimeoutMs, string query, ProbeResult expected)
     {
-        // The kernel accepts connections, as for a frozen process.
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start();
+        // It takes connections and reads nothing, like a frozen process.
+        await using var silent = await Loopback.Shared.BindAsync(new IPEndPoint(IPAddress.Loopback, 0));
         await using var plane = await TestControlPlane.StartAsync(fixture, ("Failover:PingTimeoutMs", $"{pingTimeoutMs}"));
-        plane.AddNode("silent", new Uri($"http://{silent.LocalEndpoint}/"));
+        plane.AddNode("silent", new Uri($"http://{silent.EndPoint}/"));
         await using var node = await TestNode.StartAsync(fixture, plane);
         await Eventually.HoldsAsync(() => node.Services.GetRequiredService<Membership>().IsReady, "it has joined, and knows the state");
 
-        // A witness that is slow itself gives no result.
-        await Eventually.HoldsAsync(
-            async () => (await TestNode.OkAsync<ProbeResponse>(node.Client.GetAsync($"probe?{query}"))).Result == expected,
-            $"the result is {expected}");
+        Assert.Equal(expected, (await TestNode.OkAsync<ProbeResponse>(node.Client.GetAsync($"probe?{query}"))).Result);
     }
 
     [Theory]

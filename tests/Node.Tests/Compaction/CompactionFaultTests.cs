@@ -87,7 +87,7 @@ public sealed class CompactionFaultTests(NodeFixture fixture) : IClassFixture<No
 
     private static Task CleanAsync(PartitionScene scene)
     {
-        scene.Time.Pass(TimeSpan.FromSeconds(1));
+        scene.Time.Skew += TimeSpan.FromSeconds(1);
         return scene.CleanAsync();
     }
 }

@@ -10,10 +10,10 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
 {
     private const int Steps = 60;
 
-    public static TheoryData<int> Seeds() => [.. Enumerable.Range(1, Sampled.Count(4, all: 60))];
+    public static TheoryData<int> Runs() => [.. Enumerable.Range(1, Sampled.Count(4, all: 60))];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(Runs))]
     public async Task A_compacted_log_reads_as_a_dictionary_of_the_same_writes(int seed)
     {
         // With few keys in memory, a segment takes several passes.
@@ -22,7 +22,7 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
 
         // With segments of several minutes, passes end inside a blob.
         scene.Configure($"{Configs} segment.ms={(seed % 4 < 2 ? 1 : 150_000)}");
-        var history = new History(scene, new Random(seed));
+        var history = new History(scene, new Random(Seeds.First + seed));
         for (var step = 0; step < Steps; step++)
         {
             await history.StepAsync();
@@ -30,7 +30,7 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
 
         await history.EndTransactionsAsync();
         await history.ProduceAsync([new Message("end", "end")]);
-        scene.Time.Pass(TimeSpan.FromMinutes(3));
+        scene.Time.Skew += TimeSpan.FromMinutes(3);
         for (var pass = 0; pass < 3; pass++)
         {
             await history.CleanAsync();
@@ -81,7 +81,7 @@ public sealed class CompactionProperties(NodeFixture fixture) : IClassFixture<No
 
         public async Task CleanAsync()
         {
-            scene.Time.Pass(TimeSpan.FromMinutes(1));
+            scene.Time.Skew += TimeSpan.FromMinutes(1);
             await scene.CleanAsync();
             var read = await scene.ConsumeAsync(maxBytes: random.Next(1, 600));
             var stable = Committed.Where(m => m.Offset < scene.Led.Log.ConfirmedLsn).Select(Untimed).ToList();

@@ -155,7 +155,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
 
         Assert.Equal(1, repeated.FirstLsn);
         Assert.Equal("2:a=3 3:b=1", await ConsumedAsync());
-        Assert.Equal("K7", Assert.Single(_scene.Led.Log.RecordsAsync(1, 2, default).ToBlockingEnumerable()).Record.ProducerId);
+        Assert.Equal("K7", Assert.Single(await _scene.Led.Log.RecordsAsync(1, 2, default).ToListAsync()).Record.ProducerId);
     }
 
     [Fact]
@@ -195,7 +195,7 @@ public sealed class CompactionTests(AzureNodeFixture fixture) : IClassFixture<Az
 
     private Task PassAsync(int minutes)
     {
-        _scene.Time.Pass(TimeSpan.FromMinutes(minutes));
+        _scene.Time.Skew += TimeSpan.FromMinutes(minutes);
         return _scene.CleanAsync();
     }
 }

@@ -147,7 +147,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
             "groups/forget", new OffsetDeleteRequest(Group, [new(Topic, [0])]));
         Assert.Equal(KafkaError.GroupSubscribedToTopic, forgotten.Topics[0].Partitions[0].Error);
 
-        scene.Time.Skip(TimeSpan.FromSeconds(45));
+        await scene.Time.PauseAsync(TimeSpan.FromSeconds(45));
         await Eventually.HoldsAsync(() => scene.Stored!.Members.IsEmpty, "the member has expired");
 
         Assert.Equal(KafkaError.UnknownMemberId, (await a.HeartbeatAsync()).Error);
@@ -238,7 +238,7 @@ public sealed class ConsumerProtocolTests(NodeFixture fixture) : IClassFixture<N
             Assert.Equal(KafkaError.UnknownMemberId, (await consumer.HeartbeatAsync()).Error);
             await consumer.JoinAsync();
             Assert.Empty(consumer.Partitions);
-            b.Time.Skip(TimeSpan.FromSeconds(5));
+            await b.Time.PauseAsync(TimeSpan.FromSeconds(5));
             await consumer.HeartbeatAsync();
             Assert.Equal(KafkaError.StaleMemberEpoch, await CommitAsync(b, "m", epoch, 0));
         }

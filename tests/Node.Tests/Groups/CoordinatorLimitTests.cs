@@ -96,7 +96,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
 
         async Task<(int Ids, int Offsets)> SweepAfterAsync(TimeSpan idle)
         {
-            a.Time.Advance(idle);
+            a.Time.Skew += idle;
             await a.Coordinator.SweepAsync();
             return (a.State.Transactions.Producers.Count, a.CountAt(7));
         }
@@ -110,7 +110,7 @@ public sealed class CoordinatorLimitTests(NodeFixture fixture) : IClassFixture<N
         await a.Coordinator.StoreAsync([new SetGroupMembership("g", "g", new(1, "consumer", "range", "m", [gone]))]);
         await a.Coordinator.SweepAsync();
 
-        a.Time.Skip(TimeSpan.FromMinutes(10));
+        await a.Time.PauseAsync(TimeSpan.FromMinutes(10));
         await a.Coordinator.SweepAsync();
 
         await Eventually.HoldsAsync(() => a.State.Groups["g"].Members.IsEmpty, "the member has expired");

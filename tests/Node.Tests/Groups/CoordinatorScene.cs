@@ -27,7 +27,7 @@ internal sealed class CoordinatorScene(CatalogueScene cluster) : ILogInterceptor
 
     public CatalogueScene Cluster => cluster;
 
-    public ShiftedTime Time { get; } = new();
+    public VirtualProcess Time { get; } = TestMachine.NewProcess();
 
     public LogLines Log { get; } = new();
 

@@ -38,14 +38,8 @@ public sealed class LargeGroupTests(NodeFixture fixture) : IClassFixture<NodeFix
         var member = await a.JoinAsync(Join());
         await a.SyncAsync(member);
         var relayed = Commit(Offsets, 3) with { MemberId = member.MemberId, Generation = member.Generation };
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                // On a slow machine the relay may time out.
-                using var response = await b.Client.PostAsync("groups/commit", relayed);
-                return a.CountAt(3) == Offsets;
-            },
-            "a has the relayed commit");
+        using var response = await b.Client.PostAsync("groups/commit", relayed);
+        Assert.Equal(Offsets, a.CountAt(3));
         Assert.InRange(a.Blocks.Concat(b.Blocks).Max(), BlockBytes / 2, BlockBytes);
     }
 

@@ -34,7 +34,7 @@ internal static class FunctionServer
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-        builder.Services.AddRoutingCore();
+        builder.Services.AddRoutingCore().AddTestMachine();
         var server = builder.Build();
         server.Use(SplitPathAsync);
         server.UseRouting();
@@ -54,6 +54,8 @@ internal static class FunctionServer
 
     private static Task DispatchAsync(HttpContext http, RequestDelegate function)
     {
+        // Nodes check their clock against it, and Kestrel's own is the real date.
+        http.Response.GetTypedHeaders().Date = TestMachine.Time.GetUtcNow();
         if (Apps.TryGetValue(http.Request.PathBase, out var serve))
         {
             return serve(http, function);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Azure.Core;
 using Azure.Data.Tables;
 using Baton.Storage;
 using Baton.Storage.Cluster;
@@ -31,6 +32,19 @@ public class NodeFixture : IAsyncLifetime
     /// <summary>A channel name that no other test uses.</summary>
     internal static string NewChannel() => $"ch-{Guid.NewGuid():N}"[..15];
 
+    internal static BatonStorage OpenAccount(string account) =>
+        BatonStorage.Open(new StorageOptions { ConnectionString = account }, setup: client => Connect(client, account));
+
+    /// <summary>Tables are always the account's own, and skip the web server. A blob may be a witness in another account.</summary>
+    internal static void Connect(ClientOptions client, string account)
+    {
+        TestMachine.Connect(client);
+        if (client is TableClientOptions)
+        {
+            client.Transport = ModelAccounts.TransportTo(account)!;
+        }
+    }
+
     /// <summary>An account of its own, for a test of a log whose name is given.</summary>
     internal string NewAccount() => _accounts.NewAccount();
 
@@ -42,7 +56,7 @@ public class NodeFixture : IAsyncLifetime
 
     /// <summary>The logs as another process sees them.</summary>
     internal WalStore OpenStore(string? account = null) =>
-        new(Logs(account), new WalOptions(), TimeProvider.System, NullLoggerFactory.Instance);
+        new(Logs(account), new WalOptions(), TestMachine.Time, NullLoggerFactory.Instance);
 
     /// <summary>Takes a channel over as another node would.</summary>
     internal async Task FenceAsync(string channel, long term)
@@ -60,7 +74,7 @@ public sealed class AzureNodeFixture : NodeFixture
     /// <summary>A node has one account, so each test's cluster replaces the last beside the logs.</summary>
     internal override async Task<string> NewClusterAccountAsync()
     {
-        var tables = new TableServiceClient(ConnectionString);
+        var tables = OpenAccount(ConnectionString).Tables;
         foreach (var table in new[] { TableNames.ClusterState, TableNames.Nodes, TableNames.ReplicateConfig })
         {
             await tables.DeleteTableAsync(table);
@@ -69,6 +83,5 @@ public sealed class AzureNodeFixture : NodeFixture
         return ConnectionString;
     }
 
-    private protected override IWalStorage OpenLogs(string account) =>
-        new AzureWalStorage(BatonStorage.Open(new StorageOptions { ConnectionString = account }));
+    private protected override IWalStorage OpenLogs(string account) => new AzureWalStorage(OpenAccount(account));
 }

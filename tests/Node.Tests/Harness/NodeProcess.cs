@@ -19,7 +19,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     private NodeProcess(ChildProcess process, List<string> lines, Uri address)
     {
         (_process, _lines) = (process, lines);
-        _http = new HttpClient { BaseAddress = address, Timeout = Patience };
+        _http = TestMachine.NewClient(address);
     }
 
     /// <summary>Where it listens.</summary>
@@ -93,7 +93,7 @@ internal sealed class NodeProcess : IAsyncDisposable
     /// <summary>Its exit code, when it has ended by itself.</summary>
     public async Task<int> ExitCodeAsync()
     {
-        await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience);
+        await _process.WaitForExitAsync(CancellationToken.None).WaitAsync(Patience, TestMachine.Time);
         return _process.ExitCode;
     }
 

@@ -107,7 +107,7 @@ internal sealed partial class TestControlPlane
     public void ChangeNode(string nodeId, Func<NodeState, NodeState> rule) =>
         Change(state => state with { Nodes = With(state.Nodes, nodeId, rule(state.Nodes[nodeId])) });
 
-    /// <summary>Spares the next join of a stopped node the call to its old address, which another test's node may have by now.</summary>
+    /// <summary>Spares the next join of a stopped node the call to its old address.</summary>
     public void PrepareRestart(string nodeId)
     {
         if (State.Nodes.GetValueOrDefault(nodeId) is { Left: false } node && HasEnded(node.Instance))

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Azure.Data.Tables;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Edge.Queues;
@@ -31,15 +30,10 @@ internal sealed partial class TestControlPlane : IAsyncDisposable
         (ClusterId, Account, LogAccount) = (configuration["Cluster:Id"]!, configuration[AccountSetting]!, logAccount);
         var services = new ServiceCollection().AddLogging().AddMetrics().AddSingleton(configuration);
         services.AddFunctionApp(configuration);
+        services.AddTestMachine().AddSingleton<Random, SeededRandom>();
         services.AddSingleton<IMessageQueues>(Queue);
         services.AddSingleton<DurableTaskClient>(_ => new InProcessEngine(new StoppedWorker(), typeof(Composition).Assembly));
-        services.AddSingleton<StorageClientSetup>(client =>
-        {
-            if (client is TableClientOptions)
-            {
-                client.Transport = ModelAccounts.TransportTo(Account)!;
-            }
-        });
+        services.AddSingleton<StorageClientSetup>(client => NodeFixture.Connect(client, Account));
         _services = services.BuildServiceProvider();
         _taps["NodeJoin"] = Joins;
         _taps["NodeHeartbeat"] = Leaves;
@@ -158,7 +152,7 @@ internal sealed partial class TestControlPlane : IAsyncDisposable
     /// <summary>Orchestrations are scheduled, and never get a turn.</summary>
     private sealed class StoppedWorker : IEngineWorker
     {
-        public TimeProvider Time => TimeProvider.System;
+        public TimeProvider Time => TestMachine.Time;
 
         public Task<T> RunAsync<T>(Func<IServiceProvider, Task<T>> work) => new TaskCompletionSource<T>().Task;
     }

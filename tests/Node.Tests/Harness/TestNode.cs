@@ -10,8 +10,8 @@ using Baton.Edge.Peers;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
 using Baton.Node.Leadership;
-using Baton.Node.Tests.Status;
 using Baton.Storage;
+using Baton.Storage.Replicas;
 using Baton.Storage.Wal;
 using Baton.Storage.Wal.Journals;
 using Microsoft.AspNetCore.Builder;
@@ -23,7 +23,7 @@ using Microsoft.Extensions.Options;
 
 namespace Baton.Node.Tests.Harness;
 
-/// <summary>A whole node in this process: real Kestrel on a free port, the fixture's logs, and the tables of a control plane.</summary>
+/// <summary>A whole node in this process: Kestrel on the test machine, the fixture's logs, and the tables of a control plane.</summary>
 internal sealed class TestNode : IAsyncDisposable
 {
     public const string ClusterId = "b";
@@ -46,9 +46,9 @@ internal sealed class TestNode : IAsyncDisposable
         Control = NewClient(address, ControlSecret);
         Anonymous = NewClient(address, null);
         Peer = new LinkPeer(id, address);
-        _nodes = new OwnNodes(new PeerClient(new SocketsHttpHandler { UseProxy = false }, TimeProvider.System), ClientSecret, () => null);
+        _nodes = new OwnNodes(new PeerClient(TestMachine.NewHandler(), TestMachine.Time), ClientSecret, () => null);
         Links = new LinkPool(
-            _nodes, new LinkPoolOptions(TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(2)), TimeProvider.System, NullLogger.Instance);
+            _nodes, new LinkPoolOptions(TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(2)), TestMachine.Time, NullLogger.Instance);
     }
 
     public LinkPeer Peer { get; }
@@ -80,7 +80,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public static Task<TestNode> StartAsync(
         NodeFixture fixture, TestControlPlane plane, string id, StorageFault? fault, params (string Key, string Value)[] settings) =>
-        StartAsync(fixture, plane, id, fault, TimeProvider.System, settings);
+        StartAsync(fixture, plane, id, fault, TestMachine.Time, settings);
 
     /// <summary>A node whose clock the test sets.</summary>
     public static Task<TestNode> StartAsync(
@@ -136,12 +136,19 @@ internal sealed class TestNode : IAsyncDisposable
         {
             builder.Logging.ClearProviders();
             builder.Configuration.AddInMemoryCollection(values);
+            builder.Services.AddTestMachine().AddSingleton(plane.Service<Random>());
+
+            // With these the node starts no thread, which the virtual clock would not wait for.
+            builder.Services.AddSingleton(new ConcurrentExclusiveSchedulerPair().ConcurrentScheduler);
+            builder.Services.AddSingleton<IReplicaDisk>(_ => new InlineReplicaDisk(values["Replicas:Folder"]!));
+            builder.Services.AddKeyedSingleton<IReplicaDisk>(
+                SpillFiles.FolderName, (_, _) => new InlineReplicaDisk(Path.Combine(values["Replicas:Folder"]!, SpillFiles.FolderName)));
             builder.Services.AddSingleton<TableTap>();
             builder.Services.AddSingleton<StorageClientSetup>(s => client =>
             {
+                NodeFixture.Connect(client, plane.Account);
                 if (client is TableClientOptions)
                 {
-                    client.Transport = ModelAccounts.TransportTo(plane.Account)!;
                     client.AddPolicy(s.GetRequiredService<TableTap>(), HttpPipelinePosition.PerCall);
                 }
             });
@@ -154,7 +161,8 @@ internal sealed class TestNode : IAsyncDisposable
                     new InterceptedLogs(fixture.Logs(plane.LogAccount), s.GetService<ILogInterceptor>()),
                     s.GetRequiredService<IOptions<WalOptions>>().Value,
                     s.GetRequiredService<TimeProvider>(),
-                    s.GetRequiredService<ILoggerFactory>()));
+                    s.GetRequiredService<ILoggerFactory>(),
+                    s.GetRequiredService<Random>()));
             }
         });
         plane.PrepareRestart(id);
@@ -283,7 +291,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     private static HttpClient NewClient(Uri address, string? secret)
     {
-        var client = new HttpClient { BaseAddress = address, Timeout = TimeSpan.FromSeconds(120) };
+        var client = TestMachine.NewClient(address);
         if (secret is not null)
         {
             client.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", secret);

@@ -25,8 +25,8 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
 
     public long DateMs
     {
-        get => Leader.Clock.DateMs;
-        set => Leader.Clock.DateMs = value;
+        get => Leader.DateMs;
+        set => Leader.DateMs = value;
     }
 
     private Seat Leader => _seats[_leader];
@@ -54,7 +54,7 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
         }
 
         (Channel, _term, _leader, _oldLives) = (NodeFixture.NewChannel(), 1, 0, false);
-        Leader.Clock.DateMs = Other.Clock.DateMs = ShiftedTime.FrozenMs;
+        Leader.DateMs = Other.DateMs = HistoryRun.StartMs;
         await OrderAsync(Leader, "open", new OpenChannelRequest(_term));
     }
 
@@ -63,14 +63,8 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
     // A time tick that the leader writes by itself may be on its way: then the last record is not the last durable one.
     public async Task<(string Text, long LastLsn)> StateAsync()
     {
-        ChannelStatus s = null!;
-        await Eventually.HoldsAsync(
-            async () =>
-            {
-                s = await Leader.Node!.StatusAsync(Channel);
-                return s.LastLsn == 0 ? s.LastTimeTick == 0 : (await ReadAsync(s.LastLsn, 1, Isolation.All)).Messages[0].TimeTick == s.LastTimeTick;
-            },
-            "what is on its way is durable");
+        await TestMachine.UntilIdleAsync();
+        var s = await Leader.Node!.StatusAsync(Channel);
         return (AnswerText.State(s.LastLsn, s.LastTimeTick, s.ReplicateRole, s.Checkpoint, s.OpenTransactions, s.LastConfirmedLsn), s.LastLsn);
     }
 
@@ -86,17 +80,15 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
         await OrderAsync(Leader, "open", new OpenChannelRequest(++_term));
     }
 
-    public void Pass(long ms)
+    public Task PassAsync(long ms)
     {
-        foreach (var seat in _seats)
-        {
-            seat.Clock.Pass(TimeSpan.FromMilliseconds(ms));
-        }
+        Other.Clock.Pause(TimeSpan.FromMilliseconds(ms));
+        return Leader.Clock.PauseAsync(TimeSpan.FromMilliseconds(ms));
     }
 
     public async Task TakeoverAsync(long offMs)
     {
-        Other.Clock.DateMs = DateMs + offMs;
+        Other.DateMs = DateMs + offMs;
         (_leader, _oldLives) = (1 - _leader, true);
         await OrderAsync(Leader, "open", new OpenChannelRequest(++_term));
     }
@@ -145,6 +137,7 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
                 builder.Services.AddSingleton(new TableTap { IsDown = true });
             },
             ("Node:SnapshotEveryRecords", "5"),
+            ("Node:RejoinTimeoutMs", $"{int.MaxValue}"),
             ("Node:HeartbeatIntervalMs", "600000"));
         await node.JoinedAsync();
         return node;
@@ -192,7 +185,13 @@ internal sealed class HistoryNodes : IHistorySubject, IAsyncDisposable
     {
         public string Id { get; } = id;
 
-        public ShiftedTime Clock { get; } = ShiftedTime.Frozen();
+        public VirtualProcess Clock { get; } = TestMachine.NewProcess();
+
+        public long DateMs
+        {
+            get => Clock.GetUtcNow().ToUnixTimeMilliseconds();
+            set => Clock.Skew += TimeSpan.FromMilliseconds(value - DateMs);
+        }
 
         public TestNode? Node { get; set; }
     }

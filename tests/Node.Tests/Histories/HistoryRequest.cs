@@ -76,7 +76,7 @@ internal interface IHistorySubject
     public long DateMs { get; set; }
 
     /// <summary>So much time passes, everywhere.</summary>
-    public void Pass(long ms);
+    public Task PassAsync(long ms);
 
     /// <summary>The leader's answer.</summary>
     public Task<string> SendAsync(HistoryRequest request);

@@ -9,6 +9,9 @@ namespace Baton.Node.Tests.Histories;
 /// <summary>Runs one history against a channel and the model side by side. After every step their answers, their states and what readers see are the same.</summary>
 internal sealed class HistoryRun
 {
+    /// <summary>The date at which every history begins, in Unix milliseconds.</summary>
+    public const long StartMs = 1_800_000_000_000;
+
     private static readonly long[] KeepalivesMs = [0, 1, 5, 20, 20, 100, 5_000, 5_000, 3_600_000, -1, 3_600_001, 50];
     private static readonly long[] PassesMs = [1, 5, 20, 100, 5_000, 11_000, 0, 0, 3_600_000, 49, 1, 30];
     private static readonly long[] JumpsMs = [0, 0, 0, 0, 0, -1, 50, -3_600_000, 3_600_000, -86_400_000, 86_400_000, 1_000];
@@ -62,7 +65,7 @@ internal sealed class HistoryRun
                 _subject.DateMs += JumpsMs[step.B % JumpsMs.Length];
                 var passedMs = PassesMs[step.A % PassesMs.Length];
                 _passedMs += passedMs;
-                _subject.Pass(passedMs);
+                await _subject.PassAsync(passedMs);
                 break;
             case StepKind.Snapshot:
                 await _subject.SnapshotAsync();
@@ -76,7 +79,7 @@ internal sealed class HistoryRun
                 break;
             default:
                 var request = Request(step);
-                told.Add($"    after {_passedMs} ms, at {_subject.DateMs - ShiftedTime.FrozenMs} ms: {request}");
+                told.Add($"    after {_passedMs} ms, at {_subject.DateMs - StartMs} ms: {request}");
                 await SendAsync(request);
                 break;
         }

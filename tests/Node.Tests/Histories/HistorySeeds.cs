@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace Baton.Node.Tests.Histories;
 
 /// <summary>Tries histories from <see cref="Seeds.First"/> on. A failure names its seed, and is shrunk.</summary>

@@ -15,7 +15,7 @@ namespace Baton.Node.Tests.Histories;
 internal sealed class LogInMemory : IHistorySubject
 {
     private readonly List<WalRecord> _log = [];
-    private readonly ShiftedTime _clock = ShiftedTime.Frozen();
+    private TimeSpan _uptime;
     private ChannelMachine _machine;
     private WalSnapshot? _snapshot;
 
@@ -23,13 +23,9 @@ internal sealed class LogInMemory : IHistorySubject
 
     public string Channel => "ch-of-memory";
 
-    private Moment Now => new(_clock.GetUtcNow(), _clock.GetElapsedTime(0));
+    private Moment Now => new(DateTimeOffset.FromUnixTimeMilliseconds(DateMs), _uptime);
 
-    public long DateMs
-    {
-        get => _clock.DateMs;
-        set => _clock.DateMs = value;
-    }
+    public long DateMs { get; set; } = HistoryRun.StartMs;
 
     public Task<string> SendAsync(HistoryRequest request)
     {
@@ -65,13 +61,18 @@ internal sealed class LogInMemory : IHistorySubject
         return Task.CompletedTask;
     }
 
-    public void Pass(long ms) => _clock.Pass(TimeSpan.FromMilliseconds(ms));
+    public Task PassAsync(long ms)
+    {
+        _uptime += TimeSpan.FromMilliseconds(ms);
+        DateMs += ms;
+        return Task.CompletedTask;
+    }
 
     public Task RestartAsync() => TakeoverAsync(0);
 
     public async Task TakeoverAsync(long offMs)
     {
-        _clock.DateMs += offMs;
+        DateMs += offMs;
         var recovery = new ChannelRecovery(TestNode.ClusterId, Channel, NullLogger.Instance);
         if (_snapshot is not null)
         {

@@ -3,7 +3,6 @@ using Baton.Core.Status;
 using Baton.Edge.Jobs;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
-using Baton.Node.Tests.Status;
 using Baton.Storage.Replicas;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

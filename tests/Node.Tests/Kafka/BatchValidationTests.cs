@@ -20,7 +20,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
     private const string Channel = "t-0";
     private const long Hour = 3_600_000;
 
-    private readonly long _now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+    private readonly long _now = TestMachine.Time.GetUtcNow().ToUnixTimeMilliseconds();
     private CatalogueScene _scene = null!;
 
     private TestNode Node => _scene.Leader;
@@ -55,7 +55,7 @@ public sealed class BatchValidationTests(NodeFixture fixture) : IClassFixture<No
 
         var written = await AppendAsync(batch, sequence: 0);
 
-        Assert.InRange(written.AppendTimeMs!.Value, _now, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+        Assert.InRange(written.AppendTimeMs!.Value, _now, TestMachine.Time.GetUtcNow().ToUnixTimeMilliseconds());
         Assert.Equal(written, await AppendAsync(batch, sequence: 0));
         Assert.All(Assert.Single(await StoredAsync()).Records(1 << 20), r => Assert.Equal(written.AppendTimeMs, r.Timestamp));
         Assert.All((await Node.ReadAsync(Channel)).Messages, m => Assert.Equal(written.AppendTimeMs, m.Kafka!.At.ToUnixTimeMilliseconds()));

@@ -12,7 +12,6 @@ using Baton.Node.Tests.Transactions;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Kafka;
 
@@ -108,17 +107,17 @@ public sealed class FetchProgressTests(NodeFixture fixture) : IClassFixture<Node
     [Fact]
     public async Task A_slow_read_runs_once_within_a_budget_and_ends_when_nobody_asks_for_it()
     {
-        var (time, result, started) = (new FakeTimeProvider(), new TaskCompletionSource<string>(), new List<CancellationToken>());
-        using var reads = new SlowReads(Options.Create(new NodeSettings()), time);
+        var (result, started) = (new TaskCompletionSource<string>(), new List<CancellationToken>());
+        using var reads = new SlowReads(Options.Create(new NodeSettings()), TestMachine.Time);
         foreach (var key in new[] { "wanted", "abandoned", "beyond the budget" })
         {
             Assert.Null(await AskAsync(key));
         }
 
-        time.Advance(TimeSpan.FromSeconds(20));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(20));
         Assert.Null(await AskAsync("wanted"));
         Assert.Equal([false, false, true], started.Select(ct => ct.IsCancellationRequested));
-        time.Advance(TimeSpan.FromSeconds(20));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(20));
         Assert.Equal([false, true, true], started.Select(ct => ct.IsCancellationRequested));
         result.SetResult("read");
         Assert.Equal("read, refreshed", await AskAsync("wanted"));

@@ -50,5 +50,5 @@ public sealed class GroupSessionTests
     }
 
     private static GroupSession Session(Func<GroupMembership, Task> keepAsync) =>
-        new(new GroupCoordination("g", new GroupLimits(TimeSpan.Zero)), TimeProvider.System, keepAsync, (_, _) => { });
+        new(new GroupCoordination("g", new GroupLimits(TimeSpan.Zero)), TestMachine.Time, keepAsync, (_, _) => { });
 }

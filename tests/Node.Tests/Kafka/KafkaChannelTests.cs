@@ -189,7 +189,7 @@ public sealed class KafkaChannelTests(NodeFixture fixture) : IClassFixture<NodeF
     [Fact]
     public async Task A_time_is_found_in_a_long_log_of_a_producer_whose_clock_is_ahead()
     {
-        var ahead = DateTimeOffset.UtcNow.AddYears(1).ToUnixTimeMilliseconds();
+        var ahead = TestMachine.Time.GetUtcNow().AddYears(1).ToUnixTimeMilliseconds();
         for (var first = 0; first < 5_000; first += 500)
         {
             await AppendAsync(RecordBatch.Of([.. Enumerable.Range(0, 500).Select(i => Record(i, null, "", at: ahead + first + i))]));

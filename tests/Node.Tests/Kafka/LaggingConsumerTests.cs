@@ -39,7 +39,7 @@ public sealed class LaggingConsumerTests(NodeFixture fixture) : IClassFixture<No
             await scene.FollowsAsync(next, Messages + 1);
         }
 
-        var wanted = Assert.Single(scene.OpenStore().ReadAsync(scene.Channel, 230, 230, default).ToBlockingEnumerable());
+        var wanted = Assert.Single(await scene.OpenStore().ReadAsync(scene.Channel, 230, 230, default).ToListAsync());
         first.Tables.IsDown = true;
         await LeadAsync(next, 2);
         var log = next.Services.GetRequiredService<ChannelTable>().Led(scene.Channel).Partition!.Kafka;

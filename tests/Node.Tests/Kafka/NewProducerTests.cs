@@ -11,7 +11,7 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
 {
     private const string OutOfOrder = nameof(ApiErrorCode.OutOfOrderSequence);
 
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _scene = null!;
 
     public async Task InitializeAsync()
@@ -67,9 +67,9 @@ public sealed class NewProducerTests(NodeFixture fixture) : IClassFixture<NodeFi
     public async Task Only_an_older_producer_skips_sequences_in_a_topic_that_was_created_again_after_the_clock_went_back()
     {
         await CreateTopicAsync();
-        _time.Advance(TimeSpan.FromSeconds(1));
+        _time.Skew += TimeSpan.FromSeconds(1);
         var older = await TestProducer.IssueIdAsync(_scene.Leader);
-        _time.Advance(TimeSpan.FromSeconds(-1));
+        _time.Skew += TimeSpan.FromSeconds(-1);
         await CatalogueScene.WriteAsync(_scene.Leader, new DeleteTopic(TestProducer.Topic));
         var created = await CatalogueScene.WriteAsync(_scene.Leader, new CreateTopic(TestProducer.Topic, 1, 1));
         var younger = await TestProducer.IssueIdAsync(_scene.Leader);

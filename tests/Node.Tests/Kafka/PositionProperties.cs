@@ -16,14 +16,14 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
 {
     private const int Steps = 80;
 
-    public static TheoryData<int> Seeds() => [.. Enumerable.Range(1, Sampled.Count(4, all: 30))];
+    public static TheoryData<int> Runs() => [.. Enumerable.Range(1, Sampled.Count(4, all: 30))];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(Runs))]
     public async Task A_consumer_is_out_of_range_only_if_it_missed_a_message_and_otherwise_stops_exactly_at_the_end(int seed)
     {
         await using var scene = await PartitionScene.StartAsync(fixture);
-        var history = new History(scene, new Random(seed));
+        var history = new History(scene, new Random(Seeds.First + seed));
         for (var step = 0; step < Steps; step++)
         {
             await history.StepAsync();
@@ -122,7 +122,7 @@ public sealed class PositionProperties(NodeFixture fixture) : IClassFixture<Node
         private Task CleanAsync(string configs)
         {
             scene.Configure(configs);
-            scene.Time.Pass(TimeSpan.FromMinutes(10));
+            scene.Time.Skew += TimeSpan.FromMinutes(10);
             return scene.CleanAsync();
         }
 

@@ -5,7 +5,6 @@ using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Retention;
-using Baton.Node.Tests.Status;
 using Baton.Node.Tests.Transactions;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -38,7 +37,7 @@ public sealed class LagTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var scene = await PartitionScene.StartAsync(fixture);
         var log = new TestPartition(() => scene.Leader, scene.Channel);
         await log.RunAsync(1, "a=1", commit: true);
-        scene.Time.Advance(TimeSpan.FromHours(5));
+        scene.Time.Skew += TimeSpan.FromHours(5);
         await log.RunAsync(2, "b=2", commit: true);
         await scene.ReleaseAsync();
         await scene.FailOverAsync();

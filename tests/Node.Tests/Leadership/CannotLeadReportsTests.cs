@@ -7,7 +7,6 @@ using Baton.Edge.Settings;
 using Baton.Edge.Tls;
 using Baton.Node.Channels;
 using Baton.Node.Runtime.Settings;
-using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
@@ -105,6 +104,7 @@ public sealed class CannotLeadReportsTests
         scene.Add(3, 1);
         scene.CannotLead.Clear();
         scene.Add(4, 1);
+        await TestMachine.UntilIdleAsync();
         Assert.Single(scene.Reports);
         scene.CannotLead.Heard(2);
         await scene.SaidAsync(2);
@@ -124,7 +124,7 @@ public sealed class CannotLeadReportsTests
             var node = Options.Create(new NodeSettings { Id = "node-1" });
             var controlPlane = Options.Create(new ControlPlaneSettings { Url = new Uri("http://control.example"), Key = "key" });
             _failures = new FailureMessages(
-            controlPlane, new Connector(new TcpTransport(), TlsTrust.Public, TimeProvider.System), TimeProvider.System, this);
+            controlPlane, new Connector(TestMachine.Transport, TlsTrust.Public, TestMachine.Time), TestMachine.Time, this);
             CannotLead = new CannotLead(_failures, node, NullLogger<CannotLead>.Instance);
         }
 

@@ -53,10 +53,10 @@ public sealed class CannotLeadTests(NodeFixture fixture) : IClassFixture<NodeFix
         var away = TablesAway();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane, away, ("Node:OpenGiveUpMs", "300"));
-        var since = System.Diagnostics.Stopwatch.GetTimestamp();
+        var since = TestMachine.Time.GetTimestamp();
         plane.Assign("node-1", term: 1, channel);
         await Eventually.HoldsAsync(() => !plane.Queue.Reports.IsEmpty, "it reports itself");
-        Assert.InRange(System.Diagnostics.Stopwatch.GetElapsedTime(since).TotalMilliseconds, 300, double.MaxValue);
+        Assert.InRange(TestMachine.Time.GetElapsedTime(since).TotalMilliseconds, 300, double.MaxValue);
         var refused = away.Dropped;
         await Eventually.HoldsAsync(() => away.Dropped > refused + 4, "it tries on");
         Assert.Single(plane.Queue.Reports);

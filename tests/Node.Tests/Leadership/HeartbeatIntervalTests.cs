@@ -1,4 +1,4 @@
-using System.Diagnostics;
+using System.Collections.Concurrent;
 using Baton.Node.Cluster;
 using Baton.Node.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
@@ -7,12 +7,12 @@ namespace Baton.Node.Tests.Leadership;
 
 public sealed class HeartbeatIntervalTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
     [Fact]
     public async Task After_a_join_or_a_heartbeat_that_took_a_whole_interval_the_next_heartbeat_does_not_wait_for_another()
     {
-        var time = new ShiftedTime { HoldsTimersFrom = Interval };
+        var steps = new ConcurrentQueue<DateTimeOffset>();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         var tables = new TableTap { BeforeHeartbeat = TakeAnIntervalAsync };
         plane.Joins.BeforeResponse = TakeAnIntervalAsync;
@@ -21,16 +21,17 @@ public sealed class HeartbeatIntervalTests(NodeFixture fixture) : IClassFixture<
             fixture,
             plane,
             "node-1",
-            builder => builder.Services.AddSingleton<TimeProvider>(time).AddSingleton(tables),
-            ("Node:HeartbeatIntervalMs", "60000"));
+            builder => builder.Services.AddSingleton(tables),
+            ("Node:HeartbeatIntervalMs", "100"));
 
-        await Eventually.HoldsAsync(() => tables.Heartbeats > 0, "a heartbeat follows the slow join");
-        await Eventually.HoldsAsync(() => tables.Heartbeats >= 3, "heartbeats follow the slow heartbeats");
+        await node.HeartbeatsAsync(3);
+
+        Assert.All(steps.Zip(steps.Skip(1)), pair => Assert.Equal(Interval + EarlyBeat.LeastPause, pair.Second - pair.First));
 
         Task TakeAnIntervalAsync()
         {
-            time.Skip(Interval);
-            return Task.CompletedTask;
+            steps.Enqueue(TestMachine.Time.GetUtcNow());
+            return Task.Delay(Interval, TestMachine.Time);
         }
     }
 
@@ -45,10 +46,10 @@ public sealed class HeartbeatIntervalTests(NodeFixture fixture) : IClassFixture<
         early.Ask();
         await node.CalledAsync("heartbeat", 1, "failed");
 
-        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < 4 * EarlyBeat.LeastPause;)
+        for (var i = 0; i < 8; i++)
         {
             early.Ask();
-            using var response = await node.Anonymous.GetAsync("health");
+            await TestMachine.AdvanceAsync(EarlyBeat.LeastPause / 2);
         }
 
         Assert.Equal(1, await node.CountCallsAsync("heartbeat", "failed"));

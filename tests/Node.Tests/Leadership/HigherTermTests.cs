@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Node.Channels;
 using Baton.Node.Tests.Harness;
@@ -39,6 +38,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         var triggered = Triggered(node);
 
         Assert.True((await GetAsync(node, $"channels/{channel}/messages", term)).IsSuccessStatusCode);
+        await TestMachine.UntilIdleAsync();
         Assert.False(triggered.IsCompleted);
 
         // The leader itself may be behind as well.
@@ -53,20 +53,21 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await StartAsync(plane);
-        var since = Stopwatch.GetTimestamp();
+        var since = TestMachine.Time.GetTimestamp();
         for (var i = 0; i < 20; i++)
         {
             foreach (var answer in await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => GetAsync(node, $"channels/{channel}/status", "9"))))
             {
                 answer.Dispose();
             }
+
+            await TestMachine.AdvanceAsync(StateFollower.ReadInterval / 4);
         }
 
         await node.CalledAsync("assignments", 2);
 
-        // Counted before the time is taken: whatever comes in between was due by then. A timer may fire a little early.
         var reads = await node.CountCallsAsync("assignments") - 1;
-        var most = (Stopwatch.GetElapsedTime(since) / StateFollower.ReadInterval * 1.1) + 1;
+        var most = (TestMachine.Time.GetElapsedTime(since) / StateFollower.ReadInterval) + 1;
         Assert.True(reads <= most, $"{reads} reads, at most {most} were due");
     }
 
@@ -82,9 +83,10 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
 
         node.Tables.IsDown = false;
         plane.Assign(node.Id, term: 9, channel);
-        for (var since = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(since) < 4 * StateFollower.ReadInterval;)
+        for (var i = 0; i < 8; i++)
         {
             using var next = await GetAsync(node, $"channels/{channel}/status", "9");
+            await TestMachine.AdvanceAsync(StateFollower.ReadInterval / 2);
         }
 
         Assert.Equal((1, 1), (await node.CountCallsAsync("assignments"), await node.CountCallsAsync("assignments", "failed")));
@@ -108,6 +110,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         var triggered = Triggered(node);
 
         await TestNode.ProblemAsync(GetAsync(node, $"channels/{channel}/messages", term), ApiErrorCode.InvalidArgument);
+        await TestMachine.UntilIdleAsync();
         Assert.False(triggered.IsCompleted);
     }
 
@@ -120,6 +123,7 @@ public sealed class HigherTermTests(NodeFixture fixture) : IClassFixture<NodeFix
         using var request = new HttpRequestMessage(HttpMethod.Get, $"channels/{NodeFixture.NewChannel()}/status") { Headers = { { BatonHeaders.Term, "9" } } };
 
         await TestNode.ProblemAsync(node.Anonymous.SendAsync(request), ApiErrorCode.Unauthorized);
+        await TestMachine.UntilIdleAsync();
         Assert.False(triggered.IsCompleted);
     }
 

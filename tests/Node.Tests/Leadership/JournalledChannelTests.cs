@@ -81,6 +81,7 @@ public sealed class JournalledChannelTests(AzureNodeFixture fixture) : IClassFix
 
         Assert.Equal([new ChannelAtTerm(_channel, 1)], plane.Queue.Reports.First().Leaderships!);
         Assert.Equal(1, (await node.AppendAsync(other, "kept")).Term);
+        await node.HeartbeatsAsync(2);
         Assert.Single(plane.Joins);
         node.Tables.IsDown = true;
         await using var next = await TestNode.LeadingAsync(fixture, plane, _channel, term: 2, id: "node-3");

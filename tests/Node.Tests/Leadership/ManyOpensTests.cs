@@ -117,7 +117,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var stopping = node.StopAsync();
         await Eventually.HoldsAsync(() => Openings(node) == 1, "the others are dropped");
         gate.Open();
-        await stopping.WaitAsync(Patience);
+        await stopping.WaitAsync(Patience, TestMachine.Time);
         Assert.Single(gate.Channels);
         Assert.Empty(node.Services.GetRequiredService<ChannelTable>().Held());
     }
@@ -159,7 +159,7 @@ public sealed class ManyOpensTests(NodeFixture fixture) : IClassFixture<NodeFixt
             var stopping = node.StopAsync();
             await Eventually.HoldsAsync(() => Openings(node) == 1, "they are dropped");
             gate.Open();
-            await stopping.WaitAsync(Patience);
+            await stopping.WaitAsync(Patience, TestMachine.Time);
         }
     }
 

@@ -16,6 +16,7 @@ public sealed class OutageTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var waiting = node.Control.GetAsync($"channels/{channel}/messages?from=1&waitMs=30000");
 
+        await TestMachine.UntilIdleAsync();
         using var taken = await node.PostRawAsync("outage", """{"ms":1000}""", node.Control);
 
         Assert.Equal(202, (int)taken.StatusCode);

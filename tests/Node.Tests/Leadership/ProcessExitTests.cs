@@ -5,6 +5,7 @@ using Baton.Node.Tests.Harness;
 namespace Baton.Node.Tests.Leadership;
 
 /// <summary>What only a real process shows of how a node ends: signals, its exit code and its last lines.</summary>
+[RealTime("The node is a child process")]
 public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<AzureNodeFixture>
 {
     private static readonly (string, string) ForEver = ("Node:DrainTimeoutMs", "600000");
@@ -35,7 +36,7 @@ public sealed class ProcessExitTests(AzureNodeFixture fixture) : IClassFixture<A
         plane.Joins.Filter = join =>
         {
             plane.AddNode("node-1");
-            plane.ChangeNode("node-1", node => node with { Instance = join.Instance, RemovedAt = DateTimeOffset.UtcNow });
+            plane.ChangeNode("node-1", node => node with { Instance = join.Instance, RemovedAt = TestMachine.Time.GetUtcNow() });
             return null;
         };
         await using var process = await NodeProcess.StartAsync(plane, "node-1");

@@ -45,6 +45,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         var waiting = AppendAsync(node, channel, 2);
         await WaitingAsync(node, 1);
         Assert.Equal(0, node.Services.GetRequiredService<BodyBudget>().TakenBytes);
+        await TestMachine.UntilIdleAsync();
         Assert.False(waiting.IsCompleted);
 
         await TestNode.OkAsync<OpenChannelsResponse>(node.PostAsync("channels/open", new OpenChannelsRequest([new ChannelAtTerm(channel, 2)]), node.Control));
@@ -66,7 +67,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         // Only now, or the opening could fail before anybody waits.
         using var ordered = await node.PostAsync("channels/open", new OpenChannelsRequest([new ChannelAtTerm(channel, 2)]), node.Control);
 
-        await TestNode.ProblemAsync(waiting.WaitAsync(Patience / 2), ApiErrorCode.NotLeader);
+        await TestNode.ProblemAsync(waiting.WaitAsync(Patience / 2, TestMachine.Time), ApiErrorCode.NotLeader);
     }
 
     [Fact]
@@ -77,7 +78,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var node = await StartAsync(plane, Long);
         await fixture.FenceAsync(channel, 5);
         plane.Assign(node.Id, term: 4, channel);
-        await TestNode.ProblemAsync(AppendAsync(node, channel, 5).WaitAsync(Patience / 2), ApiErrorCode.NotLeader);
+        await TestNode.ProblemAsync(AppendAsync(node, channel, 5).WaitAsync(Patience / 2, TestMachine.Time), ApiErrorCode.NotLeader);
     }
 
     [Theory]
@@ -111,7 +112,7 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var node = await StartAsync(plane, Long);
         var waiting = AppendAsync(node, NodeFixture.NewChannel(), 9);
         await WaitingAsync(node, 1);
-        await node.StopAsync().WaitAsync(Patience / 2);
+        await node.StopAsync().WaitAsync(Patience / 2, TestMachine.Time);
         await TestNode.ProblemAsync(waiting, ApiErrorCode.NotLeader);
     }
 
@@ -123,9 +124,9 @@ public sealed class TermWaitingTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel, settings: Long);
         await node.AppendAsync(channel, "a");
         using var local = new HttpRequestMessage(HttpMethod.Get, $"channels/{channel}/messages?local=true") { Headers = { { BatonHeaders.Term, "9" } } };
-        Assert.Single((await TestNode.OkAsync<ReadResponse>(node.Client.SendAsync(local).WaitAsync(Patience / 2))).Messages);
+        Assert.Single((await TestNode.OkAsync<ReadResponse>(node.Client.SendAsync(local).AtOnceAsync())).Messages);
         using var order = new HttpRequestMessage(HttpMethod.Post, $"channels/{channel}/close") { Headers = { { BatonHeaders.Term, "9" } }, Content = new StringContent("""{"term":1}""", System.Text.Encoding.UTF8, "application/json") };
-        await TestNode.OkAsync<ChannelStatus>(node.Control.SendAsync(order).WaitAsync(Patience / 2));
+        await TestNode.OkAsync<ChannelStatus>(node.Control.SendAsync(order).AtOnceAsync());
     }
 
     private static async Task<HttpResponseMessage> AppendAsync(TestNode node, string channel, long term, CancellationToken ct = default)

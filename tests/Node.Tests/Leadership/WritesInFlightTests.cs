@@ -17,6 +17,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
 {
     private const int Writers = 4;
     private const int Changes = 20;
+    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(2);
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
 
     public enum Loss
@@ -40,7 +41,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
     [InlineData(Loss.Faulted, 3, false)]
     public async Task Sent_again_with_its_stamp_each_is_there_once_in_order_and_where_its_answer_says(Loss loss, int seed, bool journal)
     {
-        var random = new Random(seed);
+        var random = new Random(Seeds.First + seed);
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.IsUpgraded = journal;
@@ -66,7 +67,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
             if (loss == Loss.Faulted)
             {
                 var faulted = lost[1 - leader].NextAsync();
-                await Task.WhenAny(faulted, Task.WhenAny(writers)).WaitAsync(Patience);
+                await Task.WhenAny(faulted, Task.WhenAny(writers)).WaitAsync(Patience, TestMachine.Time);
             }
 
             var closing = loss == Loss.Closed ? old.PostAsync($"channels/{channel}/close", new CloseChannelRequest(held), old.Control) : null;
@@ -84,7 +85,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
         }
 
         await stop.CancelAsync();
-        await Task.WhenAll(writers).WaitAsync(Patience);
+        await Task.WhenAll(writers).WaitAsync(Patience, TestMachine.Time);
 
         var log = await AllAsync(nodes[leader], channel);
         Assert.Equal(log.Count, log.Select(m => m.Text).Distinct(StringComparer.Ordinal).Count());
@@ -104,7 +105,7 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
             for (var sequence = 1; !stop.IsCancellationRequested; sequence++)
             {
                 var text = $"w{writer} {sequence}";
-                var since = System.Diagnostics.Stopwatch.GetTimestamp();
+                var since = TestMachine.Time.GetTimestamp();
                 while (true)
                 {
                     var (status, answer) = await AppendAsync(nodes[at], channel, text, $"w{writer};{sequence}");
@@ -115,9 +116,10 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
                     }
 
                     Assert.True(status is 421 or 503, $"{status}: {answer}");
-                    Assert.True(System.Diagnostics.Stopwatch.GetElapsedTime(since) < Patience, $"{text} was not taken: {answer}");
+                    Assert.True(TestMachine.Time.GetElapsedTime(since) < Patience, $"{text} was not taken: {answer}");
                     Interlocked.Increment(ref repeats);
                     at = 1 - at;
+                    await Task.Delay(Latency, TestMachine.Time);
                 }
             }
         }
@@ -187,7 +189,10 @@ public sealed class WritesInFlightTests(NodeFixture fixture) : IClassFixture<Nod
 
         public async Task<T> CallAsync<T>(LogCall call, Func<Task<T>> send, CancellationToken ct)
         {
+            // Calls take time, so that a change of leader finds writes in flight.
+            await Task.Delay(Latency, TestMachine.Time, ct);
             var response = await send();
+            await Task.Delay(Latency, TestMachine.Time, ct);
             if (call is { Kind: LogCallKind.Append, IsSegment: true } && Interlocked.Exchange(ref _next, null) is { } next)
             {
                 next.SetResult();

@@ -4,7 +4,6 @@ using Baton.Core.Limits;
 using Baton.Core.Status;
 using Baton.Edge.Limits;
 using Baton.Edge.Metrics;
-using Baton.Node.Tests.Status;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;

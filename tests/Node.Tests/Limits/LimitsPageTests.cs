@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Baton.Core.Limits;
 using Baton.Edge.Limits;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Node.Tests.Limits;
 

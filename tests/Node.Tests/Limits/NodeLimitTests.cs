@@ -11,11 +11,9 @@ using Baton.Kafka.Records;
 using Baton.Node.Channels;
 using Baton.Node.Hosting.PartitionApi;
 using Baton.Node.Runtime;
-using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Retention;
-using Baton.Node.Tests.Status;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

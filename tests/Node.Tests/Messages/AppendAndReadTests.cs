@@ -93,6 +93,7 @@ public sealed class AppendAndReadTests(NodeFixture fixture) : IClassFixture<Node
         await node.AppendAsync(channel, "before");
         var poll = node.ReadAsync(channel, from: 2, waitMs: 60_000);
         await Eventually.HoldsAsync(() => node.WaitingReaders(channel) == 1, "the reader waits");
+        await TestMachine.UntilIdleAsync();
         Assert.False(poll.IsCompleted);
         await node.AppendAsync(channel, "after");
         var read = await poll;

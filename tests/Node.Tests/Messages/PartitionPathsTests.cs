@@ -2,7 +2,6 @@ using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
 using Baton.Core.Users;
-using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using static Baton.Node.Tests.Metadata.TwoNodeTopic;

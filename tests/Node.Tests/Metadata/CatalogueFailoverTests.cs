@@ -19,6 +19,7 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
         var lost = scene.Leader.Id;
         TestNode[] others = [.. scene.Nodes.Where(n => n.Id != lost)];
         using var over = new CancellationTokenSource();
+        var writing = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var writers = Enumerable.Range(0, 8).Select(async w =>
         {
             var names = new List<string>();
@@ -28,11 +29,18 @@ public sealed class CatalogueFailoverTests(NodeFixture fixture) : IClassFixture<
                 using var answer = await CatalogueScene.SendAsync(others[w % others.Length], new CreateConsumerGroup(name));
                 Assert.True(answer.IsSuccessStatusCode, $"{name}: {(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}");
                 names.Add(name);
+                if (i == 5)
+                {
+                    writing.TrySetResult();
+                }
+
+                // Time passes only between bursts. The leader is lost in the middle of one.
+                await Task.Delay(TimeSpan.FromMilliseconds(i % 10 == 9 ? 100 : 0), TestMachine.Time);
             }
 
             return names;
         }).ToArray();
-        await Eventually.HoldsAsync(async () => (await CatalogueScene.ReadAsync(others[0], "groups?local=true")).Groups!.Count > 20, "the writers write");
+        await Task.WhenAny([writing.Task, .. writers]);
 
         await scene.LoseAsync(lost);
         await Eventually.HoldsAsync(async () => (await CatalogueScene.StatusAsync(scene.Leader)) is { Role: "leader" } && scene.Leader.Id != lost, "another leads");

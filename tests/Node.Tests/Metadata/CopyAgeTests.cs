@@ -32,13 +32,13 @@ public sealed class CopyAgeTests(NodeFixture fixture) : IClassFixture<NodeFixtur
     [Fact]
     public async Task A_copy_is_as_old_as_its_leadership_where_that_has_ended_and_nobody_else_leads()
     {
-        var time = new ShiftedTime();
+        var time = TestMachine.NewProcess();
         await using var scene = await CatalogueScene.StartAsync(fixture, nodes: 1);
         var node = await scene.AddAsync("n2", time);
         await Eventually.HoldsAsync(async () => (await StatusAsync(node)).AgeMs is not null, "it follows");
         await scene.LoseAsync("n1");
         await Eventually.HoldsAsync(async () => (await StatusAsync(node)).Role == "leader", "it leads");
-        time.Pass(TimeSpan.FromHours(1));
+        await time.PauseAsync(TimeSpan.FromHours(1));
 
         scene.Plane.Change(s =>
         {

@@ -21,7 +21,7 @@ public sealed class ForwardedWriteProperties(NodeFixture fixture) : IClassFixtur
     [InlineData(2)]
     public async Task Every_acknowledged_write_is_in_the_log_once_where_its_answer_says(int seed)
     {
-        var random = new Random(seed);
+        var random = new Random(Seeds.First + seed);
         await using var scene = await CatalogueScene.StartAsync(fixture);
         TestNode[] nodes = [.. scene.Nodes];
         var sequence = 0;

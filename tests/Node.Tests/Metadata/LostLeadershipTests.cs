@@ -18,6 +18,7 @@ public sealed class LostLeadershipTests(NodeFixture fixture) : IClassFixture<Nod
 
         scene.Plane.Fail(former.Id);
         await Eventually.HoldsAsync(async () => (await CatalogueScene.StatusAsync(next)).Role == "leader", "another leads");
+        await TestMachine.UntilIdleAsync();
         Assert.False(creating.IsCompleted);
         scene.Plane.TopicCreations.IsDown = false;
 

@@ -4,32 +4,27 @@ using Baton.Core.Cluster;
 using Baton.Core.Replication;
 using Baton.Node.Cluster;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Metadata;
 
 public sealed class MetadataLeaderTests
 {
-    // Off the test's synchronization context, each poll runs within the call that moves the clock.
     [Theory]
     [InlineData(2, 1)]
     [InlineData(1, 10)]
-    public Task The_route_is_polled_until_the_missed_leader_responds_at_its_term(long respondsAt, int polls) => Task.Run(() =>
+    public async Task The_route_is_polled_until_the_missed_leader_responds_at_its_term(long respondsAt, int polls)
     {
-        var (cluster, time) = (new CountedRoutes(), new FakeTimeProvider());
-        var leader = new MetadataLeader(cluster, time, NullLogger<MetadataLeader>.Instance);
+        var cluster = new CountedRoutes();
+        var leader = new MetadataLeader(cluster, TestMachine.Time, NullLogger<MetadataLeader>.Instance);
         var known = new LeaderHint("node-2", new Uri("http://node-2.invalid"), Term: 2);
         leader.Hear(known);
 
         leader.Missed(known);
         leader.Responded(known with { Term = respondsAt });
-        for (var n = 0; n < 10; n++)
-        {
-            time.Advance(TimeSpan.FromMilliseconds(50));
-        }
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(500));
 
         Assert.Equal(polls, cluster.Reads);
-    });
+    }
 
     private sealed class CountedRoutes : ICluster
     {

@@ -1,6 +1,5 @@
 using Baton.Core.Cluster;
 using Baton.Core.Wal;
-using Baton.Node.Tests.Harness;
 using Baton.Storage.Wal;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -10,7 +9,6 @@ namespace Baton.Node.Tests.Metadata;
 public sealed class MetadataLogTests
 {
     private const string Channel = MetadataChannel.Name;
-    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
     private static readonly WalRecord[] Command = [new() { Type = WalRecordType.Message, TimeTick = 1, Payload = new byte[100] }];
     private static readonly int BlockBytes = WalBatchCodec.Encode(1, Command).Length;
 
@@ -20,30 +18,30 @@ public sealed class MetadataLogTests
     [Fact]
     public async Task After_a_burst_of_five_writes_100_clients_share_one_write_in_each_interval()
     {
-        var (time, pace) = (new ObservedTime(), TimeSpan.FromMilliseconds(100));
-        await using var writer = await Store(new() { PaceMs = 100 }, time).OpenAsync(Channel, 1, "test", null, default);
+        var pace = TimeSpan.FromMilliseconds(100);
+        await using var writer = await Store(new() { PaceMs = 100 }).OpenAsync(Channel, 1, "test", null, default);
         _calls.Done.Clear();
         for (var i = 0; i < 5; i++)
         {
-            await writer.Append(Command).Durable.WaitAsync(Timeout);
+            await writer.Append(Command).Durable.AtOnceAsync();
         }
 
         for (var i = 0; i < 10; i++)
         {
-            Assert.Equal(pace, await time.NextWaitAsync());
+            await TestMachine.UntilIdleAsync();
             var written = Task.WhenAll(Enumerable.Range(0, 100).Select(_ => writer.Append(Command).Durable));
-            time.Advance(pace);
-            await written.WaitAsync(Timeout);
+            var began = TestMachine.Time.GetTimestamp();
+            await written;
+            Assert.Equal(pace, TestMachine.Time.GetElapsedTime(began));
         }
 
         Assert.Equal(15, _calls.Sizes(LogCallKind.Append).Length);
 
         // Neither a write after a quiet interval nor the last one before a close waits.
-        await time.NextWaitAsync();
-        time.Advance(pace);
-        await writer.Append(Command).Durable.WaitAsync(Timeout);
+        await TestMachine.AdvanceAsync(pace);
+        await writer.Append(Command).Durable.AtOnceAsync();
         var last = writer.Append(Command);
-        await writer.DisposeAsync().AsTask().WaitAsync(Timeout);
+        await writer.DisposeAsync().AsTask().AtOnceAsync();
         await last.Durable;
     }
 
@@ -91,8 +89,8 @@ public sealed class MetadataLogTests
             && RecentPlaces.In(manifest, tail).Any(place => place.Lsn > lastLsn - RecentPlaces.SpacingBlocks),
         "the last place is stored");
 
-    private WalStore Store(WalOptions options, TimeProvider? time = null) =>
-        new(new InterceptedLogs(_model.Direct(), _calls), options, time ?? TimeProvider.System, NullLoggerFactory.Instance);
+    private WalStore Store(WalOptions options) =>
+        new(new InterceptedLogs(_model.Direct(), _calls), options, TestMachine.Time, NullLoggerFactory.Instance);
 
     private async Task WriteAsync(long term, int blocks)
     {

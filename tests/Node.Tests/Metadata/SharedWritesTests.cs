@@ -15,7 +15,7 @@ namespace Baton.Node.Tests.Metadata;
 public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
     private readonly MetadataCalls _calls = new();
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _scene = null!;
 
     private TestProducer Client => new(() => _scene.Leader);
@@ -98,14 +98,14 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.True(await WritesAsync(sequence: 4, offset: 6));
         Assert.False(await WritesAsync(sequence: 3, offset: 5));
         Assert.True(await WritesAsync(sequence: 6, offset: 6));
-        _time.Advance(TimeSpan.FromMinutes(6));
+        _time.Skew += TimeSpan.FromMinutes(6);
         Assert.True(await WritesAsync(sequence: 7, offset: 6));
         Assert.True(await WritesAsync(sequence: 8, offset: 6, metadata: "new"));
 
         async Task<bool> WritesAsync(long sequence, long offset, string? metadata = null)
         {
             // A rewritten offset differs only in its time.
-            _time.Advance(TimeSpan.FromSeconds(1));
+            _time.Skew += TimeSpan.FromSeconds(1);
             var before = Durable.Groups;
             var commit = new OffsetCommitRequest(
                 TestProducer.Group, member.Generation, member.MemberId, null, -1, [new(TestProducer.Topic, [new(0, offset, 0, metadata)])]);
@@ -128,6 +128,7 @@ public sealed class SharedWritesTests(NodeFixture fixture) : IClassFixture<NodeF
         {
             var (held, writing) = (_calls.HoldAppends(), writeAsync());
             await Eventually.HoldsAsync(() => Coordinator.Store.Queued.Groups.Count == left, "all are queued");
+            await TestMachine.UntilIdleAsync();
             Assert.False(writing.IsCompleted);
             held.SetResult();
             await writing;

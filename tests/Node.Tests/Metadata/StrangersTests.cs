@@ -30,6 +30,7 @@ public sealed class StrangersTests(NodeFixture fixture) : IClassFixture<NodeFixt
         var append = asked.AppendAsync("mine-0", "behind");
         await Eventually.HoldsAsync(() => asks.Count(a => a == "/metadata/commands") > 1
             && asks.Count(a => a == "/channels/mine-0/messages") > 1, "both are sent again");
+        await TestMachine.UntilIdleAsync();
         Assert.False(command.IsCompleted || append.IsCompleted);
         scene.Plane.Fail(lost.Id);
 
@@ -44,6 +45,7 @@ public sealed class StrangersTests(NodeFixture fixture) : IClassFixture<NodeFixt
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
+        builder.Services.AddTestMachine();
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, address.Port));
         var app = builder.Build();
         app.Run(context =>

@@ -56,7 +56,7 @@ public sealed class UsersTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         Assert.Contains("Upgrade and start it, or remove it", whileDown.Detail, StringComparison.Ordinal);
         Assert.Equal(0, (await ReadAsync(scene.Leader)).Lsn);
 
-        scene.Plane.ChangeNode("old", node => node with { RemovedAt = DateTimeOffset.UtcNow });
+        scene.Plane.ChangeNode("old", node => node with { RemovedAt = TestMachine.Time.GetUtcNow() });
         await CatalogueScene.WriteAsync(scene.Leader, Put("ann"));
     }
 

@@ -70,11 +70,13 @@ public sealed class OldOffsetsTests(NodeFixture fixture) : IClassFixture<NodeFix
         var lsn = RoleOf(_pair.A.Leader).Metadata.LastLsn;
         var request = new MirrorMetadataRequest("b", TopicFilter.All, lsn, WaitMs: 600_000);
         var poll = handler.FetchAsync(request, default);
+        await TestMachine.UntilIdleAsync();
         Assert.False(poll.IsCompleted);
 
         var confirmed = _pair.A.Leader.Coordinator().Store.ReadConfirmedAsync(Confirmation.Primary, default);
 
         Assert.True((await poll).IsEmpty);
+        await TestMachine.UntilIdleAsync();
         Assert.False(confirmed.IsCompletedSuccessfully);
         await handler.FetchAsync(request with { WaitMs = 0 }, default);
         await confirmed;

@@ -10,7 +10,7 @@ namespace Baton.Node.Tests.Mirror;
 /// <summary>What a node that has just started tells its gateways, while its copy of the metadata catches up.</summary>
 public sealed class ReturningPrimaryTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private readonly MetadataCopy _copy = new(TimeProvider.System);
+    private readonly MetadataCopy _copy = new(TestMachine.Time);
     private PairScene _pair = null!;
     private MetadataState _beforePromotion = null!;
 

@@ -1,4 +1,3 @@
-using Azure.Storage.Blobs;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
 using Baton.Core.Metadata;
@@ -25,7 +24,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     private const string Secondary = "s";
     private const int LongMs = 30_000, LimitMs = 120_000;
 
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _scene = null!;
     private TestPartition _log = null!;
     private long _version;
@@ -149,7 +148,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
         Ack((await AppendAsync()).LastLsn);
         MetadataLog.Mirror.Secondaries.Acked(Secondary, long.MaxValue, _version);
 
-        _time.Skip(TimeSpan.FromMilliseconds(2 * LimitMs));
+        await _time.PauseAsync(TimeSpan.FromMilliseconds(2 * LimitMs));
 
         await Task.WhenAll(
             TimesOutAsync(AppendAsync()),
@@ -165,7 +164,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     {
         await SetAsync(LimitMs, SyncPhase.Off);
         await AppendAsync();
-        _time.Skip(TimeSpan.FromMilliseconds(2 * LimitMs));
+        await _time.PauseAsync(TimeSpan.FromMilliseconds(2 * LimitMs));
         _log.Led.Mirror.Secondaries.Acked(Secondary, 1, _version, cut: new(0, 0));
         await TimesOutAsync(AppendAsync());
 
@@ -197,13 +196,9 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     public async Task A_primary_without_a_limit_that_was_suspended_asks_its_secondary_before_the_next_write()
     {
         await SetAsync(null, SyncPhase.Off);
-        await Eventually.HoldsAsync(
-            () =>
-            {
-                _time.Skip(TimeSpan.FromMinutes(1));
-                return Role.CheckGroups() == MirrorAccess.Changing;
-            },
-            "writes wait after a suspension");
+        _time.Pause(TimeSpan.FromSeconds(61));
+        await TestMachine.AdvanceAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(MirrorAccess.Changing, Role.CheckGroups());
 
         await Eventually.HoldsAsync(() => Role.CheckGroups() is null, "the secondary was asked");
         Assert.Equal(1, (await AppendAsync()).LastLsn);
@@ -236,7 +231,7 @@ public sealed class RpoTests(NodeFixture fixture) : IClassFixture<NodeFixture>, 
     public async Task A_node_of_a_primary_that_is_alone_accepts_no_first_write_while_the_witness_names_the_other_cluster()
     {
         await SetAsync(null, SyncPhase.Off);
-        var container = new BlobContainerClient(_scene.Account, "witness");
+        var container = NodeFixture.OpenAccount(_scene.Account).Blobs.GetBlobContainerClient("witness");
         await container.CreateAsync();
         var (blob, record) = (container.GetBlobClient("pair"), new WitnessRecord("pair", 2, Secondary, 1));
         await blob.UploadAsync(BinaryData.FromObjectAsJson(record, BatonJson.Options));

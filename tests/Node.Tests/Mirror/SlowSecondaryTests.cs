@@ -10,12 +10,11 @@ using static Baton.Node.Tests.Mirror.PairScene;
 
 namespace Baton.Node.Tests.Mirror;
 
-/// <summary>A primary with a witness, whose clock only the test moves. The test fetches for the secondary b.</summary>
+/// <summary>A primary with a witness. The test fetches for the secondary b.</summary>
 public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
     private static readonly WitnessStanding Witness = new("https://third.example/c/b", null, WitnessConfiguration.MinDelayMs, "pair");
 
-    private readonly ShiftedTime _time = ShiftedTime.Frozen();
     private CatalogueScene _scene = null!;
     private TestPartition _log = null!;
 
@@ -24,7 +23,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
     public async Task InitializeAsync()
     {
         _scene = await CatalogueScene.StartAsync(fixture, nodes: 0, ("Cluster:Id", "a"));
-        await _scene.AddAsync("n1", _time);
+        await _scene.AddAsync("n1");
         await _scene.KnownByAllAsync();
         _log = (await TestProducer.CreateTopicAsync(_scene, partitions: 1))[0];
     }
@@ -87,18 +86,10 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
     {
         var (led, lsn) = (_log.Led, _log.Led.Log.LastDurableLsn + 1);
         Task write = led.PChannel!.AppendAsync(new AppendRequest([new MessageBody([1])]));
-        await Eventually.HoldsAsync(() => led.Log.ConfirmedLsn == lsn, "the record is durable");
-
-        // The time of the write is noted before the append completes.
-        await await led.Log.LockedAsync(() => led.Log.Tail);
-        var wait = led.Mirror.Secondaries.ConfirmAsync(lsn, RoleOf(_scene.Leader).Mirror!);
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(lsn, led.Log.ConfirmedLsn);
         await FetchMetadataAsync();
-        _time.Skip(latency);
-        await FetchMetadataAsync();
-
-        // An empty acknowledgement wakes the write, which then finds its time over.
-        led.Mirror.Secondaries.Acked("b", lsn - 1, Version);
-        await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await TestMachine.AdvanceAsync(latency);
         await FetchAsync();
         await write.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -115,17 +106,7 @@ public sealed class SlowSecondaryTests(NodeFixture fixture) : IClassFixture<Node
         await Service<MirrorMetadataHandler>().FetchAsync(new("b", TopicFilter.All, lsn) { WitnessUri = Witness.Uri }, default);
     }
 
-    // A report without a loss has the date of its sample.
-    private async Task<string?> LossAsync()
-    {
-        PeerReport report = null!;
-        _time.Advance(TimeSpan.FromSeconds(1));
-        await Eventually.HoldsAsync(
-            async () => (report = await Service<WitnessWatch>().ReportAsync(Version, default)).Since == _time.GetUtcNow()
-                || report.Loss is not null,
-            "the node has taken a sample");
-        return report.Loss;
-    }
+    private async Task<string?> LossAsync() => (await Service<WitnessWatch>().ReportAsync(Version, default)).Loss;
 
     private async Task<bool> IsCloseAsync() => (await Service<SyncProver>().ProveAsync(Version, default)).IsClose;
 

@@ -8,7 +8,6 @@ using Baton.Core.Users;
 using Baton.Kafka.Messages;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Microsoft.Extensions.DependencyInjection;

@@ -12,7 +12,6 @@ using Baton.Node.Hosting;
 using Baton.Node.PChannels.Cdc;
 using Baton.Node.Runtime.Settings;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Peers;
 
@@ -28,14 +27,13 @@ public sealed class PeerTests : IDisposable
     private static readonly Uri Other = new("http://other.invalid");
 
     private readonly ScriptedTransport _network = new();
-    private readonly FakeTimeProvider _time = new();
     private readonly ServiceProvider _services;
 
     public PeerTests()
     {
         var services = new ServiceCollection();
         NodeServices.Add(services);
-        services.AddSingleton(TlsTrust.Public).AddSingleton<ITransport>(_network).AddKeyedSingleton<TimeProvider>(MachineTime.Key, _time);
+        services.AddSingleton(TlsTrust.Public).AddSingleton<ITransport>(_network).AddKeyedSingleton(MachineTime.Key, TestMachine.Time);
         services.Configure<NodeSettings>(node => node.Id = "node-1");
         services.Configure<ClusterSettings>(cluster => (cluster.Id, cluster.Secret) = ("a", Secret));
         _services = services.BuildServiceProvider();
@@ -159,7 +157,7 @@ public sealed class PeerTests : IDisposable
         _network.Response = received;
         var call = GetAsync(Node2);
         await _network.Waiting;
-        _time.Advance(CallTimeout);
+        await TestMachine.AdvanceAsync(CallTimeout);
         Assert.Equal(PeerFault.TimedOut, await FaultOfAsync(call));
     }
 
@@ -171,7 +169,7 @@ public sealed class PeerTests : IDisposable
         _network.DropsConnects = dropsConnects;
         var call = GetAsync(Nodes.Node("node-2", new Uri(address)));
         await _network.Waiting;
-        _time.Advance(ConnectTimeout);
+        await TestMachine.AdvanceAsync(ConnectTimeout);
         Assert.Equal(PeerFault.TimedOut, await FaultOfAsync(call));
     }
 
@@ -190,5 +188,5 @@ public sealed class PeerTests : IDisposable
     private static Task<PeerResponse> GetAsync(Peer peer) => peer.CallAsync(PeerRequest.Get("x", CallTimeout), CancellationToken.None);
 
     private static async Task<PeerFault> FaultOfAsync(Task call) =>
-        (await Assert.ThrowsAsync<PeerCallException>(() => call.WaitAsync(TimeSpan.FromSeconds(30)))).Fault;
+        (await Assert.ThrowsAsync<PeerCallException>(() => call.AtOnceAsync())).Fault;
 }

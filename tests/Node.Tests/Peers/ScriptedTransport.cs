@@ -40,7 +40,7 @@ internal sealed class ScriptedTransport : ITransport
         if (DropsConnects)
         {
             _waiting.TrySetResult();
-            await Task.Delay(Timeout.InfiniteTimeSpan, cancellationToken);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, cancellationToken);
         }
 
         return new Connection(this, endpoint.Host);

@@ -51,7 +51,7 @@ public sealed class EveryBlobTests(NodeFixture fixture, ITestOutputHelper output
                 Assert.All(written[channel], m => Assert.True(next.FirstLsn > m.Lsn));
                 Assert.Equal(kept.Select(m => m.Text).Append("next"), await scene.Leader.TextsAsync(channel));
                 Assert.EndsWith($"=next |{next.LastLsn}", await scene.Partition(channel).ConsumeAsync(), StringComparison.Ordinal);
-                var lag = await new TailReader(scene.Channels.Partition(channel)).MeasureAsync([1], TimeProvider.System, default);
+                var lag = await new TailReader(scene.Channels.Partition(channel)).MeasureAsync([1], TestMachine.Time, default);
                 Assert.Equal(kept.Count + 1, lag[0].Messages);
             }
 

@@ -16,7 +16,6 @@ namespace Baton.Node.Tests.Repair;
 internal sealed class RepairScene : IAsyncDisposable
 {
     private readonly Dictionary<string, long> _terms = new(StringComparer.Ordinal);
-    private readonly ShiftedTime _time = new();
     private TestControlPlane _plane = null!;
 
     public IWalStorage Storage { get; private set; } = null!;
@@ -42,7 +41,7 @@ internal sealed class RepairScene : IAsyncDisposable
             ("Node:MaxRecentBytes", "0"), ("Node:HeartbeatIntervalMs", "20"),
             ("Follow:RetryDelayMs", "10"), ("Follow:RetryMaxDelayMs", "50"),
         ];
-        scene.Leader = await TestNode.StartAsync(fixture, scene._plane, "leader", fault: null, scene._time, settings);
+        scene.Leader = await TestNode.StartAsync(fixture, scene._plane, "leader", settings);
         scene.Other = await TestNode.StartAsync(fixture, scene._plane, "other", settings);
         await Task.WhenAll(scene.Leader.JoinedAsync(), scene.Other.JoinedAsync());
         return scene;
@@ -110,7 +109,7 @@ internal sealed class RepairScene : IAsyncDisposable
         Assert.All(repairs, r => Assert.True(r.Status == RepairStatus.Repaired, r.Error));
         Assert.Empty((await ScanAsync("second")).Channels.SelectMany(r => r.Damage.Append(r.Error)));
         Assert.Empty(Problems);
-        var verifier = new WalVerifier(Storage, new WalOptions(), TimeProvider.System);
+        var verifier = new WalVerifier(Storage, new WalOptions(), TestMachine.Time);
         foreach (var manifest in await verifier.ReadJournalsAsync(await Storage.ReadManifestsAsync([.. _terms.Keys], default), default))
         {
             Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
@@ -125,7 +124,6 @@ internal sealed class RepairScene : IAsyncDisposable
         await Eventually.HoldsAsync(
             async () =>
             {
-                _time.Pass(TimeSpan.FromMilliseconds(100));
                 await Channels.Led(channel).Partition!.Cleanup.RunAsync(() => TopicPolicy.Of(config, TopicDefaults.Standard), default);
                 return (await Storage.ReadManifestAsync(channel, default))!.Manifest is { Compacted: not null, FirstLsn: > 1 };
             },

@@ -70,7 +70,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
             await scene.Channels.CloseAsync(channel, 1);
             var calls = new StorageCalls();
             var store = new WalStore(
-                new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TimeProvider.System, NullLoggerFactory.Instance);
+                new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TestMachine.Time, NullLoggerFactory.Instance);
             var repair = ActivatorUtilities.CreateInstance<LogRepair>(scene.Leader.Services, store);
             var (plan, _) = await repair.ScanAsync((await (await LogRemains.OfAsync(store, [channel], null, default))(channel))!, default);
             calls.Before = StorageCalls.FailFrom(calls.Count + nth);
@@ -109,7 +109,7 @@ public sealed class RepairTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await using var scene = await RepairScene.StartAsync(fixture);
         var calls = new StorageCalls { Before = StorageCalls.FailFrom(1) };
         var store = new WalStore(
-            new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TimeProvider.System, NullLoggerFactory.Instance);
+            new InterceptedLogs(scene.Storage, calls), new() { MaxAttempts = 1 }, TestMachine.Time, NullLoggerFactory.Instance);
         var jobs = ActivatorUtilities.CreateInstance<RepairJobs>(scene.Leader.Services, store, new FailingLog());
         var request = new RepairRequest("job", Scan: [.. Enumerable.Range(10, 20).Select(n => $"log{n}")]);
 

@@ -8,7 +8,7 @@ namespace Baton.Node.Tests.Replicas;
 /// <summary>A leader's queue for one follower, on logs that end at LSN 2.</summary>
 public sealed class FeedSessionTests : IDisposable
 {
-    private readonly ObservedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private readonly FollowSettings _settings = new();
     private readonly Logs _logs = new();
     private readonly FeedSession _session;
@@ -30,8 +30,8 @@ public sealed class FeedSessionTests : IDisposable
         _session.Wake();
 
         Assert.Equal(["7 Batch 3", "9 Batch 3"], await poll);
-        Assert.Equal(1, _time.Waiting);
-        _time.AdvanceToNextTimer();
+        Assert.Equal(1, _time.TimersCreated);
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(_settings.FeedIdleMs));
         Assert.Empty(await PollAsync());
     }
 
@@ -68,10 +68,10 @@ public sealed class FeedSessionTests : IDisposable
     {
         var subscribed = SubscribeAsync(0, lastLsn: 2);
         _logs.ErasedBelowLsn = 3;
-        _time.Advance(TimeSpan.FromMilliseconds(_settings.SilenceMs));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(_settings.SilenceMs));
         Assert.Equal(["0 Started 2", "0 Erased 3"], await PollAsync());
 
-        _time.Advance(TimeSpan.FromMilliseconds(2 * _settings.SilenceMs));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(2 * _settings.SilenceMs));
 
         await Assert.ThrowsAsync<ApiException>(() => PollAsync());
         await subscribed;
@@ -88,7 +88,7 @@ public sealed class FeedSessionTests : IDisposable
     private Task SubscribeAsync(long id, long lastLsn) => _session.SubscribeAsync(new(id, $"c{id}", 1, ReplicaMode.Sync, lastLsn), default);
 
     private async Task<string[]> PollAsync(int maxBytes = int.MaxValue) =>
-        [.. (await _session.PollAsync(maxBytes, default).WaitAsync(TimeSpan.FromSeconds(120))).Select(e => $"{e.Id} {e.Event} {e.Lsn}")];
+        [.. (await _session.PollAsync(maxBytes, default).AtOnceAsync()).Select(e => $"{e.Id} {e.Event} {e.Lsn}")];
 
     private sealed class Logs : ILeaderLogs, IFeed
     {

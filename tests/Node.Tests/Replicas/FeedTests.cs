@@ -225,7 +225,7 @@ public sealed class FeedTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
         private async Task<(FeedFrameKind Kind, byte[] Payload)?> FrameAsync()
         {
-            using var limit = new CancellationTokenSource(Limit);
+            using var limit = new CancellationTokenSource(Limit, TestMachine.Time);
             var header = new byte[FeedFrame.HeaderSizeBytes];
             if (await body.ReadAtLeastAsync(header, header.Length, throwOnEndOfStream: false, limit.Token) == 0)
             {

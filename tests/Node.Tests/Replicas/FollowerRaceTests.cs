@@ -1,6 +1,5 @@
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.DevHost.Chaos.Network;
 using Baton.Node.Log.Feed;
 using Baton.Node.Replicas;
 using Baton.Node.Tests.Harness;
@@ -24,18 +23,22 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var node = await scene.StartFollowerAsync();
         await using var leader = await scene.LeadAsync(term: 5);
-        using var held = new HeldLog(" was Disconnected and is ");
-        using var loops = LoopsOf(node, held);
+        var hook = new LogHook(" was Disconnected and is ");
+        using var loops = LoopsOf(node, hook);
         using var follower = new Follower(scene.Channel, loops);
         var first = new Assignment(scene.Channel, Assignments.Replica, 5, ReplicaScene.AddressOf(leader));
-        follower.Assign(first);
-        await held.Reached.WaitAsync(TimeSpan.FromSeconds(120));
 
-        // It waits for the activity, which is held fast, when the assignment changes.
-        var connecting = follower.ConnectAsync(new ReplicaConnectRequest(1, 6, null), CancellationToken.None);
-        Assert.False(connecting.IsCompleted);
-        follower.Assign(term is { } newer ? first with { Term = newer } : null);
-        held.LetGo();
+        // The step waits for the activity, which is in its log call, when the assignment changes.
+        var started = hook.StartAsync(() =>
+        {
+            var step = follower.ConnectAsync(new ReplicaConnectRequest(1, 6, null), CancellationToken.None);
+            var waits = !step.IsCompleted;
+            follower.Assign(term is { } newer ? first with { Term = newer } : null);
+            return (step, waits);
+        });
+        follower.Assign(first);
+        var (connecting, hasWaited) = await started;
+        Assert.True(hasWaited);
         if (term is null)
         {
             Assert.Equal(ApiErrorCode.Unavailable, (await Assert.ThrowsAsync<ApiException>(() => connecting)).Error.Code);
@@ -62,9 +65,9 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
             [("Node:SnapshotEveryRecords", "100"), ("Wal:MaxSegmentBlocks", "3"), ("Wal:RetainMs", "0"), ("Wal:SnapshotsKept", "1")]);
         var last = (await leader.AppendAsync(scene.Channel, "a")).LastLsn;
         await using var node = await scene.StartFollowerAsync();
-        using var held = new HeldLog(" must be rebuilt");
+        var hook = new LogHook(" must be rebuilt");
         var store = node.Services.GetRequiredService<WalStore>();
-        using var loops = LoopsOf(node, held);
+        using var loops = LoopsOf(node, hook);
         using var follower = new Follower(scene.Channel, loops);
         follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, ReplicaScene.AddressOf(leader)));
         await Eventually.HoldsAsync(() => follower.Status().LastLsn >= last, "it has what there is");
@@ -82,26 +85,26 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         {
         }
 
+        var position = hook.StartAsync(() => follower.PositionAsync(1, 1, CancellationToken.None));
         var catchingUp = follower.CatchUpAsync(new ReplicaCatchUpRequest(1, last, 60_000), CancellationToken.None);
-        await held.Reached.WaitAsync(TimeSpan.FromSeconds(120));
-        var looking = follower.PositionAsync(1, 1, CancellationToken.None);
-        held.LetGo();
-        Assert.Equal(1, (await looking).Lsn);
-        var answer = await catchingUp.WaitAsync(TimeSpan.FromSeconds(120));
+        Assert.Equal(1, (await await position).Lsn);
+        var answer = await catchingUp.WaitAsync(TimeSpan.FromSeconds(120), TestMachine.Time);
         Assert.Equal((false, FollowState.NeedsRebuild), (answer.Done, answer.State));
         await follower.CloseAsync();
     }
 
-    /// <summary>The clock stands still, so no timeout ends the step.</summary>
+    /// <summary>The follower's timers are paused, so no timeout ends the step.</summary>
     [Fact]
     public async Task A_step_stops_waiting_for_a_dead_leader_when_the_assignment_changes()
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync(term: 3);
-        await using var dead = new TcpRelay(ReplicaScene.AddressOf(leader));
+        await using var dead = await Relay.StartAsync(ReplicaScene.AddressOf(leader));
         dead.Cut();
         await using var node = await scene.StartFollowerAsync();
-        using var loops = LoopsOf(node, NullLogger<Follower>.Instance, new ObservedTime());
+        var paused = TestMachine.NewProcess();
+        paused.Pause(TimeSpan.FromDays(1));
+        using var loops = LoopsOf(node, NullLogger<Follower>.Instance, paused);
         using var follower = new Follower(scene.Channel, loops);
         follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 1, null));
         await Eventually.HoldsAsync(() => follower.Assigned, "it is a replica");
@@ -110,7 +113,7 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
 
         follower.Assign(new Assignment(scene.Channel, Assignments.Replica, 3, ReplicaScene.AddressOf(leader)));
 
-        var failure = await Assert.ThrowsAsync<ApiException>(() => connecting.WaitAsync(TimeSpan.FromSeconds(120)));
+        var failure = await Assert.ThrowsAsync<ApiException>(() => connecting.WaitAsync(TimeSpan.FromSeconds(120), TestMachine.Time));
         Assert.Equal(ApiErrorCode.Unavailable, failure.Error.Code);
         await Eventually.HoldsAsync(async () => (await leader.StatusAsync(scene.Channel)).Replicas is [_], "it follows the next leader");
         await follower.CloseAsync();
@@ -120,19 +123,21 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
         node.Services.GetRequiredService<FeedConnector>(),
         node.Services.GetRequiredService<ReplicaStore>(),
         Options.Create(new FollowSettings()),
-        time ?? TimeProvider.System,
-        Random.Shared,
+        time ?? TestMachine.Time,
+        new SeededRandom(),
         log);
 
-    /// <summary>Keeps whoever first logs a text in that call.</summary>
-    private sealed class HeldLog(string text) : ILogger<Follower>, IDisposable
+    /// <summary>Runs a step of the test inside the first call that logs a text.</summary>
+    private sealed class LogHook(string text) : ILogger<Follower>
     {
-        private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        private readonly ManualResetEventSlim _go = new();
+        private Action? _step;
 
-        public Task Reached => _reached.Task;
-
-        public void LetGo() => _go.Set();
+        public Task<T> StartAsync<T>(Func<T> step)
+        {
+            var started = new TaskCompletionSource<T>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _step = () => started.SetResult(step());
+            return started.Task;
+        }
 
         public IDisposable? BeginScope<TState>(TState state)
             where TState : notnull => null;
@@ -141,16 +146,10 @@ public sealed class FollowerRaceTests(NodeFixture fixture) : IClassFixture<NodeF
 
         public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
         {
-            if (formatter(state, exception).Contains(text, StringComparison.Ordinal) && _reached.TrySetResult())
+            if (formatter(state, exception).Contains(text, StringComparison.Ordinal))
             {
-                _go.Wait(TimeSpan.FromSeconds(120));
+                Interlocked.Exchange(ref _step, null)?.Invoke();
             }
-        }
-
-        public void Dispose()
-        {
-            _go.Set();
-            _go.Dispose();
         }
     }
 }

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Baton.Edge.Links;
 using Baton.Node.Hosting.Compat;
-using Baton.Node.Tests.Harness;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Baton.Node.Tests.Replicas;
 
-/// <summary>A node whose disk stops responding. The timeouts are real, so each test takes seconds.</summary>
+/// <summary>A node whose disk stops responding.</summary>
 public sealed class HungDiskTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     [Fact]
@@ -60,6 +60,6 @@ public sealed class HungDiskTests(NodeFixture fixture) : IClassFixture<NodeFixtu
 
         disk.Gate = new TaskCompletionSource().Task;
         await leader.AppendAsync(scene.Channel, "c");
-        await follower.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1));
+        await follower.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromMinutes(1), TestMachine.Time);
     }
 }

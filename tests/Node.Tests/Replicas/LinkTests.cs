@@ -1,7 +1,6 @@
 using System.Net.WebSockets;
 using Baton.Core.Api;
 using Baton.Core.Cluster;
-using Baton.DevHost.Chaos.Network;
 using Baton.Edge.Links;
 using Baton.Node.Channels;
 using Baton.Node.Hosting.Compat;
@@ -16,7 +15,7 @@ namespace Baton.Node.Tests.Replicas;
 /// <summary>What following costs in storage calls and connections, and what a failure of one channel or of the link does.</summary>
 public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
-    /// <summary>However slow the machine, no link times out and no leader counts as unreachable.</summary>
+    /// <summary>No link times out and no leader counts as unreachable.</summary>
     private static readonly (string, string)[] NoTimeouts =
         [("Follow:SilenceMs", "600000"), ("Follow:RetryDelayMs", "10"), ("Follow:RetryMaxDelayMs", "100")];
 
@@ -28,8 +27,8 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         var calls = new ChannelCalls();
         await using var first = await StartAsync(scene, "node-1", new ChannelCalls());
         await using var next = await StartAsync(scene, "node-2", new ChannelCalls());
-        await using var toFirst = new TcpRelay(ReplicaScene.AddressOf(first));
-        await using var toNext = new TcpRelay(ReplicaScene.AddressOf(next));
+        await using var toFirst = await Relay.StartAsync(ReplicaScene.AddressOf(first));
+        await using var toNext = await Relay.StartAsync(ReplicaScene.AddressOf(next));
         await scene.Plane.AdvertiseAsync(first, toFirst.Address);
         await scene.Plane.AdvertiseAsync(next, toNext.Address);
         await LeadAsync(scene, first, channels, 1);
@@ -131,7 +130,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
     {
         await using var scene = await ReplicaScene.StartAsync(fixture);
         await using var leader = await scene.LeadAsync();
-        await using var proxy = new TcpRelay(ReplicaScene.AddressOf(leader));
+        await using var proxy = await Relay.StartAsync(ReplicaScene.AddressOf(leader));
         var calls = new ChannelCalls();
         await scene.Plane.AdvertiseAsync(leader, proxy.Address);
         scene.AssignFollower();
@@ -183,7 +182,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         await using var scene = await ReplicaScene.StartAsync(fixture);
         var calls = new ChannelCalls();
         await using var first = await scene.LeadAsync();
-        await using var relay = new TcpRelay(ReplicaScene.AddressOf(first));
+        await using var relay = await Relay.StartAsync(ReplicaScene.AddressOf(first));
         await using var next = await StartAsync(scene, ReplicaScene.Follower, calls);
         await scene.Plane.AdvertiseAsync(first, relay.Address);
         scene.AssignFollower();
@@ -240,7 +239,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         calls.HeldChannel = hanging;
         Follow(scene, [hanging, scene.Channel]);
         await using var follower = await StartAsync(scene, ReplicaScene.Follower, new ChannelCalls());
-        await calls.Holding.Task.WaitAsync(TimeSpan.FromSeconds(120));
+        await calls.Holding.Task.WaitAsync(TimeSpan.FromSeconds(120), TestMachine.Time);
 
         await scene.FollowsAsync(follower, (await leader.AppendAsync(scene.Channel, "b")).LastLsn);
 
@@ -296,7 +295,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
         foreach (var frame in invalid)
         {
             using var socket = await ConnectAsync(leader);
-            await new FeedSocket(socket, 0, new FollowSettings(), TimeProvider.System).SendAsync(frame);
+            await new FeedSocket(socket, 0, new FollowSettings(), TestMachine.Time).SendAsync(frame);
             await AssertClosedAsync(socket);
         }
     }
@@ -311,7 +310,7 @@ public sealed class LinkTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 
     private static Task<WebSocketException> AssertClosedAsync(ClientWebSocket socket) => Assert.ThrowsAsync<WebSocketException>(async () =>
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(120));
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(120), TestMachine.Time);
         while (true)
         {
             await socket.ReceiveAsync(new byte[1024], limit.Token);

@@ -87,15 +87,12 @@ public sealed class RefusedWritesTests(NodeFixture fixture) : IClassFixture<Node
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        var clock = ShiftedTime.Frozen();
-        plane.Assign("node-1", term: 1, channel);
-        await using var node = await TestNode.StartAsync(fixture, plane, "node-1", fault: null, clock);
-        await node.LeadsAsync(channel, 1);
+        await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         await TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(200)));
         await HearsAsync(plane, node, Superseded);
         Assert.Single((await node.StatusAsync(channel)).OpenTransactions);
 
-        clock.Pass(TimeSpan.FromMilliseconds(201));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(201));
 
         await Eventually.HoldsAsync(async () => (await node.StatusAsync(channel)).OpenTransactions.Count == 0, "the transaction is ended");
     }

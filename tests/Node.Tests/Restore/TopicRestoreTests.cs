@@ -5,7 +5,6 @@ using Baton.Core.Users;
 using Baton.Kafka;
 using Baton.Node.Channels;
 using Baton.Node.Cluster;
-using Baton.Node.Tests.Access;
 using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Metadata;
 using Baton.Node.Tests.Transactions;
@@ -18,7 +17,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
 {
     private const string Channel = "t-1";
 
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _scene = null!;
     private TestPartition _first = null!;
     private RestoreTopic _restore = null!;
@@ -72,10 +71,10 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
             await WriteAsync(new DeleteTopic("t"));
         }
 
-        _time.Advance(TimeSpan.FromSeconds(1));
+        _time.Skew += TimeSpan.FromSeconds(1);
         await WriteAsync(_restore with { NewName = newName });
         await LedAsync(_first.Channel);
-        _time.Advance(TimeSpan.FromSeconds(-1));
+        _time.Skew += TimeSpan.FromSeconds(-1);
 
         Assert.Null(await _first.ProduceAsync(producer, sequence));
         Assert.Null(await _first.ProduceAsync(producer, sequence));
@@ -132,20 +131,20 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
     [Fact]
     public async Task Retention_counts_from_the_restore()
     {
-        _time.Advance(TimeSpan.FromDays(6));
+        _time.Skew += TimeSpan.FromDays(6);
         await DeleteAsync();
-        _time.Advance(TimeSpan.FromDays(6));
+        _time.Skew += TimeSpan.FromDays(6);
         await WriteAsync(_restore);
         await LedAsync(Channel);
 
         // Another topic shows that retention has run.
         await WriteAsync(new CreateTopic("brief", 1, 1, new Dictionary<string, string>(StringComparer.Ordinal) { ["retention.ms"] = "1" }));
         await Leader.AppendAsync("brief-0", "gone");
-        _time.Advance(TimeSpan.FromDays(6));
+        _time.Skew += TimeSpan.FromDays(6);
         await Eventually.HoldsAsync(() => Channels.Find("brief-0")?.Log.StartLsn > 1, "retention has run");
         Assert.Equal(["one", "two"], await Leader.TextsAsync(Channel));
 
-        _time.Advance(TimeSpan.FromDays(2));
+        _time.Skew += TimeSpan.FromDays(2);
         await Eventually.HoldsAsync(() => Channels.Find(Channel)?.Log.StartLsn > 2, "the restored records expire");
     }
 
@@ -176,7 +175,7 @@ public sealed class TopicRestoreTests(NodeFixture fixture) : IClassFixture<NodeF
         Assert.Equal(TimeSpan.FromDays(7), listed.RestorableUntil - listed.DeletedAt);
         Assert.Empty(await ListAsync("bob"));
 
-        _time.Advance(TimeSpan.FromDays(8));
+        _time.Skew += TimeSpan.FromDays(8);
         await Eventually.HoldsAsync(() => !State.UsesRestore, "it is forgotten");
     }
 

@@ -92,9 +92,9 @@ public sealed class PacedCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
             "some partitions are compacted, and others have waited for several checks");
     }
 
-    private static Task CheckAsync(PartitionScene scene, int seconds)
+    private static async Task CheckAsync(PartitionScene scene, int seconds)
     {
-        scene.Time.Pass(TimeSpan.FromSeconds(seconds));
-        return scene.Led.Partition!.Cleanup.CheckAsync(() => scene.Policy, CancellationToken.None);
+        await scene.Time.PauseAsync(TimeSpan.FromSeconds(seconds));
+        await scene.Led.Partition!.Cleanup.CheckAsync(() => scene.Policy, CancellationToken.None);
     }
 }

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Options;
 namespace Baton.Node.Tests.Retention;
 
 /// <summary>
-/// Two nodes that lead one log in turn, by command: they neither read the cluster state nor send heartbeats. The test holds the clock and
+/// Two nodes that lead one log in turn, by command: they neither read the cluster state nor send heartbeats. The test sets the date and
 /// the policy, and says when the log is cleaned.
 /// </summary>
 internal sealed class PartitionScene : IAsyncDisposable
@@ -28,7 +28,7 @@ internal sealed class PartitionScene : IAsyncDisposable
 
     private PartitionScene(TestControlPlane plane, IWalStorage storage) => (_plane, _storage) = (plane, storage);
 
-    public ShiftedTime Time { get; } = new();
+    public VirtualProcess Time { get; } = TestMachine.NewProcess();
 
     public string Channel { get; private set; } = "";
 
@@ -186,7 +186,7 @@ internal sealed class PartitionScene : IAsyncDisposable
     /// <summary>Verifies the log as <c>baton wal verify</c> does, and returns its manifest.</summary>
     public async Task<WalManifest> VerifyAsync()
     {
-        var verifier = new WalVerifier(_storage, new WalOptions(), TimeProvider.System);
+        var verifier = new WalVerifier(_storage, new WalOptions(), TestMachine.Time);
         var manifest = (await verifier.ReadManifestAsync(Channel, default))!;
         Assert.Empty((await verifier.VerifyAsync(manifest, null, default)).Damages);
         return manifest;

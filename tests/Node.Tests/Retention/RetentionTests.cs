@@ -150,7 +150,7 @@ public sealed class RetentionTests(AzureNodeFixture fixture) : IClassFixture<Azu
 
     private Task PassAsync(int minutes)
     {
-        _scene.Time.Pass(TimeSpan.FromMinutes(minutes));
+        _scene.Time.Skew += TimeSpan.FromMinutes(minutes);
         return _scene.CleanAsync();
     }
 }

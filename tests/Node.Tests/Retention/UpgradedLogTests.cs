@@ -10,7 +10,7 @@ public sealed class UpgradedLogTests(AzureNodeFixture fixture) : IClassFixture<A
 {
     private PartitionScene _scene = null!;
 
-    private TableClient Manifests => new(fixture.ConnectionString, "WalManifests");
+    private TableClient Manifests => NodeFixture.OpenAccount(fixture.ConnectionString).Tables.GetTableClient("WalManifests");
 
     public async Task InitializeAsync() => _scene = await PartitionScene.StartAsync(fixture, ("Node:UseJournal", "false"));
 
@@ -26,16 +26,16 @@ public sealed class UpgradedLogTests(AzureNodeFixture fixture) : IClassFixture<A
         Assert.True(manifest.Remove("version"));
         LargeValue.Write(row, manifest);
         await Manifests.UpdateEntityAsync(row, row.ETag);
-        _scene.Time.Pass(TimeSpan.FromDays(30));
+        _scene.Time.Skew += TimeSpan.FromDays(30);
 
         await _scene.FailOverAsync();
-        _scene.Time.Pass(TimeSpan.FromDays(6));
+        _scene.Time.Skew += TimeSpan.FromDays(6);
         await _scene.CleanAsync();
         Assert.Single(await _scene.ConsumeAsync());
         Assert.NotNull((await _scene.ListOffsetsAsync(-2)).UpgradedAt);
 
         await _scene.FailOverAsync();
-        _scene.Time.Pass(TimeSpan.FromDays(2));
+        _scene.Time.Skew += TimeSpan.FromDays(2);
         await _scene.CleanAsync();
         Assert.Empty(await _scene.ConsumeAsync());
     }
@@ -45,7 +45,7 @@ public sealed class UpgradedLogTests(AzureNodeFixture fixture) : IClassFixture<A
     {
         _scene.Configure("cleanup.policy=compact max.compaction.lag.ms=1");
         await _scene.ProduceAsync(new("k", "1"), new("k", "2"));
-        _scene.Time.Pass(TimeSpan.FromSeconds(1));
+        _scene.Time.Skew += TimeSpan.FromSeconds(1);
         await _scene.CleanAsync();
         var row = await RowAsync();
 

@@ -19,7 +19,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
 {
     private const string Token = TestNode.ReplicationSecret;
 
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _a = null!;
     private CatalogueScene _b = null!;
     private TestPartition _atA = null!;
@@ -70,7 +70,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         await CleanAsync(_atA, "delete");
         Assert.Equal("1 2 3", await SalvageAsync(_atA));
 
-        _time.Advance(TimeSpan.FromDays(7));
+        _time.Skew += TimeSpan.FromDays(7);
         await CleanAsync(_atA, "delete");
         Assert.Equal(("", lsn + 1), (await SalvageAsync(_atA), _atA.Led.Log.FirstLsn));
     }
@@ -130,7 +130,7 @@ public sealed class SalvageTests(NodeFixture fixture) : IClassFixture<NodeFixtur
         await FailBackAsync();
 
         Assert.Empty(Role(_a).Metadata.Retired);
-        _time.Advance(TimeSpan.FromHours(25));
+        _time.Skew += TimeSpan.FromHours(25);
         await Eventually.HoldsAsync(() => _atB.Led.Mirror.NeededFromLsn() > _atB.Led.Log.LastDurableLsn, "a has acknowledged all");
         await CleanAsync(_atB, "compact");
         Assert.NotEqual(0, _atB.Led.Mirror.RemovedTombstoneLsn);

@@ -7,6 +7,7 @@ using Baton.Node.Tests.Harness;
 namespace Baton.Node.Tests.Settings;
 
 /// <summary>What a node prints.</summary>
+[RealTime("The node is a child process")]
 public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixture>
 {
     [Fact]
@@ -47,14 +48,11 @@ public sealed class LogFormatTests(NodeFixture fixture) : IClassFixture<NodeFixt
         using var answer = await process.SendAsync(HttpMethod.Get, "health", null);
         Assert.Equal(200, (int)answer.StatusCode);
         await Eventually.HoldsAsync(() => process.Lines.Any(l => l.Contains("joined as incarnation", StringComparison.Ordinal)), "what a node says of itself is logged");
-        if (logged)
-        {
-            await Eventually.HoldsAsync(() => process.Lines.Any(l => l.Contains("/health", StringComparison.Ordinal)), "the request is logged");
-        }
-        else
-        {
-            Assert.DoesNotContain(process.Lines, l => l.Contains("/health", StringComparison.Ordinal));
-        }
+
+        // The log is written in the background, and is complete when the process has ended.
+        await process.TerminateAsync();
+        await process.ExitCodeAsync();
+        Assert.Equal(logged, process.Lines.Any(l => l.Contains("/health", StringComparison.Ordinal)));
     }
 
     private static List<JsonElement> Configurations(NodeProcess process) =>

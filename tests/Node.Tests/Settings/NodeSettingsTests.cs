@@ -102,6 +102,7 @@ public sealed class NodeSettingsTests
     }
 
     [Fact]
+    [RealTime("The node is a child process")]
     public async Task A_wrong_setting_ends_the_process_with_exit_code_2_and_one_line()
     {
         var errors = new ConcurrentQueue<string>();
@@ -111,7 +112,7 @@ public sealed class NodeSettingsTests
         await using var node = ChildProcess.Start(new ChildProcessStart(
             "node", "dotnet", [typeof(NodeApplication).Assembly.Location], Environment: environment, OnErrorLine: errors.Enqueue));
 
-        await node.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2));
+        await node.WaitForExitAsync(CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
 
         Assert.Equal(2, node.ExitCode);
         Assert.Equal(["Node:OpensAtOnce is \"many\": give a whole number without a unit, such as 32."], errors);

@@ -1,9 +1,7 @@
 using Baton.Node.Channels.Recovery;
 using Baton.Node.Runtime.Metrics;
-using Baton.Node.Tests.Harness;
 using Baton.Node.Tests.Status;
 using Microsoft.Extensions.Logging.Abstractions;
-using Microsoft.Extensions.Time.Testing;
 
 namespace Baton.Node.Tests.Snapshots;
 
@@ -22,9 +20,11 @@ public sealed class SnapshotWorkerTests : IDisposable
     {
         await using var worker = New(CountAsync);
         worker.Grown(99, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(0, Taken);
         worker.Grown(1, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "a snapshot is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
     }
 
     [Fact]
@@ -32,9 +32,11 @@ public sealed class SnapshotWorkerTests : IDisposable
     {
         await using var worker = New(CountAsync);
         worker.Grown(1, SnapshotWorker.EveryBytes - 1);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(0, Taken);
         worker.Grown(1, 1);
-        await Eventually.HoldsAsync(() => Taken == 1, "a snapshot is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
     }
 
     [Fact]
@@ -51,12 +53,15 @@ public sealed class SnapshotWorkerTests : IDisposable
             return 1;
         });
         worker.Grown(100, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "the first is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
         worker.Grown(70, 0);
         worker.Grown(70, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(1, Taken);
         turn.Release();
-        await Eventually.HoldsAsync(() => Taken == 2, "the second is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(2, Taken);
         turn.Release();
     }
 
@@ -67,24 +72,25 @@ public sealed class SnapshotWorkerTests : IDisposable
         worker.Grown(100, 0);
         await Eventually.HoldsAsync(() => Failures() == 1, "the failure is counted");
         worker.Grown(99, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(1, Taken);
         worker.Grown(1, 0);
-        await Eventually.HoldsAsync(() => Taken == 2, "it is tried again");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(2, Taken);
     }
 
     [Fact]
     public async Task A_failure_is_a_problem_until_the_retry_which_an_idle_channel_gets_after_a_minute()
     {
-        var time = new FakeTimeProvider();
         await using var worker = New(
-            _ => Interlocked.Increment(ref _taken) == 1 ? throw new IOException("refused") : Task.FromResult<long?>(1), time);
+            _ => Interlocked.Increment(ref _taken) == 1 ? throw new IOException("refused") : Task.FromResult<long?>(1));
         worker.Grown(100, 0);
         await Eventually.HoldsAsync(() => Failures() == 1, "it has failed");
         Assert.Equal("refused", worker.Health.Problem);
 
-        time.Advance(TimeSpan.FromMinutes(1));
+        await TestMachine.AdvanceAsync(TimeSpan.FromMinutes(1));
 
-        await Eventually.HoldsAsync(() => worker.Health.Problem is null, "the retry has succeeded");
+        Assert.Null(worker.Health.Problem);
     }
 
     [Theory]
@@ -98,9 +104,11 @@ public sealed class SnapshotWorkerTests : IDisposable
             return closedWriter ? throw new ObjectDisposedException("the writer") : Task.FromResult<long?>(null);
         });
         worker.Grown(100, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "it is tried");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
         await worker.DisposeAsync();
         worker.Grown(100, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal((1, 0), (Taken, Failures()));
     }
 
@@ -110,11 +118,12 @@ public sealed class SnapshotWorkerTests : IDisposable
         var worker = New(async ct =>
         {
             Interlocked.Increment(ref _taken);
-            await Task.Delay(Timeout.InfiniteTimeSpan, ct);
+            await Task.Delay(Timeout.InfiniteTimeSpan, TestMachine.Time, ct);
             return 1;
         });
         worker.Grown(100, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "it is under way");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
         await worker.DisposeAsync();
         Assert.Equal(0, Failures());
     }
@@ -160,55 +169,62 @@ public sealed class SnapshotWorkerTests : IDisposable
         var second = New(CountAsync);
         await using var third = New(CountAsync);
         first.Grown(100, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "the first has its turn");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
         second.Grown(100, 0);
         await Eventually.HoldsAsync(() => _turns.Waiting == 1, "the second waits");
 
         await second.DisposeAsync();
+        await TestMachine.UntilIdleAsync();
         Assert.Equal((1, 0), (Taken, _turns.Waiting));
         third.Grown(100, 0);
         go.Release();
-        await Eventually.HoldsAsync(() => Taken == 2, "the third has the turn");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(2, Taken);
         Assert.Equal(0, Failures());
     }
 
     [Fact]
     public async Task A_small_snapshot_is_due_sooner_when_the_last_one_is_long_ago()
     {
-        var time = new FakeTimeProvider();
-        await using var worker = New(CountAsync, time, everyRecords: 20_000);
-        time.Advance(SnapshotWorker.EarlyAfter);
+        await using var worker = New(CountAsync, everyRecords: 20_000);
+        await TestMachine.AdvanceAsync(SnapshotWorker.EarlyAfter);
         worker.Grown(1_999, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(0, Taken);
         worker.Grown(1, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "a snapshot is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
 
-        time.Advance(SnapshotWorker.EarlyAfter - TimeSpan.FromTicks(1));
+        await TestMachine.AdvanceAsync(SnapshotWorker.EarlyAfter - TimeSpan.FromTicks(1));
         worker.Grown(19_999, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(1, Taken);
         worker.Grown(1, 0);
-        await Eventually.HoldsAsync(() => Taken == 2, "it is due by its records, however soon");
-        time.Advance(SnapshotWorker.EarlyAfter);
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(2, Taken);
+        await TestMachine.AdvanceAsync(SnapshotWorker.EarlyAfter);
         worker.Grown(2_000, 0);
-        await Eventually.HoldsAsync(() => Taken == 3, "a snapshot is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(3, Taken);
     }
 
     [Fact]
     public async Task Of_few_records_none_is_taken_sooner()
     {
-        var time = new FakeTimeProvider();
-        await using var worker = New(CountAsync, time, everyRecords: 9_000);
-        time.Advance(2 * SnapshotWorker.EarlyAfter);
+        await using var worker = New(CountAsync, everyRecords: 9_000);
+        await TestMachine.AdvanceAsync(2 * SnapshotWorker.EarlyAfter);
         worker.Grown(SnapshotWorker.EarlyRecords - 1, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(0, Taken);
         worker.Grown(1, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "a snapshot is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
     }
 
     [Fact]
     public async Task A_large_snapshot_waits_longer_before_it_is_due_early()
     {
-        var time = new FakeTimeProvider();
         var bytes = SnapshotWorker.SmallBytes + 1;
         await using var worker = New(
             ct =>
@@ -216,36 +232,41 @@ public sealed class SnapshotWorkerTests : IDisposable
                 Interlocked.Increment(ref _taken);
                 return Task.FromResult<long?>(bytes);
             },
-            time,
             everyRecords: 10_000);
         worker.Grown(10_000, 0);
-        await Eventually.HoldsAsync(() => Taken == 1, "the first is taken");
-        (await _turns.TakeAsync(CancellationToken.None)).Dispose();
-        time.Advance(2 * SnapshotWorker.EarlyAfter);
-        worker.Grown(5_000, 0);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(1, Taken);
-        time.Advance(SnapshotWorker.LargeEarlyAfter);
+        (await _turns.TakeAsync(CancellationToken.None)).Dispose();
+        await TestMachine.AdvanceAsync(2 * SnapshotWorker.EarlyAfter);
+        worker.Grown(5_000, 0);
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(1, Taken);
+        await TestMachine.AdvanceAsync(SnapshotWorker.LargeEarlyAfter);
         worker.Grown(1, 0);
-        await Eventually.HoldsAsync(() => Taken == 2, "the second is taken");
+        await TestMachine.UntilIdleAsync();
+        Assert.Equal(2, Taken);
     }
 
     [Fact]
     public async Task A_log_that_is_paced_at_100_ms_gets_a_snapshot_every_30_seconds_at_most()
     {
-        var time = new ObservedTime();
-        await using var worker =
-            new SnapshotWorker("ch", 100, _turns, CountAsync, time, _metrics, NullLogger.Instance) { Pace = TimeSpan.FromSeconds(0.1) };
+        await using var worker = new SnapshotWorker("ch", 100, _turns, CountAsync, TestMachine.Time, _metrics, NullLogger.Instance)
+        {
+            Pace = TimeSpan.FromSeconds(0.1),
+        };
         worker.Grown(1_000, 0);
         for (var taken = 0; taken < 3; taken++)
         {
-            Assert.Equal((TimeSpan.FromSeconds(30), taken), (await time.NextWaitAsync(), Taken));
+            await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(29_999));
+            Assert.Equal(taken, Taken);
+            await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(1));
+            Assert.Equal(taken + 1, Taken);
             worker.Grown(1_000, 0);
-            time.Advance(TimeSpan.FromSeconds(30));
         }
     }
 
-    private SnapshotWorker New(Func<CancellationToken, Task<long?>> take, TimeProvider? time = null, int everyRecords = 100) =>
-        new("ch", everyRecords, _turns, take, time ?? TimeProvider.System, _metrics, NullLogger.Instance);
+    private SnapshotWorker New(Func<CancellationToken, Task<long?>> take, int everyRecords = 100) =>
+        new("ch", everyRecords, _turns, take, TestMachine.Time, _metrics, NullLogger.Instance);
 
     private Task<long?> CountAsync(CancellationToken ct)
     {

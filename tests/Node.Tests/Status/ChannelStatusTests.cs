@@ -23,7 +23,7 @@ public sealed class ChannelStatusTests(NodeFixture fixture) : IClassFixture<Node
         var (status, closing) = await led.Log.LockedAsync(() =>
         {
             var started = (StatusEndpoints.StatusAsync(channel, channels, replicas), channels.CloseAsync(channel, 1));
-            Assert.True(SpinWait.SpinUntil(() => led.Log.Ended, TimeSpan.FromMinutes(1)));
+            Assert.True(led.Log.Ended);
             return started;
         });
 

@@ -50,8 +50,8 @@ public sealed class MetricRegistryTests
     public async Task A_node_shows_the_most_channels_that_a_cluster_may_have_and_another_node_shows_none_of_them()
     {
         var otherRegistry = TestMetrics.NewRegistry();
-        _ = new NodeMetrics(otherRegistry, TimeProvider.System);
-        var metrics = new NodeMetrics(_registry, TimeProvider.System);
+        _ = new NodeMetrics(otherRegistry, TestMachine.Time);
+        var metrics = new NodeMetrics(_registry, TestMachine.Time);
         for (var i = 0; i < PartitionInitializer.MaxChannels; i++)
         {
             metrics.Opened($"ch-{i}", 0, TimeSpan.Zero);
@@ -68,7 +68,7 @@ public sealed class MetricRegistryTests
     [Fact]
     public async Task What_is_counted_after_a_deletion_does_not_bring_the_series_back()
     {
-        var metrics = new NodeMetrics(_registry, TimeProvider.System);
+        var metrics = new NodeMetrics(_registry, TestMachine.Time);
         metrics.Opened("ch", 0, TimeSpan.Zero);
         metrics.Cdc.Taken("ch", "b", 1, 0, 10);
         var before = await ScrapeAsync(_registry);

@@ -77,6 +77,7 @@ public sealed partial class NodeMetricsTests(NodeFixture fixture) : IClassFixtur
         await plane.NodeTable.DeleteAsync();
         await Eventually.HoldsAsync(async () => await ValueAsync(node, "baton_node_control_plane_calls_total", ("call", "heartbeat"), ("outcome", "failed")) > 0, "a failure is counted");
         var age = await ValueAsync(node, "baton_node_last_heartbeat_age_seconds");
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(100));
         Assert.True(await ValueAsync(node, "baton_node_last_heartbeat_age_seconds") > age);
     }
 

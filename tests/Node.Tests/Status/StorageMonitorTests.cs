@@ -63,7 +63,7 @@ public sealed class StorageMonitorTests : IDisposable
     {
         _account.Status = 503;
 
-        var report = await new ServiceReader(_storage, "a", TimeProvider.System).ReadAsync(
+        var report = await new ServiceReader(_storage, "a", TestMachine.Time).ReadAsync(
             (_, _) => throw new InvalidOperationException("No node is known."), default);
 
         Assert.True(report.IsStorageDown);

@@ -7,7 +7,7 @@ namespace Baton.Node.Tests.Status;
 /// <summary>Metrics for a test that starts no node.</summary>
 internal static class TestMetrics
 {
-    public static NodeMetrics OfNode() => new(NewRegistry(), TimeProvider.System);
+    public static NodeMetrics OfNode() => new(NewRegistry(), TestMachine.Time);
 
     public static MetricRegistry NewRegistry() =>
         new ServiceCollection().AddMetrics().AddSingleton<MetricRegistry>().BuildServiceProvider().GetRequiredService<MetricRegistry>();

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 using Baton.Edge.Metrics;
 using Baton.Edge.Telemetry;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Status;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Baton.Node.Tests.Telemetry;
 
@@ -11,6 +11,7 @@ public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClass
     [Theory]
     [InlineData("", 1)]
     [InlineData("true", 2)]
+    [RealTime("The node is a child process")]
     public async Task Azure_Monitor_gets_a_series_for_each_channel_only_on_request_and_a_collector_always(string setting, int series)
     {
         const string Name = "baton_wal_replayed_records_total";
@@ -38,14 +39,16 @@ public sealed class ChannelMetricsExportTests(AzureNodeFixture fixture) : IClass
     [Fact]
     public void An_aggregate_keeps_the_other_labels_and_its_counter_does_not_fall_when_a_channel_is_deleted()
     {
-        var (registry, seen) = (TestMetrics.NewRegistry(), new List<string>());
+        using var services = new ServiceCollection().AddMetrics().AddSingleton<MetricRegistry>().BuildServiceProvider();
+        var (registry, seen) = (services.GetRequiredService<MetricRegistry>(), new List<string>());
+        var meter = services.GetRequiredService<IMeterFactory>().Create(MetricRegistry.AggregateMeterName);
         Sample[] samples = [new(5, "one", "a"), new(7, "two", "a"), new(1, "two", "b")];
         registry.ObservedCounter("sum", "help", ["channel", "target"], () => samples);
         registry.Gauge("max", "help", ["channel", "target"], () => samples);
         using var listener = new MeterListener();
         listener.InstrumentPublished = (instrument, _) =>
         {
-            if (instrument is { Meter.Name: MetricRegistry.AggregateMeterName, Name: "sum" or "max" })
+            if (instrument.Meter == meter)
             {
                 listener.EnableMeasurementEvents(instrument);
             }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Baton.Node.Tests.Harness;
-using Baton.Node.Tests.Status;
 
 namespace Baton.Node.Tests.Telemetry;
 
@@ -63,6 +62,7 @@ public sealed partial class TelemetryFilesTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Promtool)]
+    [RealTime("promtool is a child process")]
     public async Task Promtool_takes_the_rules_and_each_alert_fires_when_it_should()
     {
         await PromtoolAsync("check", "rules", PathOf("alerts.yaml"));
@@ -70,6 +70,7 @@ public sealed partial class TelemetryFilesTests
     }
 
     [Fact, Tier(Tier.Gate), Needs(Tool.Promtool)]
+    [RealTime("promtool is a child process")]
     public async Task Promtool_takes_every_expression_of_the_dashboard()
     {
         using var dashboard = JsonDocument.Parse(await File.ReadAllTextAsync(PathOf("grafana", "baton.json")));
@@ -124,18 +125,17 @@ public sealed partial class TelemetryFilesTests
     [GeneratedRegex(
         @"- alert: \w+\n(\s*#.*\n)*\s*expr: (\|\n)?(?<expr>(.|\n)+?)\n\s*for: \w+\n\s*labels:\n\s*severity: (critical|warning)\n"
         + @"\s*annotations:\n\s*summary: .+\n( {12}.+\n)*\s*description: (?<description>.+)\n",
-        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-        1000)]
+        RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Alert();
 
-    [GeneratedRegex(@"^(?<family>.+)(?<part>_bucket|_sum|_count)$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex(@"^(?<family>.+)(?<part>_bucket|_sum|_count)$", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Part();
 
     // | `name [option]` | …
     [GeneratedRegex(
-        @"^\| `(?<name>[a-z]+)[^|]*\|", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+        @"^\| `(?<name>[a-z]+)[^|]*\|", RegexOptions.Multiline | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Command();
 
-    [GeneratedRegex("`baton (?<name>[a-z]+)`", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 1000)]
+    [GeneratedRegex("`baton (?<name>[a-z]+)`", RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, 60_000)]
     private static partial Regex Named();
 }

@@ -19,12 +19,13 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        var clock = ShiftedTime.Frozen();
+        var (clock, latest) = (TestMachine.NewProcess(), 0L);
         await using (var node = await LeadingAsync(plane, channel, 1, "node-1", clock))
         {
             foreach (var step in new[] { 0, -HourMs, 1, 2 * HourMs, -1, -3 * HourMs })
             {
-                clock.DateMs += step;
+                clock.Skew += TimeSpan.FromMilliseconds(step);
+                latest = Math.Max(latest, clock.GetUtcNow().ToUnixTimeMilliseconds());
                 await node.AppendAsync(channel, "one", "two");
             }
         }
@@ -34,7 +35,8 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
             await again.AppendAsync(channel, "restarted");
         }
 
-        await using var behind = await LeadingAsync(plane, channel, 3, "node-2", ShiftedTime.Frozen(ShiftedTime.FrozenMs - HourMs));
+        clock.Skew = TimeSpan.FromHours(-1);
+        await using var behind = await LeadingAsync(plane, channel, 3, "node-2", clock);
         var last = await behind.AppendAsync(channel, "taken over");
 
         var ticks = (await behind.ReadAsync(channel, "all")).Messages.Select(m => m.TimeTick).ToArray();
@@ -42,7 +44,7 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
         Assert.Equal(ticks.Distinct().Order(), ticks);
         Assert.All(ticks, t => Assert.InRange(t, 1, (1L << 53) - 1));
         Assert.Equal(last.TimeTick, ticks[^1]);
-        Assert.Equal(ShiftedTime.FrozenMs + HourMs + 1, TimeTicks.ToInstant(last.TimeTick).ToUnixTimeMilliseconds());
+        Assert.Equal(latest, TimeTicks.ToInstant(last.TimeTick).ToUnixTimeMilliseconds());
     }
 
     [Fact]
@@ -50,13 +52,14 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        var clock = ShiftedTime.Frozen();
+        var clock = TestMachine.NewProcess();
         await using var node = await LeadingAsync(plane, channel, 1, "node-1", clock);
-        clock.DateMs += HourMs;
+        clock.Skew += TimeSpan.FromMilliseconds(HourMs);
+        var aheadMs = clock.GetUtcNow().ToUnixTimeMilliseconds();
         var ahead = await node.AppendAsync(channel, "ahead");
-        clock.DateMs -= 2 * HourMs;
+        clock.Skew -= TimeSpan.FromMilliseconds(2 * HourMs);
 
-        Assert.Equal((ShiftedTime.FrozenMs + HourMs) * TimeTicks.PerMillisecond, ahead.TimeTick);
+        Assert.Equal(aheadMs * TimeTicks.PerMillisecond, ahead.TimeTick);
         Assert.Equal(ahead.TimeTick + 1, (await node.AppendAsync(channel, "back")).TimeTick);
     }
 
@@ -67,27 +70,27 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
     {
         var channel = NodeFixture.NewChannel();
         await using var plane = await TestControlPlane.StartAsync(fixture);
-        var clock = ShiftedTime.Frozen();
+        var clock = TestMachine.NewProcess();
         await using var node = await LeadingAsync(plane, channel, 1, "node-1", clock);
         await node.AppendAsync(channel, "before the step");
-        clock.DateMs += step;
+        clock.Skew += TimeSpan.FromMilliseconds(step);
         var (kept, late) = (await BeginAsync(node, channel), await BeginAsync(node, channel));
 
-        Assert.Equal(clock.DateMs + 1_000, kept.ExpiresAt.ToUnixTimeMilliseconds());
-        clock.Pass(TimeSpan.FromMilliseconds(998));
+        Assert.Equal(clock.GetUtcNow().ToUnixTimeMilliseconds() + 1_000, kept.ExpiresAt.ToUnixTimeMilliseconds());
+        await clock.PauseAsync(TimeSpan.FromMilliseconds(998));
         await TestNode.OkAsync<AppendResponse>(node.PostRawAsync($"channels/{channel}/transactions/{kept.TxnId}/commit", ""));
-        clock.Pass(TimeSpan.FromMilliseconds(4));
+        await clock.PauseAsync(TimeSpan.FromMilliseconds(4));
         await TestNode.ProblemAsync(node.PostRawAsync($"channels/{channel}/transactions/{late.TxnId}/commit", ""), ApiErrorCode.Conflict);
     }
 
-    /// <summary>Against the real dates of storage and control plane.</summary>
+    /// <summary>Against the dates of storage and control plane.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(-1)]
     public async Task A_leader_whose_clock_is_a_day_off_from_the_start_or_for_a_moment_stamps_by_the_others(int days)
     {
-        var (channel, wrong) = (NodeFixture.NewChannel(), new ShiftedTime());
-        wrong.Set(TimeSpan.FromDays(days));
+        var (channel, wrong) = (NodeFixture.NewChannel(), TestMachine.NewProcess());
+        wrong.Skew = TimeSpan.FromDays(days);
         await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(
@@ -96,20 +99,20 @@ public sealed class TimeTickTests(AzureNodeFixture fixture) : IClassFixture<Azur
 
         foreach (var off in new[] { days, 0, -days })
         {
-            wrong.Set(TimeSpan.FromDays(off));
+            wrong.Skew = TimeSpan.FromDays(off);
             IsOfThisHour(TimeTicks.ToInstant((await node.AppendAsync(channel, "m")).TimeTick));
         }
 
         IsOfThisHour((await BeginAsync(node, channel)).ExpiresAt);
 
         static void IsOfThisHour(DateTimeOffset date) =>
-            Assert.True((date - DateTimeOffset.UtcNow).Duration() < TimeSpan.FromHours(1), $"{date}");
+            Assert.True((date - TestMachine.Time.GetUtcNow()).Duration() < TimeSpan.FromHours(1), $"{date}");
     }
 
     private static Task<BeginTransactionResponse> BeginAsync(TestNode node, string channel) =>
         TestNode.OkAsync<BeginTransactionResponse>(node.PostAsync($"channels/{channel}/transactions", new BeginTransactionRequest(1_000)));
 
-    private async Task<TestNode> LeadingAsync(TestControlPlane plane, string channel, long term, string id, ShiftedTime clock)
+    private async Task<TestNode> LeadingAsync(TestControlPlane plane, string channel, long term, string id, VirtualProcess clock)
     {
         plane.Assign(id, term, channel);
         var node = await TestNode.StartAsync(fixture, plane, id, builder => builder.Services.AddSingleton<TimeProvider>(clock));

@@ -16,7 +16,7 @@ namespace Baton.Node.Tests.Transactions;
 /// <summary>The coordinator's routes in a cluster of whole nodes.</summary>
 public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private readonly MarkerFault _markers = new();
     private CatalogueScene _scene = null!;
     private TestPartition[] _logs = null!;
@@ -78,7 +78,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         var producer = await StartAsync();
         await _logs[0].WriteAsync(await producer.BeginAsync(0), "a=x");
 
-        _time.Advance(TimeSpan.FromMinutes(11));
+        _time.Skew += TimeSpan.FromMinutes(11);
 
         await producer.ReachesAsync("CompleteAbort");
         Assert.Equal(("|2", KafkaError.ProducerFenced), (await _logs[0].ConsumeAsync(), await producer.EndAsync(commit: true)));
@@ -203,7 +203,7 @@ public sealed class CoordinatorTests(NodeFixture fixture) : IClassFixture<NodeFi
         await (NewProducer with { Id = "idle" }).InitAsync();
         await _logs[1].Leader.AppendAsync(_logs[1].Channel, "plain");
         await _logs[1].WriteAsync(await producer.BeginAsync(1), "a=1 a=2");
-        _time.Advance(TimeSpan.FromMinutes(1));
+        _time.Skew += TimeSpan.FromMinutes(1);
 
         var described = await producer.DescribeAsync();
         var known = await TestNode.OkAsync<KnownProducers>(_scene.Leader.Client.GetAsync($"channels/{_logs[1].Channel}/producers"));

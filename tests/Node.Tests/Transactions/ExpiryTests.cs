@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Baton.Core.Api;
 using Baton.Core.Wal;
 using Baton.Node.Channels;
@@ -13,7 +12,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task On_an_idle_channel_a_time_tick_ends_it_and_nothing_more_is_appended()
     {
         var channel = NodeFixture.NewChannel();
-        var time = new ShiftedTime();
+        var time = TestMachine.NewProcess();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", null, time);
@@ -21,7 +20,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
         var txnId = await BeginAsync(node, channel, 600_000);
         await TestNode.OkAsync<AppendResponse>(node.PostAsync($"channels/{channel}/transactions/{txnId}/messages", new AppendRequest([new MessageBody([1])])));
 
-        time.Pass(TimeSpan.FromHours(1));
+        await time.PauseAsync(TimeSpan.FromHours(1));
         await EndedAsync(node, channel);
 
         var status = await node.StatusAsync(channel);
@@ -52,18 +51,18 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task A_clock_that_is_set_a_day_off_neither_ends_it_nor_keeps_it(int days)
     {
         var channel = NodeFixture.NewChannel();
-        var time = new ShiftedTime();
+        var time = TestMachine.NewProcess();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", null, time);
         await node.LeadsAsync(channel, 1);
         var txnId = await BeginAsync(node, channel, 600_000);
 
-        time.Set(TimeSpan.FromDays(days));
+        time.Skew = TimeSpan.FromDays(days);
         await TestNode.OkAsync<AppendResponse>(node.PostAsync($"channels/{channel}/transactions/{txnId}/messages", new AppendRequest([new MessageBody([1])])));
         Assert.Equal((2, 1), ((await node.StatusAsync(channel)).LastLsn, (await node.StatusAsync(channel)).OpenTransactions.Count));
 
-        time.Pass(TimeSpan.FromMinutes(11));
+        await time.PauseAsync(TimeSpan.FromMinutes(11));
         await EndedAsync(node, channel);
         Assert.Equal(3, (await node.StatusAsync(channel)).LastLsn);
     }
@@ -73,7 +72,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     {
         var channel = NodeFixture.NewChannel();
         var pair = Pair.Of(channel);
-        var time = new ShiftedTime();
+        var time = TestMachine.NewProcess();
         await using var plane = await TestControlPlane.StartAsync(fixture);
         plane.Assign("node-1", term: 1, channel);
         await using var node = await TestNode.StartAsync(fixture, plane, "node-1", null, time);
@@ -81,7 +80,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
         await pair.FollowAsync(node);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, Pair.Begin(1, 10, 10) with { KeepaliveMs = 1 }));
 
-        time.Pass(TimeSpan.FromDays(1));
+        await time.PauseAsync(TimeSpan.FromDays(1));
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(node, Pair.Body(2, 11, 10, "m")));
 
         var status = await node.StatusAsync(channel);
@@ -109,6 +108,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
         var second = node.AppendAsync(channel, "waits");
 
         Assert.Equal("leader", (await node.StatusAsync(channel)).Role);
+        await TestMachine.UntilIdleAsync();
         Assert.False(first.IsCompleted);
         Assert.False(second.IsCompleted);
         fault.Broken = false;
@@ -119,12 +119,14 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
     public async Task Whatever_a_look_comes_to_the_next_one_comes_no_sooner_than_after_a_pause_and_none_without_reason()
     {
         var looks = 0;
-        await using var watch = new ExpiryWatch(_ => Task.FromResult<TimeSpan?>(Interlocked.Increment(ref looks) < 10 ? TimeSpan.FromSeconds(-1) : null), TimeProvider.System);
+        await using var watch = new ExpiryWatch(
+            _ => Task.FromResult<TimeSpan?>(Interlocked.Increment(ref looks) < 10 ? TimeSpan.FromSeconds(-1) : null), TestMachine.Time);
+        await TestMachine.UntilIdleAsync();
         Assert.Equal(0, looks);
-        var since = Stopwatch.GetTimestamp();
+        var since = TestMachine.Time.GetTimestamp();
         watch.Begun();
         await Eventually.HoldsAsync(() => looks == 10, "it looks");
-        Assert.True(Stopwatch.GetElapsedTime(since) > TimeSpan.FromMilliseconds(80), "nine pauses of 10 ms");
+        Assert.True(TestMachine.Time.GetElapsedTime(since) > TimeSpan.FromMilliseconds(80), "nine pauses of 10 ms");
 
         watch.Begun();
         await Eventually.HoldsAsync(() => looks == 11, "it looks again when another begins");
@@ -145,7 +147,7 @@ public sealed class ExpiryTests(NodeFixture fixture) : IClassFixture<NodeFixture
 
                 return Task.FromResult<TimeSpan?>(null);
             },
-            TimeProvider.System);
+            TestMachine.Time);
         watch.Begun();
         await Eventually.HoldsAsync(() => looks == 2, "it looks once more");
     }

@@ -181,7 +181,7 @@ public sealed class KafkaCleanupTests(NodeFixture fixture) : IClassFixture<NodeF
 
     private Task CleanAsync()
     {
-        _scene.Time.Pass(TimeSpan.FromMinutes(10));
+        _scene.Time.Skew += TimeSpan.FromMinutes(10);
         return _scene.CleanAsync();
     }
 }

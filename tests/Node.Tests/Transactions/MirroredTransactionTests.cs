@@ -18,7 +18,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
 {
     private const string Token = TestNode.ReplicationSecret;
 
-    private readonly ShiftedTime _time = new();
+    private readonly VirtualProcess _time = TestMachine.NewProcess();
     private CatalogueScene _a = null!;
     private CatalogueScene _b = null!;
     private TestPartition _atA = null!;
@@ -144,7 +144,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
         Assert.Equal(KafkaError.None, await _producer.EndAsync(commit: true));
         await Eventually.HoldsAsync(async () => await ProducersAsync() == 2, "both know the producer");
 
-        _time.Advance(TimeSpan.FromHours(25));
+        _time.Skew += TimeSpan.FromHours(25);
 
         await Eventually.HoldsAsync(async () => await ProducersAsync() == 0, "both have forgotten it");
 
@@ -178,7 +178,7 @@ public sealed class MirroredTransactionTests(NodeFixture fixture) : IClassFixtur
 
         Task CleanAsync()
         {
-            _time.Advance(TimeSpan.FromSeconds(1));
+            _time.Skew += TimeSpan.FromSeconds(1);
             return cleanup.RunAsync(() => policy, default);
         }
     }

@@ -11,7 +11,7 @@ namespace Baton.Node.Tests.Transactions;
 public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<NodeFixture>, IAsyncLifetime
 {
     private readonly string _channel = NodeFixture.NewChannel();
-    private readonly ShiftedTime _clock = ShiftedTime.Frozen();
+    private readonly VirtualProcess _clock = TestMachine.NewProcess();
     private TestControlPlane _plane = null!;
     private TestNode _node = null!;
 
@@ -34,9 +34,9 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
     {
         var txn = await BeginAsync(10);
 
-        _clock.Pass(TimeSpan.FromMilliseconds(10));
+        await _clock.PauseAsync(TimeSpan.FromMilliseconds(10));
         AssertExpired(await RefusedAsync(txn, "messages"));
-        _clock.DateMs -= 10;
+        _clock.Skew -= TimeSpan.FromMilliseconds(10);
         AssertExpired(await RefusedAsync(txn, "messages"));
         Assert.Empty(await _node.TextsAsync(_channel));
     }
@@ -47,7 +47,7 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
         var (late, inTime) = (await BeginAsync(10), await BeginAsync(10));
 
         await TestNode.OkAsync<AppendResponse>(_node.PostRawAsync(Path(inTime, "rollback"), ""));
-        _clock.Pass(TimeSpan.FromMilliseconds(11));
+        await _clock.PauseAsync(TimeSpan.FromMilliseconds(11));
         AssertExpired(await RefusedAsync(late, "rollback"));
         Assert.Contains("rolled back", (await RefusedAsync(inTime, "messages")).Detail, StringComparison.Ordinal);
     }
@@ -87,7 +87,7 @@ public sealed class TransactionCasesTests(NodeFixture fixture) : IClassFixture<N
         await pair.FollowAsync(_node);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(_node, Pair.Begin(1, 10, 18) with { KeepaliveMs = 10 }, Pair.Body(2, 20, 18, "kept")));
 
-        _clock.Pass(TimeSpan.FromDays(365));
+        await _clock.PauseAsync(TimeSpan.FromDays(365));
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(_node, Pair.Body(3, 30, 18, "too")));
         Assert.Equal([18L], (await _node.StatusAsync(_channel)).OpenTransactions);
         await TestNode.OkAsync<ReplicateResponse>(pair.ReplicateAsync(_node, Pair.Commit(4, 40, 18)));

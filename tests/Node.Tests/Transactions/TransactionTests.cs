@@ -92,7 +92,7 @@ public sealed class TransactionTests(NodeFixture fixture) : IClassFixture<NodeFi
         await using var plane = await TestControlPlane.StartAsync(fixture);
         await using var node = await TestNode.LeadingAsync(fixture, plane, channel);
         var begun = await BeginAsync(node, channel, keepaliveMs: 1);
-        await Eventually.HoldsAsync(() => DateTimeOffset.UtcNow > begun.ExpiresAt.AddMilliseconds(1), "the keepalive is over");
+        await TestMachine.AdvanceAsync(TimeSpan.FromMilliseconds(2));
         await TestNode.ProblemAsync(node.PostRawAsync(Path(channel, begun.TxnId, "commit"), ""), ApiErrorCode.Conflict);
         Assert.Empty((await node.ReadAsync(channel)).Messages);
     }

@@ -17,8 +17,8 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
     [Fact]
     public async Task The_load_takes_every_partition_over_from_a_state_that_has_records()
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1));
-        await using var node = new ScratchNode(_log.CreateLogger(typeof(LeaderWarmUp).FullName!));
+        using var limit = new CancellationTokenSource(TimeSpan.FromMinutes(1), TestMachine.Time);
+        await using var node = new ScratchNode(_log.CreateLogger(typeof(LeaderWarmUp).FullName!), TestMachine.Time);
 
         await new WarmUpLoad(node, limit.Token).RunAsync();
 
@@ -57,9 +57,10 @@ public sealed class LeaderWarmUpTests(NodeFixture fixture) : IClassFixture<NodeF
         var warmUp = node.Services.GetRequiredService<RunningJobs>()["warm-up"].Completion;
 
         await Eventually.HoldsAsync(() => node.Tables.Heartbeats >= 10, "the node has led for longer than a warm-up takes");
+        await TestMachine.UntilIdleAsync();
         Assert.False(warmUp.IsCompleted);
 
         plane.Unassign(node.Id);
-        await warmUp.WaitAsync(TimeSpan.FromMinutes(2));
+        await warmUp.WaitAsync(TimeSpan.FromMinutes(2), TestMachine.Time);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class TestIssuer : IAsyncDisposable
     /// <summary>Responds in its place while it is set.</summary>
     public Func<IResult>? Fault { get; set; }
 
-    public TimeProvider Time { get; set; } = TimeProvider.System;
+    public TimeProvider Time { get; set; } = TestMachine.Time;
 
     /// <summary>How often its discovery document was asked for.</summary>
     public int Fetches => Volatile.Read(ref _fetches);
@@ -54,6 +54,7 @@ internal sealed class TestIssuer : IAsyncDisposable
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
+        builder.Services.AddTestMachine();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var issuer = new TestIssuer(builder.Build());
         await issuer._app.StartAsync();

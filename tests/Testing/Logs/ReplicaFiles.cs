@@ -12,7 +12,7 @@ internal static class ReplicaFiles
         : [];
 
     /// <summary>Opens the store of a node that is not running.</summary>
-    public static Task<ReplicaStore> OpenAsync(string folder) => OpenAsync(new ReplicaDisk(folder));
+    public static Task<ReplicaStore> OpenAsync(string folder) => OpenAsync(new InlineReplicaDisk(folder));
 
     /// <summary>What a node would find if it were killed now. It may be running: the files are copied into memory.</summary>
     public static async Task<ReplicaStore> CopyAsync(string folder)
@@ -53,7 +53,7 @@ internal static class ReplicaFiles
 
     private static async Task<ReplicaStore> OpenAsync(IReplicaDisk disk)
     {
-        var store = new ReplicaStore(disk, new ReplicaLogOptions(), TimeProvider.System, NullLogger.Instance);
+        var store = new ReplicaStore(disk, new ReplicaLogOptions(), TestMachine.Time, NullLogger.Instance);
         await store.OpenAsync();
         return store;
     }

@@ -3,7 +3,10 @@ using Azure.Core;
 using Azure.Core.Pipeline;
 using Baton.Edge.Connections;
 using Baton.Edge.Hosting;
+using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -45,6 +48,13 @@ internal static class TestMachine
     /// <summary>The clock of a program whose date the test skews, or whose timers it pauses.</summary>
     public static VirtualProcess NewProcess(string host = "test") => new(Clock, host);
 
+    /// <summary>Lets time pass while a program is paused. Each of its timers then fires once, so a long pause is cheap.</summary>
+    public static Task PauseAsync(this VirtualProcess process, TimeSpan duration)
+    {
+        process.Pause(duration);
+        return AdvanceAsync(duration);
+    }
+
     public static SocketsHttpHandler NewHandler() =>
         new() { UseProxy = false, ConnectCallback = (context, ct) => Transport.ConnectAsync(context.DnsEndPoint, ct) };
 
@@ -59,6 +69,7 @@ internal static class TestMachine
         {
             services.RemoveAll<IConnectionListenerFactory>().AddSingleton<IConnectionListenerFactory>(Loopback.Shared);
             services.PostConfigure<KestrelServerOptions>(DisableTimeouts);
+            services.AddSingleton<IStartupFilter, ServerStopper>();
         }
 
         return services;
@@ -105,5 +116,13 @@ internal static class TestMachine
         }
 
         Clock.Schedule(_deadline - Clock.Elapsed, WatchDeadline);
+    }
+
+    /// <summary>Disposing of a running Kestrel blocks the only thread. This is created after it, and so is disposed first.</summary>
+    private sealed class ServerStopper(IServer server) : IStartupFilter, IAsyncDisposable
+    {
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => next;
+
+        public ValueTask DisposeAsync() => new(server.StopAsync(new CancellationToken(canceled: true)));
     }
 }

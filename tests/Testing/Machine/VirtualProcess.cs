@@ -9,6 +9,7 @@ internal sealed class VirtualProcess(VirtualClock clock, string host) : TimeProv
     private readonly List<Action> _deferred = [];
     private readonly TaskCompletionSource _ended = new();
     private int _pauses;
+    private int _timersCreated;
 
     /// <summary>Its host's name, such as <c>a-node1</c>.</summary>
     public string Host => host;
@@ -21,6 +22,8 @@ internal sealed class VirtualProcess(VirtualClock clock, string host) : TimeProv
     public bool IsPaused => _pauses > 0;
 
     public Task Ended => _ended.Task;
+
+    public int TimersCreated => Volatile.Read(ref _timersCreated);
 
     /// <summary>How far its host's date is off. It affects neither timers nor timestamps.</summary>
     public TimeSpan Skew { get; set; }
@@ -75,6 +78,7 @@ internal sealed class VirtualProcess(VirtualClock clock, string host) : TimeProv
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
+        Interlocked.Increment(ref _timersCreated);
         var timer = new VirtualTimer(this, clock.TimerLag, callback, state);
         timer.Change(dueTime, period);
         return timer;
